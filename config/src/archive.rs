@@ -11,7 +11,7 @@ use crate::secret::{Secret, SecretSource};
 
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 
-/// The keys from replicated settings, which must not be written to a plain file. The released [`ArchiveSettings`] has
+/// The keys from replicated settings, which must not be written to a plain file. [`ArchiveSettings`] has
 /// only a path for its key, so that path is [`REPLICATED_KEY_PREFIX`] and an index into this list.
 static REPLICATED_KEYS: Mutex<Vec<Secret>> = Mutex::new(Vec::new());
 const REPLICATED_KEY_PREFIX: &str = "replicated-key:";
@@ -41,6 +41,8 @@ pub struct ArchiveSettings {
     /// Number of log entries that each replica retains, so that archiving can resume after an outage.
     /// Default: 50,000.
     pub log_entries: u64,
+    /// The session token of temporary S3 credentials.
+    pub session_token: Option<SecretSource>,
 }
 
 /// The encryption key of an archive.
@@ -64,6 +66,7 @@ impl Default for ArchiveSettings {
             snapshot_interval: DAY / 4,
             retention: DAY * 7,
             log_entries: 50_000,
+            session_token: None,
         }
     }
 }

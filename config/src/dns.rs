@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::Deserialize;
@@ -41,6 +42,8 @@ pub struct Dns {
     pub per_address: RateLimit,
     /// Total queries per second from all clients. Excess queries are dropped. Default: 20,000.
     pub per_second: u32,
+    /// A city-level MMDB file, with which the server locates clients outside the listed networks.
+    pub geoip_database: Option<PathBuf>,
 }
 
 impl Default for Dns {
@@ -55,6 +58,7 @@ impl Default for Dns {
             contact: None,
             per_address: RateLimit { per_minute: 3_000, burst: 500 },
             per_second: 20_000,
+            geoip_database: None,
         }
     }
 }

@@ -4,13 +4,12 @@ use std::borrow::Cow;
 use std::fmt;
 use std::ops::Range;
 
-use serde::de::DeserializeOwned;
 use serde_path_to_error::{Path, Segment};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+use crate::Settings;
 use crate::redaction::redact_message;
-use crate::{ExtendedSettings, ListenAddress, Settings, extended};
 
 /// Error returned when the configuration cannot be loaded.
 #[derive(Debug, thiserror::Error)]
@@ -102,48 +101,8 @@ impl<'a> TomlDocument<'a> {
     }
 
     /// Deserializes the settings.
-    pub(crate) fn parse_settings(&self) -> Result<(Settings, ExtendedSettings), ConfigError> {
-        let (mut base, mut extended) = (self.root.clone(), DeTable::new());
-        for key in extended::KEYS {
-            if self.has_extended_value(key)
-                && let Some(value) = remove_value(&mut base, key)
-            {
-                extended.insert(Spanned::new(value.span(), Cow::Borrowed(*key)), value);
-            }
-        }
-        for table in extended::TABLES {
-            if let Some(rest) = remove_value(&mut base, table) {
-                self.require_empty_table(table, &rest)?;
-            }
-        }
-        Ok((self.deserialize(base)?, self.deserialize(extended)?))
-    }
-
-    /// Returns `false` if [`Settings`] has the key too, and can represent its value.
-    fn has_extended_value(&self, key: &str) -> bool {
-        let is_extended: fn(&str) -> bool = match key {
-            extended::ADVERTISE_KEY => |text| text.parse::<ListenAddress>().is_err(),
-            extended::GATEWAY_KEY => |text| !matches!(text, "sandbox" | "stripe"),
-            _ => return true,
-        };
-        remove_value(&mut self.root.clone(), key)
-            .is_some_and(|value| matches!(value.get_ref(), DeValue::String(text) if is_extended(text)))
-    }
-
-    /// Rejects anything that is left in one of the [`extended::TABLES`] after its settings were removed.
-    fn require_empty_table(&self, table: &str, rest: &Spanned<DeValue<'a>>) -> Result<(), ConfigError> {
-        let DeValue::Table(entries) = rest.get_ref() else {
-            return Err(self.error_at(Some(rest.span()), table, "must be a table"));
-        };
-        let Some((name, _value)) = entries.iter().next() else { return Ok(()) };
-        let known: Vec<&str> =
-            extended::KEYS.iter().filter_map(|key| key.strip_prefix(table)?.strip_prefix('.')).collect();
-        let message = format!("unknown setting; expected one of: {}", known.join(", "));
-        Err(self.error_at(Some(name.span()), &format!("{table}.{}", name.get_ref()), &message))
-    }
-
-    fn deserialize<T: DeserializeOwned>(&self, table: DeTable<'a>) -> Result<T, ConfigError> {
-        let reader = toml::Deserializer::from(Spanned::new(0..0, table));
+    pub(crate) fn parse_settings(&self) -> Result<Settings, ConfigError> {
+        let reader = toml::Deserializer::from(Spanned::new(0..0, self.root.clone()));
         serde_path_to_error::deserialize(reader).map_err(|error| {
             let inner = error.inner();
             // For an invalid array element, `toml` reports the span of the whole array. The path is more
@@ -167,7 +126,7 @@ impl<'a> TomlDocument<'a> {
             line,
             column,
             key: key.to_owned(),
-            detail: redact_message(&reword_unknown_field(key, message)),
+            detail: redact_message(&reword_unknown_field(message)),
         }
     }
 
@@ -210,13 +169,6 @@ impl<'a> TomlDocument<'a> {
         }
         found
     }
-}
-
-/// Removes and returns the value at a dotted key.
-fn remove_value<'a>(table: &mut DeTable<'a>, key: &str) -> Option<Spanned<DeValue<'a>>> {
-    let Some((name, rest)) = key.split_once('.') else { return table.remove(key) };
-    let DeValue::Table(inner) = table.get_mut(name)?.get_mut() else { return None };
-    remove_value(inner, rest)
 }
 
 /// Returns the key of the setting at byte `offset`.
@@ -267,16 +219,9 @@ fn format_key_path(path: &Path) -> String {
 }
 
 /// Rewords serde's "unknown field" error for someone editing a configuration file.
-fn reword_unknown_field(key: &str, message: &str) -> String {
+fn reword_unknown_field(message: &str) -> String {
     let Some(rest) = message.strip_prefix("unknown field `") else { return message.to_owned() };
     let Some((_, known)) = rest.split_once("`, expected ") else { return message.to_owned() };
-    let mut known = known.trim_start_matches("one of ").replace('`', "").replace(" or ", ", ");
-    let table = key.rsplit_once('.').map(|(table, _name)| table);
-    for (parent, name) in extended::KEYS.iter().chain(extended::TABLES).filter_map(|key| key.rsplit_once('.'))
-    {
-        if Some(parent) == table && !known.split(", ").any(|listed| listed == name) {
-            known.extend([", ", name]);
-        }
-    }
+    let known = known.trim_start_matches("one of ").replace('`', "").replace(" or ", ", ");
     format!("unknown setting; expected one of: {known}")
 }

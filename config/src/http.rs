@@ -34,6 +34,8 @@ pub struct Http {
     pub monitor: Option<ListenAddress>,
     /// Whether to serve `/styleguide`, a catalog of page components for developers. Default: off.
     pub style_guide: bool,
+    /// The load balancers whose connections must start with a PROXY protocol header.
+    pub proxy_protocol_from: Vec<Network>,
 }
 
 /// A certificate chain and its private key, both in PEM format.

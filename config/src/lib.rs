@@ -29,7 +29,6 @@
 //! This crate does not read the clock, the network or the command line. There is no reload: changes to the
 //! file take effect after a restart.
 
-mod extended;
 mod settings;
 mod sharing;
 
@@ -71,24 +70,23 @@ pub use archive::{ArchiveKey, ArchiveSettings};
 pub use byte_size::ByteSize;
 pub use dns::{Dns, DomainName};
 pub(crate) use error::ConfigError;
-pub use extended::{ExtendedSettings, NO_GATEWAY};
 pub use http::{Acme, Http, ListenAddress, Network, NotAListenAddress, NotAPublicUrl, PublicUrl, Tls};
 pub use limits::{Limits, RateLimit};
 pub use location::Location;
 pub use logging::{LogFormat, Logging};
 pub use mail::{Dkim, Mail, MailServer};
-pub use network::{NodeNetwork, NotAPeerName, PeerName};
+pub use network::{Advertised, NodeNetwork, NotAPeerName, PeerName};
 pub(crate) use node::RegionName;
 pub use node::{FailoverMode, InvalidName, Node};
 pub use organizations::{OrganizationSettings, SignUpMode};
-pub use payments::{GatewayKind, Payments};
+pub use payments::{GatewayKind, NO_GATEWAY, Payments};
 pub use planning::Planning;
 pub use quotas::CatalogQuotas;
 pub use quotas::VisitorQuotas;
 pub use regions::Region;
 pub use relay::RelaySettings;
 pub(crate) use replication::CredentialLifetimes;
-pub use replication::Replication;
+pub use replication::{Repair, Replication};
 pub use retention::Retention;
 pub use secret::{Secret, SecretError, SecretSource};
 pub use seller::Seller;
@@ -96,8 +94,8 @@ pub use selling::SalesDefaults;
 pub use settings::{Cluster, Settings};
 pub use sharing::values::{InvalidSetting, SharedSettings};
 pub use sharing::{ClusterSettingsExport, SettingsSource};
-pub use shop::ShopNames;
-pub use site::SiteLogo;
+pub use shop::{Shop, ShopNames};
+pub use site::{Site, SiteLogo};
 pub use storage::{Encryption, KeyError, Storage, StorageKey};
 pub use tills::{CashDrawer, TerminalKind, TillDevices};
 pub use wallets::{AppleWallet, GoogleWallet, WalletKind, Wallets};

@@ -28,6 +28,9 @@ pub struct Mail {
     pub returns: Option<String>,
     /// Password that authenticates bounce reports sent to `/v1/webhooks/mail`.
     pub webhook_secret: Option<SecretSource>,
+    /// How long a problem must last before the operators are e-mailed. Zero turns these e-mails off. Default: 5 min.
+    #[serde(with = "crate::duration")]
+    pub alert_after: Duration,
 }
 
 /// DKIM signing settings (RFC 6376).
@@ -73,6 +76,7 @@ impl Default for Mail {
             dkim: None,
             returns: None,
             webhook_secret: None,
+            alert_after: Duration::from_secs(300),
         }
     }
 }

@@ -18,11 +18,10 @@ pub struct NodeNetwork {
     /// Listen address of the cluster port (QUIC over UDP). Port 0 lets the operating system choose. Default:
     /// `0.0.0.0:7400`.
     pub listen: ListenAddress,
-    /// The IP address and port that other nodes connect to. Set it behind a NAT, or when listening on all
+    /// The IP address or host name, and the port, that other nodes connect to. Set it behind a NAT, or when listening on all
     /// interfaces of a machine that has several. Default: the listen address or, if that is a wildcard, the
     /// local IP address used to reach peers.
-    /// A host name in this setting is in [`ExtendedSettings`](crate::ExtendedSettings) instead.
-    pub advertise: Option<ListenAddress>,
+    pub advertise: Option<Advertised>,
     /// Artificial delay for packets sent to each region, to simulate a WAN on one machine. Not for
     /// production. Default: none.
     #[serde(deserialize_with = "crate::duration::by_name")]
@@ -40,6 +39,18 @@ impl Default for NodeNetwork {
 }
 
 impl NodeNetwork {
+    /// Returns `advertise` if it is an IP address and port.
+    #[must_use]
+    pub const fn advertised_address(&self) -> Option<ListenAddress> {
+        if let Some(Advertised::Address(address)) = &self.advertise { Some(*address) } else { None }
+    }
+
+    /// Returns `advertise` if it is a host name and port.
+    #[must_use]
+    pub const fn advertised_name(&self) -> Option<&PeerName> {
+        if let Some(Advertised::Name(name)) = &self.advertise { Some(name) } else { None }
+    }
+
     pub(crate) fn validation_rules(&self) -> Vec<ValidationRule> {
         let reachable = |address: ListenAddress| {
             let address = address.socket_addr();
@@ -47,7 +58,7 @@ impl NodeNetwork {
         };
         let mut rules = vec![rule(
             "network.advertise",
-            self.advertise.is_none_or(reachable),
+            self.advertised_address().is_none_or(reachable),
             "must be an IP address and a port that other nodes can reach, such as 203.0.113.7:7400",
         )];
         rules.extend(self.delay.iter().map(|(region, delay)| {
@@ -58,6 +69,24 @@ impl NodeNetwork {
             )
         }));
         rules
+    }
+}
+
+/// The value of `network.advertise`.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "String")]
+pub enum Advertised {
+    /// An IP address, or `localhost`, with a port.
+    Address(ListenAddress),
+    /// Peers resolve this name again while the node is unreachable.
+    Name(PeerName),
+}
+
+impl TryFrom<String> for Advertised {
+    type Error = NotAPeerName;
+
+    fn try_from(text: String) -> Result<Self, NotAPeerName> {
+        text.parse().map(Self::Address).or_else(|_no_address| PeerName::try_from(text).map(Self::Name))
     }
 }
 
@@ -105,17 +134,17 @@ mod tests {
 
     #[test]
     fn advertise_takes_a_host_name_or_an_ip_address() {
-        let parse = |value: &str| Settings::parse_extended(&format!("[network]\nadvertise = {value:?}"), "x");
+        let parse = |value: &str| Settings::parse(&format!("[network]\nadvertise = {value:?}"), "x");
         for (value, is_name) in [
             ("a.example.com.:7400", true),
             ("node_1:1", true),
             ("[::1]:7400", false),
             ("localhost:7400", false),
         ] {
-            let (settings, extended) = parse(value).unwrap();
-            assert_eq!(settings.network.unwrap().advertise.is_none(), is_name, "{value}");
+            let network = parse(value).unwrap().network.unwrap();
+            assert_eq!(network.advertised_address().is_none(), is_name, "{value}");
             assert_eq!(
-                extended.advertised_name.map(|name| name.to_string()).as_deref(),
+                network.advertised_name().map(ToString::to_string).as_deref(),
                 is_name.then_some(value)
             );
         }

@@ -1,6 +1,7 @@
 //! Node identity and location.
 
 use std::fmt;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use serde::Deserialize;
@@ -27,6 +28,10 @@ pub struct Node {
     /// A PEM file of CA certificates that outgoing TLS connections trust, in addition to the system trust store
     /// and the built-in public CAs. Default: unset.
     pub extra_ca_file: Option<PathBuf>,
+    /// The DNS resolver that checks host names. Default: the system's.
+    pub dns_resolver: Option<SocketAddr>,
+    /// The directory of Fluent files that add languages or replace built-in texts. It is read at startup.
+    pub languages: Option<PathBuf>,
 }
 
 /// Failover mode of the Raft group that a node creates when it joins a cluster.
@@ -49,6 +54,8 @@ impl Default for Node {
             location: None,
             group: FailoverMode::Shared,
             extra_ca_file: None,
+            dns_resolver: None,
+            languages: None,
         }
     }
 }

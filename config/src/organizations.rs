@@ -16,6 +16,10 @@ pub struct OrganizationSettings {
     pub fee_fixed: u32,
     /// The maximum number of invitations per account and day, or 0 for no limit. Default: 200.
     pub invitations_per_account: u32,
+    /// Whether an organization that was created by sign-up needs a connected account for paid online sales.
+    pub require_connected_account: bool,
+    /// When the operator pays sellers without a connected account, in the operator's own words.
+    pub payout_schedule: String,
 }
 
 /// How a new organization becomes active.
@@ -30,7 +34,14 @@ pub enum SignUpMode {
 
 impl Default for OrganizationSettings {
     fn default() -> Self {
-        Self { sign_up: SignUpMode::Approval, fee_percent: 0.0, fee_fixed: 0, invitations_per_account: 200 }
+        Self {
+            sign_up: SignUpMode::Approval,
+            fee_percent: 0.0,
+            fee_fixed: 0,
+            invitations_per_account: 200,
+            require_connected_account: false,
+            payout_schedule: String::new(),
+        }
     }
 }
 

@@ -10,6 +10,9 @@ use crate::error::{ValidationRule, rule};
 use crate::http::PublicUrl;
 use crate::secret::SecretSource;
 
+/// The name of [`GatewayKind::None`]. Online orders then store it as their gateway.
+pub const NO_GATEWAY: &str = "none";
+
 /// Payment gateway settings. All nodes must use the same gateway account, because one node may refund an
 /// order that another charged.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -49,6 +52,8 @@ pub enum GatewayKind {
     Sandbox,
     /// Stripe.
     Stripe,
+    /// No gateway. The other payment settings then do not apply.
+    None,
 }
 
 impl Default for Payments {
@@ -70,12 +75,19 @@ impl Default for Payments {
 }
 
 impl Payments {
+    /// Returns whether the gateway is turned off. Sales at tills are then real.
+    #[must_use]
+    pub fn is_off(&self) -> bool {
+        self.gateway == GatewayKind::None
+    }
+
     /// Returns whether payments certainly move no money: the gateway is the sandbox, or Stripe with a test key. Reads
     /// the API key. A confined box office has none, so its publishable key decides.
     #[must_use]
     pub fn is_test_mode(&self) -> bool {
         match (self.gateway, &self.api_key) {
             (GatewayKind::Sandbox, _) => true,
+            (GatewayKind::None, _) => false,
             (GatewayKind::Stripe, Some(source)) => {
                 source.read().is_ok_and(|key| Self::is_test_api_key(key.expose()))
             }
@@ -168,11 +180,10 @@ mod tests {
     }
 
     #[test]
-    fn no_gateway_is_an_extended_setting() {
-        let parse =
-            |name: &str| Settings::parse_extended(&format!("cluster.payments.gateway = {name:?}"), "x");
-        assert!(parse("none").unwrap().1.has_no_gateway);
-        assert!(!parse("sandbox").unwrap().1.has_no_gateway);
+    fn the_gateway_can_be_turned_off() {
+        let parse = |name: &str| Settings::parse(&format!("cluster.payments.gateway = {name:?}"), "x");
+        assert!(parse("none").unwrap().cluster.payments.is_off());
+        assert!(!parse("sandbox").unwrap().cluster.payments.is_off());
         assert_eq!(
             parse("off").unwrap_err().to_string(),
             "x:1:28: cluster.payments.gateway: unknown variant `off`, expected one of `sandbox`, `stripe`, `none`"

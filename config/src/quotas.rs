@@ -21,6 +21,16 @@ pub struct CatalogQuotas {
     pub performances: u64,
     /// Maximum total size of the stored images of events and venues. Default: 20 GiB.
     pub images: ByteSize,
+    /// The quota on the catalog of an organizer account's own organization. 0 means no limit.
+    pub size: ByteSize,
+    /// The same quota for an approved organization that was created by sign-up.
+    pub signed_up_size: ByteSize,
+    /// The same quota before approval.
+    pub applicant_size: ByteSize,
+    /// The allowance of imported orders with an e-mail address, for an organizer account. 0 means no limit.
+    pub imported_emails: u64,
+    /// The same allowance for an organization that was created by sign-up.
+    pub signed_up_imported_emails: u64,
 }
 
 impl Default for CatalogQuotas {
@@ -32,6 +42,11 @@ impl Default for CatalogQuotas {
             events: 100_000,
             performances: 2_000_000,
             images: ByteSize::mib(20 * 1_024),
+            size: ByteSize::mib(1_024),
+            signed_up_size: ByteSize::mib(32),
+            applicant_size: ByteSize::kib(256),
+            imported_emails: 500_000,
+            signed_up_imported_emails: 25_000,
         }
     }
 }

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
-use crate::ExtendedSettings;
 use crate::error::{ValidationRule, rule};
 
 /// Replication settings.
@@ -85,7 +84,26 @@ impl CredentialLifetimes {
     }
 }
 
-pub(crate) fn repair_rule(extended: &ExtendedSettings) -> ValidationRule {
-    let range = Duration::from_secs(1)..=7 * DAY;
-    rule("cluster.repair.dead_after", range.contains(&extended.repair_dead_after), "must be from 1s to 7d")
+/// Self-repair.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Repair {
+    /// Whether the cluster replaces the replicas of dead nodes, and spreads data over new nodes.
+    pub enabled: bool,
+    /// How long a node must be unreachable before its replicas are replaced. Default: 5 min.
+    #[serde(with = "crate::duration")]
+    pub dead_after: Duration,
+}
+
+impl Default for Repair {
+    fn default() -> Self {
+        Self { enabled: false, dead_after: Duration::from_secs(300) }
+    }
+}
+
+impl Repair {
+    pub(crate) fn validation_rules(&self) -> [ValidationRule; 1] {
+        let range = Duration::from_secs(1)..=7 * DAY;
+        [rule("cluster.repair.dead_after", range.contains(&self.dead_after), "must be from 1s to 7d")]
+    }
 }

@@ -9,10 +9,10 @@ use crate::error::{ConfigError, LoadError, TomlDocument, ValidationRule, rule};
 use crate::quotas::VisitorQuotas;
 use crate::tills::{self, TillDevices};
 use crate::{
-    Accounts, ArchiveSettings, CatalogQuotas, CredentialLifetimes, Dns, ExtendedSettings, FailoverMode, Http,
-    Limits, Logging, Mail, Node, NodeNetwork, OrganizationSettings, Payments, Planning, PublicUrl, Region,
-    RegionName, RelaySettings, Replication, Retention, SalesDefaults, Seller, Storage, Wallets, Webhooks,
-    regions,
+    Accounts, ArchiveSettings, CatalogQuotas, CredentialLifetimes, Dns, FailoverMode, Http, Limits, Logging,
+    Mail, Node, NodeNetwork, OrganizationSettings, Payments, Planning, PublicUrl, Region, RegionName,
+    RelaySettings, Repair, Replication, Retention, SalesDefaults, Seller, Shop, Site, Storage, Wallets,
+    Webhooks, regions,
 };
 
 /// The complete configuration of a node.
@@ -77,6 +77,12 @@ pub struct Cluster {
     pub regions: BTreeMap<RegionName, Region>,
     /// Lifetimes of node certificates and join tokens.
     pub trust: CredentialLifetimes,
+    /// Automatic replacement of replicas.
+    pub repair: Repair,
+    /// The shop's host names.
+    pub shop: Shop,
+    /// The site's brand.
+    pub site: Site,
 }
 
 impl Settings {
@@ -85,20 +91,12 @@ impl Settings {
     /// # Errors
     /// [`LoadError`] if the file is unreadable, empty or invalid. Only the first error is reported.
     pub fn load(path: &Path) -> Result<Self, LoadError> {
-        Ok(Self::load_extended(path)?.0)
-    }
-
-    /// Like [`load`](Self::load), and also returns the extended settings.
-    ///
-    /// # Errors
-    /// See [`load`](Self::load).
-    pub fn load_extended(path: &Path) -> Result<(Self, ExtendedSettings), LoadError> {
         let file = path.display().to_string();
         match std::fs::read_to_string(path) {
             // Reject an empty file: with all defaults, the node would silently use the sandbox gateway and an
             // empty data directory.
             Ok(text) if text.trim().is_empty() => Err(LoadError::Empty { file }),
-            Ok(text) => Ok(Self::parse_extended(&text, &file)?),
+            Ok(text) => Ok(Self::parse(&text, &file)?),
             Err(source) => Err(LoadError::Unreadable { file, source }),
         }
     }
@@ -108,24 +106,10 @@ impl Settings {
     /// # Errors
     /// The first [`ConfigError`].
     pub fn parse(text: &str, file: &str) -> Result<Self, ConfigError> {
-        Ok(Self::parse_extended(text, file)?.0)
-    }
-
-    /// Like [`parse`](Self::parse), and also returns the extended settings.
-    ///
-    /// # Errors
-    /// The first [`ConfigError`].
-    pub fn parse_extended(text: &str, file: &str) -> Result<(Self, ExtendedSettings), ConfigError> {
         let document = TomlDocument::new(text, file)?;
-        let (settings, extended) = document.parse_settings()?;
-        settings
-            .validation_rules()
-            .chain(crate::shop::validation_rules(&settings, &extended))
-            .chain(crate::site::validation_rules(&extended))
-            .chain([crate::replication::repair_rule(&extended)])
-            .find(|rule| !rule.holds)
-            .map_or(Ok(()), |broken| Err(document.error_for_rule(&broken)))?;
-        Ok((settings, extended))
+        let settings = document.parse_settings()?;
+        let broken = settings.validation_rules().find(|rule| !rule.holds);
+        broken.map_or(Ok(settings), |broken| Err(document.error_for_rule(&broken)))
     }
 
     /// Returns the rules that types cannot enforce: ranges, and dependencies between settings.
@@ -156,6 +140,9 @@ impl Settings {
             .chain(regions::validation_rules(&cluster.regions, &self.node.region))
             .chain(cluster.trust.validation_rules())
             .chain([cookie_domain_rule(self)])
+            .chain(crate::shop::validation_rules(self))
+            .chain(crate::site::validation_rules(&cluster.site))
+            .chain(cluster.repair.validation_rules())
     }
 }
 

@@ -2,11 +2,21 @@
 
 use std::collections::BTreeSet;
 
+use serde::Deserialize;
+
 use crate::error::{ValidationRule, rule};
-use crate::{DomainName, ExtendedSettings, PublicUrl, Settings};
+use crate::{DomainName, PublicUrl, Settings};
 
 /// All hosts are validated one after another in a single ACME order, which has a timeout.
 const HOSTS_MAX: usize = 20;
+
+/// The section `[cluster.shop]`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Shop {
+    /// Read it through [`ShopNames`], which also covers an empty list.
+    pub hosts: Vec<DomainName>,
+}
 
 /// The host names that all full nodes share. Links, allowed origins, payment wallets, DNS and certificates use them.
 #[derive(Debug, Clone)]
@@ -19,9 +29,9 @@ pub struct ShopNames {
 impl ShopNames {
     /// Returns `cluster.shop.hosts` or, if that is empty, `dns.zone` and `http.acme.extra_domains`.
     #[must_use]
-    pub fn new(settings: &Settings, extended: &ExtendedSettings) -> Self {
-        let (http, is_configured) = (&settings.http, !extended.shop_hosts.is_empty());
-        let mut names: Vec<&DomainName> = extended.shop_hosts.iter().collect();
+    pub fn new(settings: &Settings) -> Self {
+        let (http, is_configured) = (&settings.http, !settings.cluster.shop.hosts.is_empty());
+        let mut names: Vec<&DomainName> = settings.cluster.shop.hosts.iter().collect();
         if !is_configured {
             names.extend(&settings.dns.zone);
             names.extend(http.acme.iter().flat_map(|acme| &acme.extra_domains));
@@ -55,8 +65,8 @@ impl ShopNames {
     }
 }
 
-pub(crate) fn validation_rules(settings: &Settings, extended: &ExtendedSettings) -> [ValidationRule; 4] {
-    let (key, hosts) = ("cluster.shop.hosts", &extended.shop_hosts);
+pub(crate) fn validation_rules(settings: &Settings) -> [ValidationRule; 4] {
+    let (key, hosts) = ("cluster.shop.hosts", &settings.cluster.shop.hosts);
     // Browsers read a host whose last label is a number as an IP address.
     let is_ip_address = |host: &DomainName| {
         host.as_str().rsplit('.').next().is_some_and(|label| label.parse::<u64>().is_ok())
@@ -82,8 +92,8 @@ mod tests {
         http.acme.extra_domains = ['www.a.test', 'a.test']\ncluster.accounts.cookie_domain = 'a.test'\n";
 
     fn shop_names(more: &str) -> ShopNames {
-        let (settings, extended) = Settings::parse_extended(&format!("{NODE}{more}"), "x.toml").unwrap();
-        ShopNames::new(&settings, &extended)
+        let settings = Settings::parse(&format!("{NODE}{more}"), "x.toml").unwrap();
+        ShopNames::new(&settings)
     }
 
     #[test]

@@ -5,10 +5,23 @@ use std::fmt;
 use data_encoding::HEXLOWER;
 use serde::Deserialize;
 
-use crate::ExtendedSettings;
 use crate::error::{ValidationRule, rule};
 
 const NAME_CHARS_MAX: usize = 100;
+
+/// The brand of pages and e-mails that belong to no seller.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Site {
+    /// The name that buyers see. Empty means the product's name.
+    pub name: String,
+    /// The brand color as `#rrggbb`, or empty.
+    pub color: String,
+    /// Nodes keep and serve the image while this setting refers to it.
+    pub logo: Option<SiteLogo>,
+    /// The id of the organization whose storefront replaces the marketplace, or empty.
+    pub single_seller: String,
+}
 
 /// A reference to an uploaded image, written as `HASH:WIDTHxHEIGHT`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -55,8 +68,8 @@ impl fmt::Display for SiteLogo {
     }
 }
 
-pub(crate) fn validation_rules(extended: &ExtendedSettings) -> [ValidationRule; 3] {
-    let ExtendedSettings { site_name: name, site_color: color, single_seller: seller, .. } = extended;
+pub(crate) fn validation_rules(site: &Site) -> [ValidationRule; 3] {
+    let Site { name, color, single_seller: seller, .. } = site;
     let is_color = |digits: &str| digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
     let is_id =
         |digits: &str| digits.len() == 26 && digits.bytes().all(|digit| digit.is_ascii_alphanumeric());

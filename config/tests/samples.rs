@@ -32,7 +32,7 @@ fn defaults_shown_in_samples_are_correct() {
         let text = read_sample(name);
         let told = uncomment_defaults(&text);
         assert!(name != "node.toml" || told.len() < text.len(), "{name} shows no defaults");
-        assert_eq!(Settings::parse_extended(&told, name), Settings::parse_extended(&text, name), "{name}");
+        assert_eq!(Settings::parse(&told, name), Settings::parse(&text, name), "{name}");
     }
 }
 

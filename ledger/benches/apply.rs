@@ -21,8 +21,8 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::sales_totals::{DaySales, TicketTypeSales, UtcOffsets};
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::{
-    AccountId, Command, EventId, ExtendedCommand, FatalError, HallId, Ledger, Level, LogPosition, Options,
-    OrderId, OrganizationId, Outcome, PerformanceId, Request, RequestKey, SalesTotals, levels,
+    AccountId, Command, EventId, FatalError, HallId, Ledger, Level, LogPosition, Options, OrderId,
+    OrganizationId, Outcome, PerformanceId, Request, RequestKey, SalesTotals, levels,
 };
 use redb::backends::InMemoryBackend;
 use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition};
@@ -160,14 +160,16 @@ impl StadiumFixture {
     }
 
     /// Applies the commands in one entry. Panics if one is rejected.
-    fn apply_extended(&mut self, commands: &[ExtendedCommand]) {
+    fn submit(&mut self, commands: &[Command]) {
         self.index += 1;
         let mut transaction = self.state.begin_write().expect("a write transaction starts");
         transaction.set_durability(Durability::None).expect("the transaction has no persistent savepoint");
         let at = LogPosition { index: self.index, now_ms: 1_000 + self.index };
         let mut entry = self.ledger.begin_at_level(&transaction, at, self.level).expect("the entry begins");
         for command in commands {
-            let answer = entry.apply_extended(None, command).expect("the command is applied");
+            let answer = entry
+                .apply(&Request { key: None, command: command.clone() })
+                .expect("the command is applied");
             answer.result.expect("the command is accepted");
         }
         entry.finish(&mut Vec::new()).expect("the entry is written");
@@ -304,12 +306,12 @@ fn redeem_a_card(bencher: Bencher<'_, '_>, cards: usize) {
     };
     let mut stadium = StadiumFixture { level: levels::CARDS, ..StadiumFixture::new() };
     let events = vec![(default_terms().event, seller)];
-    stadium.apply_extended(&[ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: seller, events }]);
+    stadium.submit(&[Command::RecordSellers { venue: VENUE, venue_owner: seller, events }]);
     let terms = CardTerms::new(default_terms().currency, 100_000);
     let imported: Vec<_> = (0..cards).map(|number| ImportedCard::new(code(number), terms)).collect();
     for batch in imported.chunks(MAX_CARDS_PER_IMPORT) {
         let import = CardCommand::new(VENUE, seller, CardAction::Import(batch.to_vec()), AccountId(1));
-        stadium.apply_extended(&[ExtendedCommand::Card(Box::new(import))]);
+        stadium.submit(&[Command::Card(Box::new(import))]);
     }
     let holds = stadium.apply((0..10 * ORDERS).map(|_nth| hold_best_pair()).collect());
     let mut orders = Vec::new();
@@ -319,12 +321,12 @@ fn redeem_a_card(bencher: Bencher<'_, '_>, cards: usize) {
             BasketOrder::new(vec![BasketHold::new(single.hold, single.secret)], single.buyer, single.payment);
         // 7,919 is prime, so the cards are scattered and none is used twice.
         request.cards = vec![code(nth * 7_919 % cards)];
-        orders.push(ExtendedCommand::OrderHolds(Box::new(request)));
+        orders.push(Command::OrderHolds(Box::new(request)));
     }
     let mut samples = orders.chunks(ORDERS);
     bencher.counter(ItemsCount::new(ORDERS)).bench_local(|| {
         for entry in samples.next().expect("there are at most ten samples").chunks(10) {
-            stadium.apply_extended(entry);
+            stadium.submit(entry);
         }
     });
 }

@@ -13,7 +13,7 @@ use crate::read::Reader;
 /// Maximum number of corrections per order.
 pub const MAX_ANSWER_CHANGES: usize = 50;
 
-/// Arguments of [`ExtendedCommand::CorrectAnswers`](crate::ExtendedCommand::CorrectAnswers).
+/// Arguments of [`Command::CorrectAnswers`](crate::Command::CorrectAnswers).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 4)]
 pub struct AnswerCorrection {

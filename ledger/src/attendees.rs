@@ -26,7 +26,7 @@ pub struct Attendees {
     names: Vec<String>,
 }
 
-/// Arguments of [`ExtendedCommand::NameTickets`](crate::ExtendedCommand::NameTickets).
+/// Arguments of [`Command::NameTickets`](crate::Command::NameTickets).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 3)]
 pub struct NameChange {

@@ -35,7 +35,7 @@ pub const MAX_TICKETS: usize = 200;
 /// A basket extends its holds until at most this long after the oldest was placed.
 pub const MAX_HOLD_MS: u64 = 30 * 60_000;
 
-/// Arguments of [`ExtendedCommand::OrderHolds`](crate::ExtendedCommand::OrderHolds).
+/// Arguments of [`Command::OrderHolds`](crate::Command::OrderHolds).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 6)]
 pub struct BasketOrder {
@@ -98,7 +98,8 @@ pub enum BasketRefusal {
         /// The first hold that fails.
         hold: HoldId,
         /// The reason.
-        refusal: Refusal,
+        #[serde(deserialize_with = "marquee_schema::unnested")]
+        refusal: Box<Refusal>,
     },
     /// The basket is empty, or has more than [`MAX_HOLDS`].
     #[error("a basket has between 1 and 20 holds")]

@@ -18,7 +18,7 @@ pub use crate::tables::AreaCount;
 /// The highest capacity of an area.
 pub const CAPACITY_MAX: u32 = AREA_CAPACITY_MAX;
 
-/// Arguments of [`ExtendedCommand::SetCapacity`](crate::ExtendedCommand::SetCapacity).
+/// Arguments of [`Command::SetCapacity`](crate::Command::SetCapacity).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 3)]
 pub struct CapacityChange {

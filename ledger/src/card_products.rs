@@ -105,7 +105,7 @@ pub enum InvalidProduct {
     TooHigh,
 }
 
-/// Arguments of [`ExtendedCommand::HoldCards`](crate::ExtendedCommand::HoldCards).
+/// Arguments of [`Command::HoldCards`](crate::Command::HoldCards).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 6)]
 pub struct CardHoldRequest {

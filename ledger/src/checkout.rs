@@ -37,7 +37,7 @@ pub struct Repricing {
     pub options: HoldOptions,
 }
 
-/// Arguments of [`ExtendedCommand::ResizeHold`](crate::ExtendedCommand::ResizeHold).
+/// Arguments of [`Command::ResizeHold`](crate::Command::ResizeHold).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 2)]
 pub struct HoldResize {

@@ -3,31 +3,60 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::accounting::PeriodClosing;
+use crate::accounting::{PeriodClosing, SellerClosing};
+use crate::answers::AnswerCorrection;
+use crate::attendees::NameChange;
+use crate::bank_transfer::BankPayment;
+use crate::basket::{BasketOrder, PlacedBasket};
+use crate::campaigns::Campaign;
+use crate::capacity::CapacityChange;
+use crate::card_products::{CardHoldRequest, CardProduct};
+use crate::cards::{CardCommand, CardState, CreditSource};
 use crate::change::VenueChange;
-use crate::checkout::{Checkout, HoldOptions, Repricing};
+use crate::checkout::{Checkout, HoldOptions, HoldResize, Repricing};
+use crate::commerce::{
+    PaymentReversal, Purchase, RefundCommand, RefundsPayment, StatementCommand, TillSettlement,
+};
 use crate::comps::CompRequest;
 use crate::connected_charge::ConnectedCharge;
+use crate::contact::ContactInput;
+use crate::contact_records::ContactCorrection;
+use crate::customers::{AccountEmailChange, CustomerCommand, CustomerOutcome};
 use crate::debts::DebtSettlement;
-use crate::documents::DocumentCommand;
+use crate::discarded::DiscardedCommand;
+use crate::documents::{DocumentCommand, InvoiceRequest};
 use crate::erasure::Erasure;
 use crate::exchange::{ExchangeRequest, Replacement};
 use crate::gateway_calls::GatewayCall;
-use crate::ids::{AccountId, HallId, HoldId, OfficeId, OrderId, PerformanceId, TicketId, VenueId};
+use crate::guest_list::GuestAddition;
+use crate::ids::{
+    AccountId, AllotmentId, CustomerId, EventId, HallId, HoldId, OfficeId, OrderId, OrganizationId,
+    PackageId, PerformanceId, TicketId, VenueId,
+};
+use crate::imported_orders::{ImportBatch, ImportKey, ImportRecord, RowVerdict};
 use crate::layout::{Layout, SeatIndex};
 use crate::limits::Limits;
-use crate::lost_payments::{GatewayRefund, PaymentRecovery};
+use crate::lost_payments::{GatewayRefund, PaymentRecovery, RecoveryCommand};
 use crate::marketing::MarketingChoice;
-use crate::migration::{MigrationState, MigrationStep, OrderImport};
+use crate::migration::{MergeStep, MigrationState, MigrationStep, MoveDecision, OrderImport};
 use crate::money::Money;
+use crate::office::allotment::RecoveredSales;
+use crate::office::member::MemberCommand;
+use crate::office::phone_orders::PaymentLinkRequest;
+use crate::office::till_basket::{BasketAmounts, TillBasket};
 use crate::office::{OfficeCommand, OfficeOutcome};
 use crate::on_sales::OnSaleRecord;
 use crate::order::{Buyer, GatewayRefundState, OrderStatus, RefundId};
-use crate::pricing::Pricing;
-use crate::promo_codes::PromoCommand;
+use crate::order_rows::OrderRows;
+use crate::packages::{PackageCommand, SeatMoveRequest};
+use crate::placement::OrderPlacement;
+use crate::pricing::{Pricing, QuantityLimits};
+use crate::promo_codes::{CodeEdit, PromoCommand};
 use crate::refusal::Refusal;
 use crate::rollback::RollbackCause;
 use crate::sales_totals::UtcOffsets;
+use crate::sandbox::RemovalStep;
+use crate::staff_transfer::StaffTransfer;
 use crate::terms::Terms;
 use crate::waiting_room::{RoomCommand, RoomPass};
 use crate::waitlist::WaitlistCommand;
@@ -526,6 +555,260 @@ pub enum Command {
         /// The account that acts on the buyer's request, or `None` for the buyer.
         by: Option<AccountId>,
     },
+    /// Enrolls an office member and records its creator.
+    #[stored(since = 13, fields = 3, prefixed)]
+    WithCreator {
+        /// The member's office.
+        office: OfficeId,
+        /// A [`MemberCommand::Enrol`].
+        command: MemberCommand,
+        /// The acting account or API key.
+        creator: AccountId,
+        /// The version of the venue's organization that authorized the creator.
+        #[stored(since = 13)]
+        #[serde(default)]
+        team_version: u64,
+    },
+    /// Records a [rollback](crate::rollback) of a venue whose sales only a diverged replica has. Repeating the command
+    /// changes nothing, even after sales have reopened.
+    #[stored(since = 14, fields = 2, prefixed)]
+    PauseSales {
+        /// The venue's number.
+        venue: u32,
+        /// Time of the last log entry that the replicas share, in Unix milliseconds.
+        lost_since_ms: u64,
+    },
+    /// Records the [sellers](crate::commerce::Seller) of events at a venue. An event that has one keeps it.
+    #[stored(since = 15, fields = 3, prefixed)]
+    RecordSellers {
+        /// The venue's number.
+        venue: u32,
+        /// The organization that owns the venue.
+        venue_owner: OrganizationId,
+        /// The events, each with the organization that owns it.
+        events: Vec<(EventId, OrganizationId)>,
+    },
+    /// Issues or replaces an order's receipt or invoice. Idempotent.
+    #[stored(since = 15, prefixed)]
+    Invoice(Box<InvoiceRequest>),
+    /// Changes some of an order's answers to the checkout questions. Idempotent.
+    #[stored(since = 17, prefixed)]
+    CorrectAnswers(Box<AnswerCorrection>),
+    /// Changes the names on all listed tickets or none. Idempotent.
+    #[stored(since = 22, prefixed)]
+    NameTickets(Box<NameChange>),
+    /// Starts or cancels the transfer of all listed tickets or none. The order's history names the acting account.
+    #[stored(since = 21, prefixed)]
+    TransferTickets(Box<StaffTransfer>),
+    /// Places an online order.
+    #[stored(since = 20, prefixed)]
+    Order(Box<OrderPlacement>),
+    /// Makes holds a [basket](crate::basket), which counts as one open hold. They move to the latest of their expiry
+    /// times, within [`MAX_HOLD_MS`](crate::basket::MAX_HOLD_MS). No hold loses time.
+    #[stored(since = 20, fields = 2, prefixed)]
+    JoinHolds {
+        /// All holds of the basket, with their secrets.
+        holds: Vec<(HoldId, Secret)>,
+        /// Whether to add the shortest extension that their performances grant.
+        extend: bool,
+    },
+    /// Places an order for each hold. One payment books all of them or none.
+    #[stored(since = 20, prefixed)]
+    OrderHolds(Box<BasketOrder>),
+    /// Books comps for all new guests of a [guest list](crate::guest_list), or for none.
+    #[stored(since = 22, prefixed)]
+    AddGuests(Box<GuestAddition>),
+    /// Lets the customer of a reservation pay it online.
+    #[stored(since = 20, prefixed)]
+    IssuePaymentLink(Box<PaymentLinkRequest>),
+    /// An [`Order`](Self::Order) with a campaign, in logs below feature level 20.
+    #[stored(since = 18, fields = 2, prefixed)]
+    WithCampaign {
+        /// An [online order](Command::is_online_order).
+        #[serde(deserialize_with = "marquee_schema::unnested")]
+        command: Box<Command>,
+        /// The campaign that the buyer came from.
+        campaign: Box<Campaign>,
+    },
+    /// Records a payment of an invoice or bank transfer with its value date.
+    #[stored(since = 15, prefixed)]
+    RecordPayment(Box<BankPayment>),
+    /// Imports the exchanges that a box office made after its venue was taken over, and cancels the tickets that they
+    /// replaced. Idempotent.
+    #[stored(since = 14, fields = 2, prefixed)]
+    AdoptPurchase {
+        /// The venue's number.
+        venue: u32,
+        /// The box office's version of every order of the purchase, in ascending order of id.
+        orders: Vec<OrderImport>,
+        /// The purchase's lines and payments, if the box office stores them. The purchase then needs no exchange.
+        #[stored(since = 15)]
+        #[serde(default)]
+        record: Option<Box<Purchase>>,
+        /// The rows of each of the `orders`, or empty. With rows, the purchase needs no exchange either.
+        #[stored(since = 15)]
+        #[serde(default)]
+        rows: Vec<OrderRows>,
+    },
+    /// Books an exchange or refund that a rollback lost. Repeating the command changes nothing.
+    #[stored(since = 15, prefixed)]
+    Recovery(Box<RecoveryCommand>),
+    /// Records the source's decision about a venue's migration, unless it has a final one. Idempotent.
+    #[stored(since = 20, fields = 3, prefixed)]
+    DecideMove {
+        /// The venue's number.
+        venue: u32,
+        /// Target epoch of the migration.
+        epoch: u64,
+        /// The proposed decision.
+        decision: MoveDecision,
+    },
+    /// Creates or updates a [gift card or pass product](crate::card_products). Idempotent.
+    #[stored(since = 20, fields = 2, prefixed)]
+    OfferCards {
+        /// The id of the product and its undated performance.
+        performance: PerformanceId,
+        /// The new definition.
+        product: Box<CardProduct>,
+    },
+    /// Places a hold for gift cards or passes, which is then ordered like any other.
+    #[stored(since = 20, prefixed)]
+    HoldCards(Box<CardHoldRequest>),
+    /// Defines, holds or renews a [package](crate::packages).
+    #[stored(since = 20, prefixed)]
+    Package(Box<PackageCommand>),
+    /// Gives a subscriber other seats at all remaining performances or none, at the price paid. Counts the new orders.
+    #[stored(since = 21, prefixed)]
+    MoveSubscriber(Box<SeatMoveRequest>),
+    /// Changes the definition of a promo code. Its counters stay, and open holds keep their prices. Idempotent.
+    #[stored(since = 15, prefixed)]
+    EditCode(Box<CodeEdit>),
+    /// Replaces a performance's quantity limits. Holds and sold tickets count toward them and keep their prices.
+    /// Idempotent.
+    #[stored(since = 17, fields = 2, prefixed)]
+    LimitQuantities {
+        /// The performance, which already has the terms that the limits refer to.
+        performance: PerformanceId,
+        /// The limits. Those of tiers and add-ons that the terms lack are ignored.
+        limits: QuantityLimits,
+    },
+    /// Sets a performance's own [capacity and withheld tickets](crate::capacity). Freed tickets go to its waitlist first.
+    #[stored(since = 22, prefixed)]
+    SetCapacity(Box<CapacityChange>),
+    /// Cancels tickets with a chosen refund, or refunds chosen tickets.
+    #[stored(since = 15, prefixed)]
+    Refund(Box<RefundCommand>),
+    /// Books or updates [orders that another system sold](crate::imported_orders). A repeat creates nothing twice.
+    #[stored(since = 18, prefixed)]
+    ImportOrders(Box<ImportBatch>),
+    /// Undoes some of an import's untouched orders. Repeat it until the import's status is `Undone`.
+    #[stored(since = 18, fields = 2, prefixed)]
+    UndoImport {
+        /// The import and its venue.
+        import: ImportKey,
+        /// The acting account or API key.
+        by: AccountId,
+    },
+    /// Changes the number of a hold's standing tickets and reprices it. The hold keeps its expiry time. Idempotent.
+    #[stored(since = 17, prefixed)]
+    ResizeHold(Box<HoldResize>),
+    /// Stores or resolves a change that a restore discarded.
+    #[stored(since = 15, prefixed)]
+    Discarded(DiscardedCommand),
+    /// Merges a change from the group that yielded the venue. Idempotent.
+    #[stored(since = 20, fields = 2, prefixed)]
+    Merge {
+        /// The venue's number.
+        venue: u32,
+        /// The change.
+        step: Box<MergeStep>,
+    },
+    /// Removes a part of the group's sales, so that the installation can [go live](crate::sandbox).
+    #[stored(since = 17, prefixed)]
+    RemoveSandboxSales(RemovalStep),
+    /// Books a branch's sales that a restore has lost, even if the venue has since reclaimed the allotment or does not
+    /// know the branch. Idempotent.
+    #[stored(since = 14, prefixed)]
+    RecoverBranchSales(Box<RecoveredSales>),
+    /// Blocks a branch's sales that wait for a card, and releases those that no longer do. Idempotent.
+    #[stored(since = 17, fields = 4, prefixed)]
+    ReportOpenCards {
+        /// The branch.
+        branch: OfficeId,
+        /// The allotment that the sales are from.
+        allotment: AllotmentId,
+        /// The waiting sales. Only a sale that the branch has yet to report can become blocked.
+        open: Vec<OrderId>,
+        /// This many of the allotment's first sales are confirmed or reported as voided, unless they are `open`.
+        decided: u32,
+    },
+    /// Like [`Command::ClosePeriod`], for one seller.
+    #[stored(since = 15, prefixed)]
+    CloseSellerPeriod(Box<SellerClosing>),
+    /// Like [`Command::ReopenSales`], for one venue.
+    #[stored(since = 14, fields = 1, prefixed)]
+    ReopenVenueSales {
+        /// The venue's number.
+        venue: u32,
+    },
+    /// Records or reverses money that concerns no order, such as a payout. Idempotent.
+    #[stored(since = 15, prefixed)]
+    Statement(Box<StatementCommand>),
+    /// Issues, imports or changes gift cards and passes.
+    #[stored(since = 20, prefixed)]
+    Card(Box<CardCommand>),
+    /// Refunds into a new card instead of money. Parts that cards paid return to those cards.
+    #[stored(since = 20, fields = 2, prefixed)]
+    RefundToCredit {
+        /// The cancellation or refund.
+        source: Box<CreditSource>,
+        /// Generates the new card's code.
+        secret: Secret,
+    },
+    /// Takes back a bank payment that was recorded by mistake. Issued tickets stay valid.
+    #[stored(since = 20, prefixed)]
+    ReversePayment(Box<PaymentReversal>),
+    /// Records that all [payable debts](crate::Order::payable_debts) of a purchase were paid without the gateway or a
+    /// till. Counts them.
+    #[stored(since = 22, prefixed)]
+    MarkRefundsPaid(Box<RefundsPayment>),
+    /// Takes a payment for an invoice or bank transfer at a till, or pays out owed refunds, and issues a receipt.
+    #[stored(since = 20, prefixed)]
+    SettleAtTill(Box<TillSettlement>),
+    /// Makes or quotes a till's trade that has several orders, a package or cards. Returns its last receipt. The caller
+    /// must check that all items have the same seller.
+    #[stored(since = 20, prefixed)]
+    TradeAtTill(Box<TillBasket>),
+    /// Stores contact details with a reservation or a sale at a venue's own box office.
+    #[stored(since = 21, fields = 2, prefixed)]
+    WithContact {
+        /// The command that reserves or sells.
+        #[serde(deserialize_with = "marquee_schema::unnested")]
+        command: Box<Command>,
+        /// The customer's details.
+        contact: ContactInput,
+    },
+    /// Replaces a customer's contact details, and counts the changed records.
+    #[stored(since = 21, prefixed)]
+    CorrectContact(Box<ContactCorrection>),
+    /// Like [`WithContact`](Self::WithContact), for a customer that the clerk picked. They provide an empty name and e-mail
+    /// address.
+    #[stored(since = 22, fields = 3, prefixed)]
+    WithCustomer {
+        /// The command that reserves or sells.
+        #[serde(deserialize_with = "marquee_schema::unnested")]
+        command: Box<Command>,
+        /// A customer of the performance's seller and venue.
+        customer: CustomerId,
+        /// The details to replace.
+        contact: ContactInput,
+    },
+    /// Changes, merges or erases a [customer](crate::customers).
+    #[stored(since = 22, prefixed)]
+    Customer(Box<CustomerCommand>),
+    /// Gives an account's records at a venue its new e-mail address. Idempotent.
+    #[stored(since = 22, prefixed)]
+    ChangeAccountEmail(Box<AccountEmailChange>),
 }
 
 impl Command {
@@ -598,6 +881,51 @@ impl Command {
             Self::Office(office, _act) => office.partition(),
             Self::Restore(lost) => lost.order.performance.partition(),
             Self::RecoverPayment(lost) => lost.order.partition(),
+            Self::WithCreator { office, .. } => office.partition(),
+            Self::Statement(command) => command.venue,
+            Self::Card(command) => command.venue,
+            Self::RefundToCredit { source, .. } => source.order().partition(),
+            Self::ResizeHold(resize) => resize.repricing.hold.partition(),
+            Self::Discarded(command) => command.venue(),
+            Self::Recovery(command) => command.venue(),
+            Self::ReportOpenCards { branch, .. } => branch.venue(),
+            Self::RecoverBranchSales(sales) => sales.branch.venue(),
+            Self::CloseSellerPeriod(closing) => closing.period.venue.partition(),
+            Self::Refund(command) => command.order().partition(),
+            Self::ImportOrders(batch) => batch.import.venue,
+            Self::UndoImport { import, .. } => import.venue,
+            Self::OfferCards { performance, .. } => performance.partition(),
+            Self::HoldCards(request) => request.product.partition(),
+            Self::Package(command) => command.package.partition(),
+            Self::EditCode(edit) => edit.partition,
+            Self::LimitQuantities { performance, .. } => performance.partition(),
+            Self::SetCapacity(change) => change.performance.partition(),
+            Self::CorrectAnswers(correction) => correction.order.partition(),
+            Self::NameTickets(change) => change.venue,
+            Self::MoveSubscriber(request) => request.order.partition(),
+            Self::TransferTickets(transfer) => transfer.order.partition(),
+            Self::WithCampaign { command, .. }
+            | Self::WithContact { command, .. }
+            | Self::WithCustomer { command, .. } => return command.partition(),
+            Self::CorrectContact(correction) => correction.venue,
+            Self::Customer(command) => command.venue(),
+            Self::ChangeAccountEmail(change) => change.venue,
+            Self::Order(placement) => placement.seats.partition(),
+            Self::JoinHolds { holds, .. } => holds.first()?.0.partition(),
+            Self::OrderHolds(request) => request.holds.first()?.hold.partition(),
+            Self::AddGuests(addition) => addition.performance.partition(),
+            Self::IssuePaymentLink(request) => request.reservation.partition(),
+            Self::RecordPayment(payment) => payment.order.partition(),
+            Self::ReversePayment(reversal) => reversal.order.partition(),
+            Self::MarkRefundsPaid(payment) => payment.order.partition(),
+            Self::TradeAtTill(request) => request.till.partition(),
+            Self::SettleAtTill(settlement) => settlement.till.partition(),
+            Self::Invoice(request) => request.document.order.partition(),
+            Self::PauseSales { venue, .. }
+            | Self::RecordSellers { venue, .. }
+            | Self::AdoptPurchase { venue, .. }
+            | Self::Merge { venue, .. }
+            | Self::ReopenVenueSales { venue } => *venue,
             Self::Anonymise { orders, .. } | Self::JoinAccount { orders, .. } => {
                 return orders.first().map(|order| order.partition());
             }
@@ -606,6 +934,8 @@ impl Command {
             | Self::Transfer(_)
             | Self::SetLimits(_)
             | Self::RecordRollback { .. }
+            | Self::RemoveSandboxSales(_)
+            | Self::DecideMove { .. }
             | Self::ReopenSales => {
                 return None;
             }
@@ -825,6 +1155,42 @@ pub enum Outcome {
     /// Result of a box office operation.
     #[stored(since = 7)]
     Office(Box<OfficeOutcome>),
+    /// The verdict for each row of each order of an [`ImportBatch`].
+    #[stored(since = 18, prefixed)]
+    OrdersImported(Vec<Vec<RowVerdict>>),
+    /// The result of [`Command::OrderHolds`].
+    #[stored(since = 20, prefixed)]
+    BasketOrdered(PlacedBasket),
+    /// The orders that [`Command::AddGuests`] booked.
+    #[stored(since = 22, prefixed)]
+    GuestsAdded(Vec<OrderId>),
+    /// The card after a [`CardCommand`].
+    #[stored(since = 20, prefixed)]
+    Card(Box<CardState>),
+    /// Whether each card of an import was added, or each card of a corrected import was updated.
+    #[stored(since = 20, prefixed)]
+    CardsImported(Vec<bool>),
+    /// The decision about a migration that is now in force.
+    #[stored(since = 20, prefixed)]
+    MoveDecided(MoveDecision),
+    /// The amounts of a [`TillBasket`] that was only quoted.
+    #[stored(since = 20, prefixed)]
+    TillQuote(Box<BasketAmounts>),
+    /// The package that was created or replaced.
+    #[stored(since = 20, prefixed)]
+    PackageSaved(PackageId),
+    /// The holds of a complete set.
+    #[stored(since = 20, prefixed)]
+    PackageHeld(Vec<(PerformanceId, PlacedHold)>),
+    /// The import after one step of its undo.
+    #[stored(since = 18, prefixed)]
+    ImportUndone(Box<ImportRecord>),
+    /// The balance of each card that was written off.
+    #[stored(since = 21, prefixed)]
+    CardsWrittenOff(Vec<Money>),
+    /// See [`CustomerOutcome`].
+    #[stored(since = 22, prefixed)]
+    Customer(CustomerOutcome),
 }
 
 /// A newly placed hold.

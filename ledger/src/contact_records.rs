@@ -32,7 +32,7 @@ pub enum CustomerRecord {
     Reservation(PerformanceId, HoldId),
 }
 
-/// Arguments of [`ExtendedCommand::CorrectContact`](crate::ExtendedCommand::CorrectContact).
+/// Arguments of [`Command::CorrectContact`](crate::Command::CorrectContact).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 4)]
 pub struct ContactCorrection {

@@ -12,7 +12,7 @@ pub const MAX_GUESTS: usize = 200;
 /// Maximum number of tickets in one [`GuestAddition`].
 pub const MAX_GUEST_TICKETS: u32 = 2_000;
 
-/// Arguments of [`ExtendedCommand::AddGuests`](crate::ExtendedCommand::AddGuests).
+/// Arguments of [`Command::AddGuests`](crate::Command::AddGuests).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 6)]
 pub struct GuestAddition {

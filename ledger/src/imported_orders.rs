@@ -54,7 +54,7 @@ pub struct ImportKey {
     pub id: ImportId,
 }
 
-/// Arguments of [`ExtendedCommand::ImportOrders`](crate::ExtendedCommand::ImportOrders).
+/// Arguments of [`Command::ImportOrders`](crate::Command::ImportOrders).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 5)]
 pub struct ImportBatch {

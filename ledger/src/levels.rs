@@ -36,7 +36,7 @@ pub const ORGANIZATIONS: Level = Level(11);
 /// build on them are available.
 pub const ORDER_LINES: Level = Level(12);
 
-/// From this feature level on, the ledger accepts [`ExtendedCommand`](crate::ExtendedCommand)s.
+/// From this feature level on, credentials record their creators.
 pub const EXTENSIONS: Level = Level(13);
 /// From this feature level on, limits count [people](crate::person), waiting parties can ask for a wheelchair space,
 /// and an erasure covers a whole purchase and retains single fields.

@@ -38,7 +38,7 @@
 //! 2. The public interface: [`command`], [`refusal`], [`hold`], [`order`], [`change`], [`limits`],
 //!    [`sales_totals`], [`gateway_calls`].
 //!    After the sale: [`rules`], [`quote`], [`debts`], [`history`], [`documents`], [`exchange`], [`purchase`], [`accounting`].
-//! 3. Storage: `tables`, the [`record`] encoding and the [`journal`].
+//! 3. Storage: `tables`, the [`record`] encoding, the [`codec`] of commands and the [`journal`].
 //! 4. Seat selection: `compiled_layout`, `inventory` (a performance's seats in memory) and `best_available`.
 //! 5. The business rules in `apply`, and the [`audit`], which verifies their results independently.
 //!
@@ -72,6 +72,7 @@ pub mod cards;
 pub mod category_counts;
 pub mod change;
 pub mod checkout;
+pub mod codec;
 pub mod command;
 pub mod commerce;
 mod compiled_layout;
@@ -86,7 +87,6 @@ pub mod documents;
 pub mod erasure;
 mod error;
 pub mod exchange;
-mod extended;
 mod free_orders;
 pub mod gateway_calls;
 pub mod guest_list;
@@ -127,6 +127,7 @@ pub mod quote;
 pub mod read;
 pub mod record;
 pub mod refusal;
+mod repeated_erasures;
 pub mod rollback;
 pub mod rows_read;
 pub mod rules;
@@ -148,7 +149,6 @@ pub use booking_number::BookingNumber;
 pub use change::Change;
 pub use command::{Answer, Command, Outcome, Request, RequestKey};
 pub use error::FatalError;
-pub use extended::{ExtendedAnswer, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 pub use hold::Hold;
 pub use ids::{
     AccountId, AllotmentId, ConversationId, CustomerId, EventId, HallId, HoldId, OfficeId, OrderId,

@@ -1,13 +1,11 @@
 //! The input of an online order, from the services to the ledger's rules.
 
-use marquee_schema::{Level, Stored};
+use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::campaigns::Campaign;
 use crate::command::{Command, HoldRequest, OrderRequest, PaymentChoice, Secret};
-use crate::extended::ExtendedCommand;
 use crate::ids::HoldId;
-use crate::levels;
 use crate::order::Buyer;
 use crate::order_extension::OrderExtension;
 use crate::waiting_room::RoomPass;
@@ -67,26 +65,14 @@ impl OrderPlacement {
         }
     }
 
-    /// Returns the command for a group at `level`, or `None` if [`into_base_command`](Self::into_base_command) carries
-    /// everything that the group can store.
+    /// Returns the shortest command that carries the placement.
     #[must_use]
-    pub fn extended_command(&self, level: Level) -> Option<ExtendedCommand> {
-        let Self { seats: _seats, buyer: _buyer, payment: _payment, campaign, extension, names } = self;
-        if level < levels::ORDER_EXTENSIONS {
-            let campaign = campaign.clone()?;
-            return Some(ExtendedCommand::WithCampaign {
-                command: Box::new(self.clone().into_base_command()),
-                campaign,
-            });
+    pub fn into_command(self) -> Command {
+        let Self { seats: _, buyer: _, payment: _, campaign, extension, names } = &self;
+        if campaign.is_some() || !extension.is_empty() || !names.is_empty() {
+            return Command::Order(Box::new(self));
         }
-        (campaign.is_some() || !extension.is_empty() || !names.is_empty())
-            .then(|| ExtendedCommand::Order(Box::new(self.clone())))
-    }
-
-    /// Encodes the seats, the buyer and the payment as a [`Command`].
-    #[must_use]
-    pub fn into_base_command(self) -> Command {
-        let Self { seats, buyer, payment, campaign: _, extension: _, names: _ } = self;
+        let Self { seats, buyer, payment, .. } = self;
         match seats {
             OrderSeats::Held { hold, secret } => {
                 Command::PlaceOrder(OrderRequest { hold, secret, buyer, payment })
@@ -97,8 +83,8 @@ impl OrderPlacement {
         }
     }
 
-    /// Decodes a command. Returns `None` unless it is an [online order](Command::is_online_order).
-    pub(crate) fn from_base_command(command: &Command) -> Option<Self> {
+    /// Decodes a command. Returns `None` unless it is a `PlaceOrder`, a `Buy`, or a `WithPass` that buys.
+    pub(crate) fn from_command(command: &Command) -> Option<Self> {
         if let Command::PlaceOrder(request) = command {
             Some(request.clone().into())
         } else if let Command::Buy { hold, buyer, payment } = command {

@@ -131,7 +131,7 @@ pub enum CodeChange {
     Delete,
 }
 
-/// Arguments of [`ExtendedCommand::EditCode`](crate::ExtendedCommand::EditCode).
+/// Arguments of [`Command::EditCode`](crate::Command::EditCode).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 4)]
 pub struct CodeEdit {

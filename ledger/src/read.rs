@@ -10,10 +10,10 @@ use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata};
 
 use crate::booking_number::BookingNumber;
 use crate::change::{OutboxTask, SeatStatus};
-use crate::command::{Outcome, RequestKey};
+use crate::codec::{self, AsLogged};
+use crate::command::{Command, RequestKey};
 use crate::commerce::Seller;
 use crate::error::FatalError;
-use crate::extended::ExtendedResult;
 use crate::gateway_calls::GatewayCall;
 use crate::hold::Hold;
 use crate::ids::{AllotmentId, EventId, HallId, HoldId, OrderId, PerformanceId};
@@ -23,7 +23,6 @@ use crate::limits::{self, Limits};
 use crate::office::rows::OfficeRows;
 use crate::order::Order;
 use crate::record;
-use crate::refusal::Refusal;
 use crate::rows_read::count_key;
 use crate::sales_totals::{self, SalesTotals};
 use crate::snapshot::{IdTable, ReadCache};
@@ -551,15 +550,16 @@ impl<'t> Reader<'t> {
         &self,
         index: u64,
         key: Option<RequestKey>,
-        command: &impl serde::Serialize,
+        command: &Command,
     ) -> Result<bool, FatalError> {
-        Ok(match journal::answer_at(self.state, &self.names.journal, index, key, command)? {
-            Some(answer) if record::is_extension(&answer) => {
-                record::decode_extension::<ExtendedResult>(&answer)?.is_ok()
-            }
-            Some(answer) => record::decode_without_checksum::<Result<Outcome, Refusal>>(&answer)?.is_ok(),
-            None => false,
-        })
+        let answer = journal::answer_at(
+            self.state,
+            &self.names.journal,
+            index,
+            key,
+            journal::hash_command(&AsLogged(command)),
+        )?;
+        answer.map_or(Ok(false), |answer| Ok(codec::decode_result(&answer)?.is_ok()))
     }
 
     /// Returns the last link of the hash chain at or before this log index, if any.

@@ -15,10 +15,6 @@ use crate::FatalError;
 /// Length of the checksum in bytes.
 pub(crate) const CHECKSUM_BYTES: usize = 4;
 
-/// The first byte of an extended command or answer. No `MessagePack` value starts with it, so the released types
-/// never decode one by mistake.
-pub const EXTENSION_MARKER: u8 = 0xc1;
-
 /// Initial size of the encoding buffer in bytes. A typical order fits without reallocation.
 const INITIAL_CAPACITY: usize = 512;
 
@@ -69,45 +65,6 @@ pub fn encode_without_checksum<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     buffer.0
 }
 
-/// Encodes an extended command or answer, without a checksum.
-#[must_use]
-pub fn encode_extension<T: Serialize>(value: &T) -> Vec<u8> {
-    let mut bytes = encode_without_checksum(value);
-    bytes.insert(0, EXTENSION_MARKER);
-    bytes
-}
-
-/// Returns whether the bytes start with [`EXTENSION_MARKER`].
-#[must_use]
-pub const fn is_extension(bytes: &[u8]) -> bool {
-    matches!(bytes, [EXTENSION_MARKER, ..])
-}
-
-/// Decodes an extended command or answer.
-///
-/// # Errors
-/// Returns [`FatalError::Damaged`] if the bytes were not produced by [`encode_extension`] for a value of this type.
-pub fn decode_extension<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FatalError> {
-    let content = bytes.strip_prefix(&[EXTENSION_MARKER]);
-    decode_without_checksum(content.ok_or_else(|| FatalError::damaged("the extension marker is missing"))?)
-}
-
-/// Encodes a record that shares its table with a released type. [`is_extension`] tells them apart.
-#[must_use]
-pub fn encode_extended_record<T: Serialize>(value: &T) -> Vec<u8> {
-    let mut record = encode_extension(value);
-    append_checksum(&mut record);
-    record
-}
-
-/// Verifies and decodes the output of [`encode_extended_record`].
-///
-/// # Errors
-/// Returns [`FatalError::Damaged`] if the record is corrupt or has another type.
-pub fn decode_extended_record<T: DeserializeOwned>(record: &[u8]) -> Result<T, FatalError> {
-    decode_extension(verify_checksum(record)?)
-}
-
 /// A serializer's output. Most writes are single bytes, for which a plain `Vec` would call `memcpy`.
 #[derive(Debug)]
 pub struct EncodingBuffer(Vec<u8>);
@@ -146,8 +103,12 @@ impl io::Write for EncodingBuffer {
     }
 }
 
+/// Decodes the output of [`encode_without_checksum`].
+///
+/// # Errors
+/// Returns [`FatalError::Damaged`] if the bytes have another type.
 #[inline(never)]
-pub(crate) fn decode_without_checksum<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FatalError> {
+pub fn decode_without_checksum<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FatalError> {
     rmp_serde::from_slice(bytes).map_err(|error| FatalError::damaged(error.to_string()))
 }
 

@@ -3,11 +3,22 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::attendees::NamingRefusal;
 use crate::bank_transfer::BankTransferRefusal;
+use crate::basket::BasketRefusal;
+use crate::capacity::CapacityRefusal;
+use crate::cards::CardRefusal;
+use crate::commerce::StatementRefusal;
+use crate::contact::InvalidContact;
+use crate::customers::CustomerRefusal;
+use crate::discarded::DiscardedRefusal;
+use crate::documents::MissingContent;
 use crate::exchange::ExchangeRefusal;
 use crate::ids::{OrderId, PerformanceId};
+use crate::imported_orders::ImportRefusal;
 use crate::layout::SeatIndex;
 use crate::office::OfficeRefusal;
+use crate::packages::{PackageRefusal, SeatMoveRefusal};
 use crate::plural::counted;
 use crate::pricing::PricingRefusal;
 use crate::promo_codes::PromoRefusal;
@@ -281,6 +292,91 @@ pub enum Refusal {
     #[error(transparent)]
     #[stored(since = 12)]
     Pricing(PricingRefusal),
+    /// The invoice would lack required content, so no number was used.
+    #[error("the invoice lacks required content")]
+    #[stored(since = 15, prefixed)]
+    IncompleteInvoice(Vec<MissingContent>),
+    /// A payment's value date is in the future, or more than 90 days before its order.
+    #[error("the value date is in the future or long before the order")]
+    #[stored(since = 15, prefixed)]
+    InvalidValueDate,
+    /// The order cannot store personal data.
+    #[error("the order has no buyer, or its buyer asked for erasure")]
+    #[stored(since = 17, prefixed)]
+    NoBuyer,
+    /// A discarded change cannot be adopted.
+    #[error(transparent)]
+    #[stored(since = 15, prefixed)]
+    Discarded(DiscardedRefusal),
+    /// A product fails `CardProduct::check` or `CardProduct::can_replace`.
+    #[error("the gift card or pass is invalid")]
+    #[stored(since = 20, prefixed)]
+    InvalidCardProduct,
+    /// A creator was given for a command that creates nothing.
+    #[error("only a new office member can have a creator")]
+    #[stored(since = 13, prefixed)]
+    UnexpectedCreator,
+    /// A campaign was given for a command that places no order.
+    #[error("only an online order can have a campaign")]
+    #[stored(since = 18, prefixed)]
+    UnexpectedCampaign,
+    /// A closing has too many [start times](crate::accounting::SellerClosing::starts).
+    #[error("the period has more than 20,000 performances; close it in shorter parts")]
+    #[stored(since = 15, prefixed)]
+    PeriodTooLong,
+    /// See [`BasketRefusal`].
+    #[error(transparent)]
+    #[stored(since = 20, prefixed)]
+    Basket(BasketRefusal),
+    /// See [`CapacityRefusal`].
+    #[error(transparent)]
+    #[stored(since = 22, prefixed)]
+    Capacity(CapacityRefusal),
+    /// See [`StatementRefusal`].
+    #[error(transparent)]
+    #[stored(since = 15, prefixed)]
+    Statement(StatementRefusal),
+    /// See [`PackageRefusal`].
+    #[error(transparent)]
+    #[stored(since = 20, prefixed)]
+    Package(PackageRefusal),
+    /// See [`SeatMoveRefusal`].
+    #[error(transparent)]
+    #[stored(since = 21, prefixed)]
+    SeatMove(SeatMoveRefusal),
+    /// See [`ImportRefusal`].
+    #[error(transparent)]
+    #[stored(since = 18, prefixed)]
+    Import(ImportRefusal),
+    /// A card cannot pay or be changed.
+    #[error("{reason}")]
+    #[stored(since = 20, fields = 2, prefixed)]
+    Card {
+        /// The card's position in the payment or import.
+        index: u16,
+        /// The reason.
+        reason: CardRefusal,
+    },
+    /// The amount of a payment reversal is not between 1 and this maximum, in minor units.
+    #[error("at most {0} minor units of the recorded payments can be reversed")]
+    #[stored(since = 20, prefixed)]
+    InvalidReversal(i64),
+    /// See [`InvalidContact`].
+    #[error(transparent)]
+    #[stored(since = 21, prefixed)]
+    Contact(InvalidContact),
+    /// See [`CustomerRefusal`].
+    #[error(transparent)]
+    #[stored(since = 22, prefixed)]
+    Customer(CustomerRefusal),
+    /// See [`NamingRefusal`].
+    #[error(transparent)]
+    #[stored(since = 22, prefixed)]
+    Naming(NamingRefusal),
+    /// The orders that [`CheckOrders`](crate::migration::MergeStep::CheckOrders) found unadoptable, usually because their seats are taken.
+    #[error("some orders of the purchase cannot be adopted")]
+    #[stored(since = 21, prefixed)]
+    OrdersClash(Vec<OrderId>),
 }
 
 impl Refusal {
@@ -341,6 +437,26 @@ impl Refusal {
             Self::InConflict => 76,
             Self::Office(refusal) => refusal.code(),
             Self::Pricing(refusal) => refusal.code(),
+            Self::IncompleteInvoice(_) => 300,
+            Self::InvalidValueDate => 301,
+            Self::NoBuyer => 302,
+            Self::Discarded(_) => 303,
+            Self::InvalidCardProduct => 304,
+            Self::UnexpectedCreator => 305,
+            Self::UnexpectedCampaign => 306,
+            Self::PeriodTooLong => 307,
+            Self::Basket(_) => 308,
+            Self::Capacity(_) => 309,
+            Self::Statement(_) => 310,
+            Self::Package(_) => 311,
+            Self::SeatMove(_) => 312,
+            Self::Import(_) => 313,
+            Self::Card { .. } => 314,
+            Self::InvalidReversal(_) => 315,
+            Self::Contact(_) => 316,
+            Self::Customer(_) => 317,
+            Self::Naming(_) => 318,
+            Self::OrdersClash(_) => 319,
         }
     }
 

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use crate::ids::{AccountId, OrderId, TicketId};
 use crate::order::Buyer;
 
-/// Arguments of [`ExtendedCommand::TransferTickets`](crate::ExtendedCommand::TransferTickets).
+/// Arguments of [`Command::TransferTickets`](crate::Command::TransferTickets).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 4)]
 pub struct StaffTransfer {

@@ -19,7 +19,7 @@ use marquee_state::directory::{
     self, DIRECTORY_GROUP, DirectoryView, GroupKind, NamedRecord, SharedDirectoryView,
 };
 use marquee_state::levels;
-use marquee_state::machine::{Answer, LogCommand};
+use marquee_state::machine::{Answer, Command};
 use marquee_state::sandbox::{PAYMENT_MODE_RECORD, SandboxData, plan_removal};
 
 /// The reason why an installation cannot go live, or cannot start.
@@ -79,7 +79,7 @@ pub(crate) struct RemovalPlan {
     pub(crate) has_lost_history: bool,
     /// The imported orders that were scanned or changed in Marquee, perhaps as a test.
     pub(crate) touched_orders: Vec<Order>,
-    commands: Vec<(Replica, Vec<LogCommand>)>,
+    commands: Vec<(Replica, Vec<Command>)>,
 }
 
 /// The groups of a node that is not running. Call [`close`](Self::close) after use.
@@ -213,7 +213,7 @@ impl StoppedNode {
     /// Deletes the sandbox data and enters the live mode. The state file must already have [`PaymentMode::GoingLive`].
     pub(crate) async fn remove_sandbox_data(&self) -> Result<(), GoLiveError> {
         for (replica, commands) in self.plan().await?.commands {
-            replica.raise_feature_level(replica.initial_limits()).await?;
+            replica.raise_feature_level().await?;
             for command in commands {
                 let answer = replica.propose_locally(command.encode()).await?;
                 let is_applied = matches!(

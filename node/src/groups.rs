@@ -149,8 +149,7 @@ impl GroupManager {
     pub fn new(resources: GroupResources) -> Arc<Self> {
         let GroupResources { context, shared, .. } = &resources;
         if !context.has_settings() {
-            context
-                .replace_settings(shared.settings.clone(), Arc::unwrap_or_clone(context.extended_settings()));
+            context.replace_settings(shared.settings.clone());
         }
         let mut providers = ProviderClients::default();
         providers.gateways.clone_from(&resources.gateways);
@@ -259,7 +258,7 @@ impl GroupManager {
             if !resources.keeper.needs_confirmation() {
                 // A standalone node has no peers to wait for, so raise the feature level before the first
                 // sale.
-                replica.raise_feature_level(replica.initial_limits()).await?;
+                replica.raise_feature_level().await?;
             }
         }
         warn_on_limit_mismatch(&replica);

@@ -21,7 +21,7 @@ use marquee_http::monitor::last_backup_time;
 use marquee_ledger::rows_read;
 use marquee_replication::GroupId;
 use marquee_services::NodeServices;
-use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind, run_alerts};
+use marquee_services::cluster::run_alerts;
 use marquee_services::messaging::email_delivery::POSTPONED_REASON;
 use marquee_services::organizations::payment_checks::run_payment_checks;
 use marquee_state::directory::DIRECTORY_GROUP;
@@ -132,18 +132,19 @@ impl HealthMonitor {
         let mut conditions = self.previous.clone();
         let delayed = || self.groups.values().flat_map(|survey| &survey.delayed_emails);
         if let Some(since_ms) = delayed().min() {
-            conditions.push(Condition::new(ConditionKind::EmailDelayed, *since_ms, delayed().count() as u64));
+            conditions.push(
+                Condition::new(ConditionKind::EmailDelayed, *since_ms).with_amount(delayed().count() as u64),
+            );
         }
         for kind in [ConditionKind::PaymentsStuck, ConditionKind::RefundsFailed, ConditionKind::DisputesOpen]
         {
             let orders = self.groups.values().flat_map(|survey| &survey.orders.affected);
             conditions
-                .extend(summarize_by_venue(orders.filter(|order| order.kind == kind).copied().collect()));
+                .extend(summarize_by_venue(orders.filter(|order| order.kind == kind).cloned().collect()));
         }
-        let kind = ExtendedConditionKind::SalesIndexing;
+        let kind = ConditionKind::SalesIndexing;
         let indexing = self.groups.iter().filter(|(_group, survey)| survey.orders.is_indexing);
-        let indexing =
-            indexing.map(|(group, _survey)| ExtendedCondition::new(kind, app.now_ms()).with_group(*group));
+        let indexing = indexing.map(|(group, _survey)| Condition::new(kind, app.now_ms()).with_group(*group));
         app.health().report(kind, indexing.collect());
         coverage::report_gaps(app, &led);
         app.health.publish(app, conditions, last_backup_ms(&app.settings.storage.data_dir));
@@ -171,7 +172,7 @@ impl HealthMonitor {
             let known = self.previous.iter().find(|known| known.kind == kind).map(|known| known.since_ms);
             let age_ms = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
             let since_ms = known.unwrap_or_else(|| app.now_ms().saturating_sub(age_ms));
-            conditions.push(Condition::new(kind, since_ms, amount));
+            conditions.push(Condition::new(kind, since_ms).with_amount(amount));
         };
         let providers = app.outbox.providers();
         if let Some(outage) = providers.guarded_gateway.as_ref().and_then(|gateway| gateway.outage()) {
@@ -191,13 +192,13 @@ impl HealthMonitor {
             add(ConditionKind::EmailDown, Duration::ZERO, 0);
             rejection = None;
         }
-        let report = |kind: ExtendedConditionKind, details: Option<(u64, &str)>| {
+        let report = |kind: ConditionKind, details: Option<(u64, &str)>| {
             let condition = details.map(|(amount, subject)| {
-                ExtendedCondition::new(kind, app.now_ms()).with_amount(amount).with_subject(subject)
+                Condition::new(kind, app.now_ms()).with_amount(amount).with_subject(subject)
             });
             app.health().report(kind, Vec::from_iter(condition));
         };
-        report(ExtendedConditionKind::EmailRejected, rejection.as_deref().map(|reply| (0, reply)));
+        report(ConditionKind::EmailRejected, rejection.as_deref().map(|reply| (0, reply)));
         let data_dir = &app.settings.storage.data_dir;
         if let Ok(disk) = rustix::fs::statvfs(data_dir) {
             let free = disk.f_bavail.saturating_mul(disk.f_frsize);
@@ -206,24 +207,21 @@ impl HealthMonitor {
             if free < needed.max(DISK_FREE_BYTES_MIN) {
                 add(ConditionKind::DiskLow, Duration::ZERO, free / MIB);
             }
-            report(
-                ExtendedConditionKind::DiskFilling,
-                (free < DISK_FREE_BYTES_WANTED).then_some((free / MIB, "")),
-            );
+            report(ConditionKind::DiskFilling, (free < DISK_FREE_BYTES_WANTED).then_some((free / MIB, "")));
         }
         // Only the directory's leader reports this, so that the notice appears once.
         let lacks_archive = !app.replica.context().has_test_payments()
             && app.settings().cluster.archive.location.is_none()
             && led.iter().any(|replica| replica.id() == DIRECTORY_GROUP);
-        report(ExtendedConditionKind::ArchiveNone, lacks_archive.then_some((0, "")));
+        report(ConditionKind::ArchiveNone, lacks_archive.then_some((0, "")));
         let lag = app.archive.lag();
         if lag > ARCHIVE_LAG_MAX {
             add(ConditionKind::ArchiveBehind, lag, 0);
         }
         let coverage = app.name_coverage();
-        let kind = ExtendedConditionKind::HttpsCertificateMissing;
+        let kind = ConditionKind::HttpsCertificateMissing;
         let missing =
-            coverage.missing.iter().map(|name| ExtendedCondition::new(kind, app.now_ms()).with_subject(name));
+            coverage.missing.iter().map(|name| Condition::new(kind, app.now_ms()).with_subject(name));
         app.health().report(kind, missing.collect());
         conditions.extend(coverage.validity.and_then(|validity| check_certificate(&validity, app.now_ms())));
         conditions
@@ -260,17 +258,18 @@ fn check_certificate(validity: &Range<Timestamp>, now_ms: u64) -> Option<Conditi
     let [start_ms, end_ms] =
         [validity.start, validity.end].map(|time| u64::try_from(time.as_millisecond()).unwrap_or(0));
     if now_ms >= end_ms {
-        return Some(Condition::new(ConditionKind::HttpsCertificateExpired, end_ms, end_ms));
+        return Some(Condition::new(ConditionKind::HttpsCertificateExpired, end_ms).with_amount(end_ms));
     }
     let since_ms = end_ms - CERTIFICATE_WARNING_MS.min(end_ms.saturating_sub(start_ms) / 4);
-    (now_ms >= since_ms).then_some(Condition::new(ConditionKind::HttpsCertificateExpiring, since_ms, end_ms))
+    (now_ms >= since_ms)
+        .then_some(Condition::new(ConditionKind::HttpsCertificateExpiring, since_ms).with_amount(end_ms))
 }
 
 /// Returns whether an e-mail keeps failing, or is overdue. Bulk e-mail may wait for its turn.
 fn is_delayed(message: &StoredMessage, now_ms: u64) -> bool {
     let MessageStatus::Waiting { next_ms, because } = message.status() else { return false };
     let has_failed = message.failures() > 0 && because != POSTPONED_REASON;
-    let is_urgent = message.base().is_none_or(|base| base.draft.about.topic().is_none());
+    let is_urgent = message.listed().is_none_or(|listed| listed.draft.about.topic().is_none());
     let is_old = |at_ms: u64| now_ms.saturating_sub(at_ms) > EMAIL_DELAY_MS_MAX;
     is_old(message.written_ms()) && (has_failed || (is_urgent && is_old(*next_ms)))
 }

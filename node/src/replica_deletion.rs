@@ -8,7 +8,6 @@ use marquee_cluster::context::NodeContext;
 use marquee_cluster::rpc::GroupStatus;
 use marquee_replication::{DivergenceStatus, GroupId, NodeId};
 use marquee_state::directory::DIRECTORY_GROUP;
-use marquee_state::levels;
 
 /// Records in a file whether an open replica has diverged. Only its state has the orders that it confirmed
 /// meanwhile, and the status is lost when the replica closes.
@@ -67,17 +66,12 @@ fn is_replaced(status: &GroupStatus, assigned: &[NodeId], applied: u64) -> bool 
         let lag = if status.home == Some(*node) { Some(0) } else { status.lags.get(node).copied() };
         lag.is_some_and(|lag| status.log_index.saturating_sub(lag) >= applied)
     };
-    // An older version would vote without regard to the deleted log, so a downgrade must be impossible.
-    status.level >= levels::PLACEMENT_RULES
-        && members == assigned.iter().copied().collect::<BTreeSet<NodeId>>()
-        && members.iter().all(has_caught_up)
+    members == assigned.iter().copied().collect::<BTreeSet<NodeId>>() && members.iter().all(has_caught_up)
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
-
-    use marquee_replication::Level;
 
     use super::*;
 
@@ -104,13 +98,11 @@ mod tests {
             learners: BTreeSet::from([learner]),
             lags: BTreeMap::from([(learner, 10)]),
             log_index: 100,
-            level: levels::PLACEMENT_RULES,
             ..GroupStatus::default()
         };
         assert!(is_replaced(&status, &[leader, learner], 90));
         assert!(!is_replaced(&status, &[leader, learner], 91), "the learner lags");
         assert!(!is_replaced(&status, &[leader, learner, other], 90), "a replica is still to be added");
         assert!(!is_replaced(&status, &[leader], 90), "a replica is still to be removed");
-        assert!(!is_replaced(&GroupStatus { level: Level(9), ..status }, &[leader, learner], 90));
     }
 }

@@ -5,13 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_cluster::net::ClusterNetwork;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::settings::{NodeSettings, SettingsError, SettingsStore, standalone_brand};
-use marquee_config::{ExtendedSettings, Settings};
+use marquee_cluster::settings::{NodeSettings, SettingsStore, standalone_brand};
+use marquee_config::Settings;
 use marquee_http::App;
 use marquee_replication::NodeId;
 use marquee_services::NodeServices as _;
-use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind};
+use marquee_services::cluster::{Condition, ConditionKind};
 
 use crate::backup::ArchiveStore;
 use crate::node::check_providers;
@@ -34,10 +33,6 @@ pub(crate) fn start(app: &App) {
 pub(crate) async fn load_standalone_brand(app: App) {
     let loading = async {
         while let Err(error) = standalone_brand::load(app.replica.context()).await {
-            // The leader of an older version rejects a box office's query, and stores no brand.
-            if matches!(error, SettingsError::Unavailable(Failure::Confined)) {
-                break;
-            }
             tracing::debug!(%error, "failed to load the site's brand; will retry");
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
@@ -47,9 +42,8 @@ pub(crate) async fn load_standalone_brand(app: App) {
 
 async fn run(app: &App, net: &ClusterNetwork, store: &SettingsStore) {
     let report = |has_failed: bool| {
-        let kind = ExtendedConditionKind::SettingsNotApplied;
-        let condition =
-            has_failed.then(|| ExtendedCondition::new(kind, app.now_ms()).with_subject("cluster"));
+        let kind = ConditionKind::SettingsNotApplied;
+        let condition = has_failed.then(|| Condition::new(kind, app.now_ms()).with_subject("cluster"));
         app.health().report(kind, Vec::from_iter(condition));
     };
     // The reports must continue while the directory does not respond.
@@ -60,7 +54,7 @@ async fn run(app: &App, net: &ClusterNetwork, store: &SettingsStore) {
 }
 
 async fn report_differences(app: &App, net: &ClusterNetwork, store: &SettingsStore) {
-    use ExtendedConditionKind::{SettingsDiffer, SettingsFileIgnored};
+    use ConditionKind::{SettingsDiffer, SettingsFileIgnored};
     let mut reported: Option<(NodeId, NodeSettings)> = None;
     loop {
         store.gossip(&net.gossip);
@@ -83,7 +77,7 @@ async fn report_differences(app: &App, net: &ClusterNetwork, store: &SettingsSto
                 );
             }
             let condition = |keys: &String| {
-                ExtendedCondition::new(kind, app.now_ms()).with_amount(reference.0).with_subject(keys)
+                Condition::new(kind, app.now_ms()).with_amount(reference.0).with_subject(keys)
             };
             app.health().report(kind, key_lists(&state.differing_keys).iter().map(condition).collect());
             app.health().report(other, Vec::new());
@@ -104,12 +98,12 @@ fn key_lists(keys: &[String]) -> Vec<String> {
     lists
 }
 
-fn check_clients(settings: &Settings, extended: &ExtendedSettings) -> Result<(), String> {
+fn check_clients(settings: &Settings) -> Result<(), String> {
     if settings.cluster.archive.location.is_some() {
-        ArchiveStore::open(&settings.cluster.archive, extended.archive_session_token.as_ref())
+        ArchiveStore::open(&settings.cluster.archive, settings.cluster.archive.session_token.as_ref())
             .map_err(|error| error.to_string())?;
     }
-    check_providers(settings, extended).map_err(|error| {
+    check_providers(settings).map_err(|error| {
         match error.source().filter(|cause| !error.to_string().ends_with(&cause.to_string())) {
             Some(cause) => format!("{error}: {cause}"),
             None => error.to_string(),

@@ -1,6 +1,5 @@
 //! The state machine that a group replicates.
 
-use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
@@ -103,12 +102,6 @@ pub trait Machine: Send + 'static {
         commands: &[Bytes],
         answers: &mut Vec<Self::Answer>,
     ) -> Result<(), MachineError>;
-
-    /// Returns the responses of the last [`apply`](Self::apply) that [`Answer`](Self::Answer) cannot represent, encoded,
-    /// by the position of their commands. [`Group::propose_extended`](crate::Group::propose_extended) delivers them.
-    fn take_extended_answers(&mut self) -> BTreeMap<usize, Bytes> {
-        BTreeMap::new()
-    }
 
     /// Does one short step of work on tables that are not replicated, such as an index. Returns whether it found any to
     /// do. Called only through [`Group::maintain`](crate::Group::maintain).

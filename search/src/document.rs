@@ -398,12 +398,6 @@ pub struct DocumentExtension {
     pub age_rating: String,
 }
 
-impl DocumentExtension {
-    pub(crate) fn of_late_sales(late_sales: &[Range<Timestamp>]) -> Self {
-        Self { late_sales: late_sales.to_vec(), ..Self::default() }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

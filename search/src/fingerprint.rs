@@ -2,9 +2,7 @@
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::ops::Range;
 
-use jiff::Timestamp;
 use tantivy::TantivyError;
 
 use crate::document::{Document, DocumentExtension, DocumentKey};
@@ -15,18 +13,12 @@ impl Document {
     /// to be reindexed.
     #[must_use]
     pub fn fingerprint(&self) -> u64 {
-        self.fingerprint_with(&[])
-    }
-
-    /// Like [`fingerprint`](Self::fingerprint), for a document that is indexed with late sales.
-    #[must_use]
-    pub(crate) fn fingerprint_with(&self, late_sales: &[Range<Timestamp>]) -> u64 {
-        self.fingerprint_extended(&DocumentExtension::of_late_sales(late_sales))
+        self.fingerprint_with(&DocumentExtension::default())
     }
 
     /// Like [`fingerprint`](Self::fingerprint), for a document that is indexed with an extension.
     #[must_use]
-    pub fn fingerprint_extended(&self, extension: &DocumentExtension) -> u64 {
+    pub fn fingerprint_with(&self, extension: &DocumentExtension) -> u64 {
         let mut hasher = DefaultHasher::new();
         let Self {
             key,

@@ -292,7 +292,7 @@ impl Fields {
         let mut d = TantivyDocument::new();
         d.add_bytes(self.key, &document.key.to_bytes());
         d.add_bytes(self.group, &document.key.to_bytes()[..17]);
-        d.add_u64(self.fingerprint, document.fingerprint_extended(extension));
+        d.add_u64(self.fingerprint, document.fingerprint_with(extension));
         d.add_u64(self.group_high, (document.key.id >> 64) as u64);
         d.add_u64(self.group_low, document.key.id as u64);
         if document.key.at != 0 {

@@ -1,9 +1,7 @@
 //! Writes to an index, either incrementally or by rebuilding it while the active generation keeps serving.
 
-use std::ops::Range;
 use std::sync::Arc;
 
-use jiff::Timestamp;
 use tantivy::directory::error::LockError;
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy, NoMergePolicy};
 use tantivy::{IndexWriter, TantivyError, Term};
@@ -51,30 +49,14 @@ impl Writer {
     /// # Errors
     /// Returns [`IndexError::Superseded`] after a rebuild, and [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
-        self.put_with_late_sales(document, &[])
-    }
-
-    /// Like [`put`](Self::put), with [late sales](DocumentExtension::late_sales).
-    ///
-    /// # Errors
-    /// The same as for [`put`](Self::put).
-    pub fn put_with_late_sales(
-        &mut self,
-        document: &Document,
-        late_sales: &[Range<Timestamp>],
-    ) -> Result<(), IndexError> {
-        self.put_extended(document, &DocumentExtension::of_late_sales(late_sales))
+        self.put_with(document, &DocumentExtension::default())
     }
 
     /// Like [`put`](Self::put), with further facts.
     ///
     /// # Errors
     /// The same as for [`put`](Self::put).
-    pub fn put_extended(
-        &mut self,
-        document: &Document,
-        extension: &DocumentExtension,
-    ) -> Result<(), IndexError> {
+    pub fn put_with(&mut self, document: &Document, extension: &DocumentExtension) -> Result<(), IndexError> {
         self.remove(document.key)?;
         self.inner.add_document(self.generation.fields.build_document(document, extension))?;
         Ok(())
@@ -154,30 +136,14 @@ impl IndexRebuild {
     /// # Errors
     /// Returns [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
-        self.put_with_late_sales(document, &[])
-    }
-
-    /// Like [`put`](Self::put), with [late sales](DocumentExtension::late_sales).
-    ///
-    /// # Errors
-    /// The same as for [`put`](Self::put).
-    pub fn put_with_late_sales(
-        &mut self,
-        document: &Document,
-        late_sales: &[Range<Timestamp>],
-    ) -> Result<(), IndexError> {
-        self.put_extended(document, &DocumentExtension::of_late_sales(late_sales))
+        self.put_with(document, &DocumentExtension::default())
     }
 
     /// Like [`put`](Self::put), with further facts.
     ///
     /// # Errors
     /// The same as for [`put`](Self::put).
-    pub fn put_extended(
-        &mut self,
-        document: &Document,
-        extension: &DocumentExtension,
-    ) -> Result<(), IndexError> {
+    pub fn put_with(&mut self, document: &Document, extension: &DocumentExtension) -> Result<(), IndexError> {
         let inner = self.inner.as_mut().ok_or(IndexError::Superseded)?;
         inner.add_document(self.generation.fields.build_document(document, extension))?;
         self.documents += 1;

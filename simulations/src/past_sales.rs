@@ -98,7 +98,7 @@ async fn fill(data: &Path, tickets: u64, tickets_per_order: u32) -> anyhow::Resu
     let first_start_ms = clock() + PERFORMANCE_INTERVAL_MS;
     let pipeline = Pipeline::open_with_clock(data, clock).await?;
     let (replica, keys) = (pipeline.replica(), KeySource::new()?);
-    replica.raise_feature_level(replica.initial_limits()).await?;
+    replica.raise_feature_level().await?;
 
     let hall = create_hall(&replica).await?;
     let mut last = None;
@@ -144,7 +144,7 @@ pub(crate) async fn create_as(
     by: Actor,
     action: Action,
 ) -> anyhow::Result<Option<CreatedEntity>> {
-    let outcome = Box::pin(replica.submit_catalog(None, catalog::Command { by, action })).await??;
+    let outcome = Box::pin(replica.submit_catalog(None, catalog::ActionRequest { by, action })).await??;
     let catalog::Outcome::Created(created) = outcome else { return Ok(None) };
     Ok(created.first().copied())
 }

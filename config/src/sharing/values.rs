@@ -8,8 +8,7 @@ use serde::{Deserialize, Serialize};
 use toml::{Table, Value};
 
 use super::{PUBLIC_SECTIONS, embedding, secret_source};
-use crate::extended::{GATEWAY_KEY, NO_GATEWAY};
-use crate::{ByteSize, ConfigError, ExtendedSettings, FailoverMode, Mail, PublicUrl, Settings, duration};
+use crate::{ByteSize, ConfigError, FailoverMode, Mail, NO_GATEWAY, PublicUrl, Settings, duration};
 
 /// Maximum total size of the values, including their files.
 pub(super) const TOTAL_BYTES_MAX: usize = 2 << 20;
@@ -29,6 +28,7 @@ const VIA_FULL_NODE: &str = "cluster.payments.via_full_node";
 const WALLETS_ELSEWHERE: &str = "cluster.wallets.elsewhere";
 /// The keys that only a confined box office uses. Their values follow from the other settings.
 const DERIVED_KEYS: [&str; 2] = [VIA_FULL_NODE, WALLETS_ELSEWHERE];
+const GATEWAY_KEY: &str = "cluster.payments.gateway";
 const MAIL_SERVERS: &str = "cluster.mail.servers";
 
 /// Error returned for a cluster setting that cannot be used. It quotes no secret.
@@ -159,8 +159,7 @@ impl SharedSettings {
     #[must_use]
     pub fn is_default(&self, key: &str) -> bool {
         self.0.get(key).is_none_or(|value| {
-            value.as_array().is_some_and(Vec::is_empty)
-                || parse_one(key, value) == Ok((Settings::default(), ExtendedSettings::default()))
+            value.as_array().is_some_and(Vec::is_empty) || parse_one(key, value) == Ok(Settings::default())
         })
     }
 
@@ -275,15 +274,10 @@ impl SharedSettings {
     ///
     /// # Errors
     /// For the first invalid value or violated rule.
-    pub fn resolve(
-        &self,
-        node: &Settings,
-        extended: &ExtendedSettings,
-        directory: &Path,
-    ) -> Result<(Settings, ExtendedSettings), InvalidSetting> {
-        let (parsed, parsed_extended) =
+    pub fn resolve(&self, node: &Settings, directory: &Path) -> Result<Settings, InvalidSetting> {
+        let parsed =
             self.parse(node.node.group, node.node.region.as_str(), node.http.public_url.as_ref(), directory)?;
-        Ok((Settings { cluster: parsed.cluster, ..node.clone() }, extended.with_cluster_of(&parsed_extended)))
+        Ok(Settings { cluster: parsed.cluster, ..node.clone() })
     }
 
     fn parse(
@@ -292,7 +286,7 @@ impl SharedSettings {
         region: &str,
         public_url: Option<&PublicUrl>,
         directory: &Path,
-    ) -> Result<(Settings, ExtendedSettings), InvalidSetting> {
+    ) -> Result<Settings, InvalidSetting> {
         let mut values = BTreeMap::from([("node.region".to_owned(), Value::from(region))]);
         if group == FailoverMode::Solo {
             values.insert("node.group".to_owned(), Value::from("solo"));
@@ -303,7 +297,7 @@ impl SharedSettings {
         );
         loop {
             let lines: Vec<String> = values.iter().map(|(key, value)| format!("{key} = {value}")).collect();
-            let error = match Settings::parse_extended(&lines.join("\n"), "") {
+            let error = match Settings::parse(&lines.join("\n"), "") {
                 Ok(parsed) => return Ok(parsed),
                 Err(error) => InvalidSetting::from(error),
             };
@@ -382,8 +376,8 @@ fn check_key(key: &str) -> Result<(), InvalidSetting> {
     Err(InvalidSetting::new(key, detail))
 }
 
-fn parse_one(key: &str, value: &Value) -> Result<(Settings, ExtendedSettings), InvalidSetting> {
-    Ok(Settings::parse_extended(&format!("{key} = {value}"), "")?)
+fn parse_one(key: &str, value: &Value) -> Result<Settings, InvalidSetting> {
+    Ok(Settings::parse(&format!("{key} = {value}"), "")?)
 }
 
 /// Removes a key, a section, or a field of an array's elements. Returns whether there was one.

@@ -27,6 +27,16 @@ pub(crate) fn expand_derive(parsed: &ParsedType) -> TokenStream {
             }
         }
     });
+    let prefixed = parsed.records.iter().filter(|record| record.is_prefixed);
+    let prefixed: Vec<&Ident> = prefixed.filter_map(|record| record.variant.as_ref()).collect();
+    let is_prefixed = (!prefixed.is_empty()).then(|| {
+        quote! {
+            #[inline]
+            fn is_prefixed(&self) -> bool {
+                matches!(self, #(Self::#prefixed { .. })|*)
+            }
+        }
+    });
     let test = format_ident!("golden_bytes_of_{ident}");
     quote! {
         #[automatically_derived]
@@ -36,6 +46,8 @@ pub(crate) fn expand_derive(parsed: &ParsedType) -> TokenStream {
             }
 
             #variant_name
+
+            #is_prefixed
         }
 
         #[automatically_derived]

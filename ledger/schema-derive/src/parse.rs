@@ -22,6 +22,7 @@ pub(crate) struct ParsedRecord {
     /// The serialized name.
     pub(crate) name: String,
     pub(crate) since: u16,
+    pub(crate) is_prefixed: bool,
     pub(crate) style: FieldStyle,
     pub(crate) fields: Vec<Field>,
 }
@@ -51,6 +52,7 @@ struct Attributes {
     level: Option<Path>,
     rename: Option<String>,
     has_default: bool,
+    is_prefixed: bool,
     is_transparent: bool,
     into: Option<syn::Type>,
 }
@@ -77,7 +79,8 @@ impl ParsedType {
 impl ParsedRecord {
     fn parse(ident: &Ident, is_variant: bool, attributes: &[Attribute], fields: &Fields) -> Result<Self> {
         let error = |problem: &str| Error::new(ident.span(), format!("`{ident}` {problem}"));
-        let attributes = Attributes::parse(attributes, &["since", "fields"])?;
+        let allowed: &[_] = if is_variant { &["since", "fields", "prefixed"] } else { &["since", "fields"] };
+        let attributes = Attributes::parse(attributes, allowed)?;
         let since = attributes.since.ok_or_else(|| error("needs a feature level: `#[stored(since = N)]`"))?;
         let style = match fields {
             Fields::Unit => FieldStyle::Unit,
@@ -106,7 +109,8 @@ impl ParsedRecord {
             parsed.push(field);
         }
         let name = attributes.rename.unwrap_or_else(|| ident.unraw().to_string());
-        Ok(Self { variant: is_variant.then(|| ident.clone()), name, since, style, fields: parsed })
+        let variant = is_variant.then(|| ident.clone());
+        Ok(Self { variant, name, since, is_prefixed: attributes.is_prefixed, style, fields: parsed })
     }
 }
 
@@ -151,13 +155,14 @@ impl Attributes {
                     }
                     (false, "since") => found.since = Some(number()?.base10_parse()?),
                     (false, "fields") => found.fields = Some(number()?.base10_parse()?),
+                    (false, "prefixed") => found.is_prefixed = true,
                     (false, "level") => found.level = Some(meta.value()?.parse()?),
                     // A custom default would differ from the value that serialization omits.
                     (true, "default") if !meta.input.peek(Token![=]) => found.has_default = true,
                     (true, "rename") => found.rename = Some(text()?.value()),
                     (true, "transparent") => found.is_transparent = true,
                     (true, "into") => found.into = Some(text()?.parse()?),
-                    (true, "alias" | "try_from") => drop(text()?),
+                    (true, "alias" | "try_from" | "deserialize_with") => drop(text()?),
                     _ => {
                         return Err(meta.error(format!("a stored type does not support this use of `{key}`")));
                     }

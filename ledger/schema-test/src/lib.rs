@@ -29,8 +29,8 @@ use marquee_schema::Stored;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-pub use self::sample::random;
 use self::sample::{SampleSelector, Sampler};
+pub use self::sample::{random, variant_names};
 
 /// Compares the bytes and feature levels of `T` with its lines in the file at `path`.
 ///

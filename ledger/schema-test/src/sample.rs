@@ -25,6 +25,15 @@ pub fn random<T: DeserializeOwned>(seed: u64, words: &'static [&'static str]) ->
     value.unwrap_or_else(|| panic!("seed {seed} produced no valid {}", std::any::type_name::<T>()))
 }
 
+/// The names of the variants of the enum `T`.
+#[must_use]
+pub fn variant_names<T: DeserializeOwned>() -> &'static [&'static str] {
+    let mut sampler = Sampler::default();
+    // The shape is known even if the first variant cannot be sampled.
+    let _sample = T::deserialize(&mut sampler);
+    sampler.shape.variants
+}
+
 /// Selects one sample of the outermost type.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct SampleSelector {

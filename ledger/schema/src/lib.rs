@@ -27,10 +27,12 @@
 //! | `fields = N` | every struct and enum variant, except unit and newtype ones | The number of original fields. They are always written. This number never changes. |
 //! | `since = N` | every field after the original ones | The feature level that a value needs unless the field has its default. The field also needs `#[serde(default)]`, `Default` and `PartialEq`. |
 //! | `level = function` | any field | A `fn(&Field) -> Level` for a field in which only some values need a higher feature level. |
+//! | `prefixed` | some variants of commands, outcomes and refusals | Feature levels 13 to 22 introduced the variant behind a prefix byte; see `marquee_ledger::codec`. New variants have none. |
 //!
 //! A missing `since` is a compile error, and so is a field whose type is not `Stored`. The derive supports the serde
-//! attributes `default`, `rename`, `alias`, `transparent`, `try_from` and `into`, and rejects all others.
+//! attributes `default`, `rename`, `alias`, `transparent`, `try_from`, `into` and `deserialize_with`, and rejects all others.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::SocketAddr;
@@ -39,7 +41,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 pub use marquee_schema_derive::Stored;
-use serde::{Deserialize, Serialize};
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize};
 
 /// A feature level: the version of the rules by which a Raft group writes and applies its log.
 ///
@@ -73,6 +76,11 @@ pub trait Stored {
     /// The name of this variant in the source code, for metrics. It is empty for other types than derived enums.
     fn variant_name(&self) -> &'static str {
         ""
+    }
+
+    /// Whether this is a variant with `#[stored(prefixed)]`. Only codecs need to know.
+    fn is_prefixed(&self) -> bool {
+        false
     }
 }
 
@@ -114,6 +122,10 @@ impl<T: Stored, E: Stored> Stored for Result<T, E> {
     fn required_level(&self) -> Level {
         self.as_ref().map_or_else(E::required_level, T::required_level)
     }
+
+    fn is_prefixed(&self) -> bool {
+        self.as_ref().map_or_else(E::is_prefixed, T::is_prefixed)
+    }
 }
 
 impl<A: Stored, B: Stored> Stored for (A, B) {
@@ -134,53 +146,19 @@ impl<T: Stored> Stored for Arc<T> {
     }
 }
 
-/// A type that has all values of a released, exhaustive type, and can gain more.
-pub trait Extends: Sized {
-    /// The released type.
-    type Base;
-
-    /// Wraps a released value.
-    fn from_base(base: Self::Base) -> Self;
-
-    /// Unwraps a released value.
-    ///
-    /// # Errors
-    /// Returns `self` if the released type cannot represent it.
-    fn into_base(self) -> Result<Self::Base, Self>;
-}
-
-impl<T: Extends, E: Extends> Extends for Result<T, E> {
-    type Base = Result<T::Base, E::Base>;
-
-    fn from_base(base: Self::Base) -> Self {
-        base.map(T::from_base).map_err(E::from_base)
+/// Deserializes the field through which an enum contains itself, and rejects another such field within it. Without
+/// this limit, a deeply nested value from another node would overflow the stack.
+///
+/// # Errors
+/// If the value is malformed or nested too deeply.
+pub fn unnested<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<T, D::Error> {
+    thread_local!(static IS_INSIDE: Cell<bool> = const { Cell::new(false) });
+    if IS_INSIDE.replace(true) {
+        return Err(D::Error::custom("the value is nested too deeply"));
     }
-
-    fn into_base(self) -> Result<Self::Base, Self> {
-        match self {
-            Ok(outcome) => outcome.into_base().map(Ok).map_err(Ok),
-            Err(refusal) => refusal.into_base().map(Err).map_err(Err),
-        }
-    }
-}
-
-/// Implements [`Extends`] for enums whose variant `Base` holds the released type.
-#[macro_export]
-macro_rules! extends {
-    ($($extended:ty: $base:ty),+) => {$(
-        impl $crate::Extends for $extended {
-            type Base = $base;
-
-            fn from_base(base: $base) -> Self {
-                Self::Base(base)
-            }
-
-            #[allow(irrefutable_let_patterns, reason = "the enum may have no other variant yet")]
-            fn into_base(self) -> Result<$base, Self> {
-                if let Self::Base(base) = self { Ok(base) } else { Err(self) }
-            }
-        }
-    )+};
+    let value = T::deserialize(deserializer);
+    IS_INSIDE.set(false);
+    value
 }
 
 /// Called by derived code to decide whether a value uses an added field.

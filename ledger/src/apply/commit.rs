@@ -33,7 +33,6 @@ impl ApplyError {
     pub(super) fn into_fatal(self, order: OrderId) -> FatalError {
         match self {
             Self::Refused(refusal) => FatalError::contradiction(format!("{order}: {refusal}")),
-            Self::Extended(refusal) => FatalError::contradiction(format!("{order}: {refusal}")),
             Self::Broken(error) => error,
         }
     }

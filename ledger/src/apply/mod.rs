@@ -54,9 +54,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use marquee_schema::{Extends, Level};
+use marquee_schema::Level;
 use redb::WriteTransaction;
-use serde::Serialize;
 
 use self::after_sales::history::Cause;
 pub use self::holds::hold_preview::HoldPreview;
@@ -67,9 +66,9 @@ use self::performances::stock;
 use crate::cache::LedgerCache;
 use crate::category_counts::SeatCounter;
 use crate::change::Change;
-use crate::command::{Answer, Cancellation, Command, Outcome, Request, RequestKey, Secret};
+use crate::codec::{self, AsLogged};
+use crate::command::{Answer, Cancellation, Command, Outcome, Request, Secret};
 use crate::error::FatalError;
-use crate::extended::{ExtendedAnswer, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use crate::history::Actor;
 use crate::ids::{CardId, PerformanceId};
 use crate::journal::{ChainLink, Journal, KeyLookup, hash_command};
@@ -79,7 +78,6 @@ use crate::log_position::LogPosition;
 use crate::migration::{ChangeTracker, MigrationAction, MigrationState};
 use crate::placement::OrderPlacement;
 use crate::pricing::PricingRefusal;
-use crate::record;
 use crate::refusal::Refusal;
 use crate::rules::Prohibition;
 use crate::sources::{SourceChanges, SourceTables};
@@ -176,16 +174,11 @@ struct IdCounters {
 /// Reason for an early return from a command: a rejection or a fatal error.
 enum ApplyError {
     Refused(Refusal),
-    /// Only the handler of an [`ExtendedCommand`] may return this.
-    Extended(ExtendedRefusal),
     Broken(FatalError),
 }
 
 /// Result of a command handler.
 type CommandResult = Result<Outcome, ApplyError>;
-
-/// Result of an [`ExtendedCommand`]'s handler. Both `?` and `Ok(Err(_))` can return a refusal.
-type ExtendedCommandResult = Result<ExtendedResult, ApplyError>;
 
 impl Ledger {
     /// Creates a ledger whose tables are in `namespace`. Call [`open`](Self::open) before use.
@@ -353,60 +346,23 @@ impl LedgerEntry<'_> {
     /// Fails on a storage error or inconsistent records. See the module's invariant for how to recover.
     pub fn apply(&mut self, request: &Request) -> Result<Answer, FatalError> {
         let Request { key, command } = request;
-        let is_owned = self.owns_command_venues(command);
-        let answer = self.apply_once(*key, command, command.partition(), is_owned, |entry| {
-            Ok(Ok(ExtendedOutcome::Base(entry.dispatch_command(command)?)))
-        })?;
-        // Only an extended command can have stored an extended result under this key.
-        Ok(answer.into_base().unwrap_or(Answer { index: self.at.index, result: Err(Refusal::KeyReused) }))
-    }
-
-    /// Like [`apply`](Self::apply), with which it shares idempotency keys.
-    ///
-    /// # Errors
-    /// See [`apply`](Self::apply).
-    pub fn apply_extended(
-        &mut self,
-        key: Option<RequestKey>,
-        command: &ExtendedCommand,
-    ) -> Result<ExtendedAnswer, FatalError> {
-        let venue = command.partition();
-        let is_owned = venue.is_none_or(|venue| self.memory.sells_venue(venue));
-        self.apply_once(key, command, venue, is_owned, |entry| entry.dispatch_extended(command))
-    }
-
-    /// Runs `handler` and journals its result, unless the key is known or the group does not own the command's venues.
-    fn apply_once(
-        &mut self,
-        key: Option<RequestKey>,
-        command: &impl Serialize,
-        venue: Option<u32>,
-        is_owned: bool,
-        handler: impl FnOnce(&mut Self) -> ExtendedCommandResult,
-    ) -> Result<ExtendedAnswer, FatalError> {
         let index = self.at.index;
-        let refuse = |refusal| Ok(ExtendedAnswer::from_base(Answer { index, result: Err(refusal) }));
         if let Some(key) = key {
-            match self.journal.find(self.state, key)? {
+            match self.journal.find(self.state, *key)? {
                 KeyLookup::Nothing => {}
                 KeyLookup::Answered { index, answer } => {
-                    let result = match record::is_extension(&answer) {
-                        true => record::decode_extension(&answer)?,
-                        false => ExtendedResult::from_base(record::decode_without_checksum(&answer)?),
-                    };
-                    return Ok(ExtendedAnswer { index, result });
+                    return Ok(Answer { index, result: codec::decode_result(&answer)? });
                 }
-                KeyLookup::Reused => return refuse(Refusal::KeyReused),
+                KeyLookup::Reused => return Ok(Answer { index, result: Err(Refusal::KeyReused) }),
             }
         }
-        if !is_owned {
-            return refuse(Refusal::Moved);
+        if !self.owns_command_venues(command) {
+            return Ok(Answer { index, result: Err(Refusal::Moved) });
         }
         self.released_claims.clear();
-        let result = match handler(self) {
-            Ok(result) => result,
-            Err(ApplyError::Refused(refusal)) => ExtendedResult::from_base(Err(refusal)),
-            Err(ApplyError::Extended(refusal)) => Err(refusal),
+        let result = match self.dispatch_command(command) {
+            Ok(outcome) => Ok(outcome),
+            Err(ApplyError::Refused(refusal)) => Err(refusal),
             Err(ApplyError::Broken(broken)) => return Err(broken),
         };
         if !self.package_changes.is_empty() {
@@ -418,19 +374,20 @@ impl LedgerEntry<'_> {
         if !self.waitlisted.is_empty() {
             self.offer_freed_seats()?;
         }
-        let (is_refused, base) = (result.is_err(), result.into_base());
-        let encoded = || base.as_ref().map_or_else(record::encode_extension, record::encode_without_checksum);
-        match key {
+        match (key, &result) {
             // The client will repeat the request with a pass and the same key.
-            Some(_) if matches!(base, Ok(Err(Refusal::PassRequired))) => {}
-            Some(_) if matches!(base, Ok(Err(Refusal::Waitlist(WaitlistRefusal::OffersPending)))) => {}
-            Some(key) => self.journal.record(key, venue.unwrap_or(0), &encoded()),
+            (Some(_), Err(Refusal::PassRequired | Refusal::Waitlist(WaitlistRefusal::OffersPending))) => {}
+            (Some(key), _) => {
+                self.journal.record(*key, command.partition().unwrap_or(0), &codec::encode_result(&result));
+            }
             // A rejected command without a key changed nothing and cannot be looked up, so it is not
             // journaled.
-            None if is_refused => {}
-            None => self.journal.record_unkeyed(hash_command(command), &encoded()),
+            (None, Err(_)) => {}
+            (None, Ok(_)) => {
+                self.journal.record_unkeyed(hash_command(&AsLogged(command)), &codec::encode_result(&result));
+            }
         }
-        Ok(ExtendedAnswer { index, result: base.map_or_else(|extended| extended, ExtendedResult::from_base) })
+        Ok(Answer { index, result })
     }
 
     /// Writes the entry's buffered state and journal record, and appends its change events to `changes`.
@@ -496,7 +453,7 @@ impl LedgerEntry<'_> {
             Command::Reprice(request) => self.reprice_hold(request, None),
             Command::ExpireHolds { limit } => self.expire_holds(*limit),
             Command::PlaceOrder(_) | Command::Buy { .. } | Command::WithPass { purchase: Some(_), .. } => {
-                self.place_order(&OrderPlacement::from_base_command(command).ok_or(Refusal::UnknownHold)?)
+                self.place_order(&OrderPlacement::from_command(command).ok_or(Refusal::UnknownHold)?)
             }
             Command::IssueComps(request) => self.issue_comps(request),
             Command::SettlePayment { order, result } => self.settle_payment(*order, result),
@@ -551,91 +508,69 @@ impl LedgerEntry<'_> {
             Command::Office(office, act) => self.apply_office_command(*office, act),
             Command::AwaitTurn { order } => self.extend_hold_for_payment(*order),
             Command::NoteComing { order } => self.confirm_attendance(*order),
-        }
-    }
-
-    fn dispatch_extended(&mut self, command: &ExtendedCommand) -> ExtendedCommandResult {
-        let from_base = |outcome: Outcome| ExtendedResult::from_base(Ok(outcome));
-        match command {
-            ExtendedCommand::WithCreator { office, command, creator, team_version } => {
+            Command::WithCreator { office, command, creator, team_version } => {
                 self.enroll_with_creator(*office, command, *creator, *team_version)
             }
-            ExtendedCommand::Card(command) => self.apply_card_command(command),
-            ExtendedCommand::RefundToCredit { source, secret } => {
-                self.refund_to_credit(source, *secret).map(from_base)
+            Command::Card(command) => self.apply_card_command(command),
+            Command::RefundToCredit { source, secret } => self.refund_to_credit(source, *secret),
+            Command::Statement(command) => self.apply_statement(command),
+            Command::PauseSales { venue, lost_since_ms } => self.record_divergence(*venue, *lost_since_ms),
+            Command::RecordSellers { venue, venue_owner, events } => {
+                self.record_sellers(*venue, *venue_owner, events)
             }
-            ExtendedCommand::Statement(command) => self.apply_statement(command),
-            ExtendedCommand::PauseSales { venue, lost_since_ms } => {
-                self.record_divergence(*venue, *lost_since_ms).map(from_base)
-            }
-            ExtendedCommand::RecordSellers { venue, venue_owner, events } => {
-                self.record_sellers(*venue, *venue_owner, events).map(from_base)
-            }
-            ExtendedCommand::WithCampaign { command, campaign } => {
-                let Some(mut placement) = OrderPlacement::from_base_command(command) else {
-                    return Ok(Err(ExtendedRefusal::UnexpectedCampaign));
+            Command::WithCampaign { command, campaign } => {
+                let Some(mut placement) = OrderPlacement::from_command(command) else {
+                    return Err(Refusal::UnexpectedCampaign.into());
                 };
                 placement.campaign = Some(campaign.clone());
-                self.place_order(&placement).map(from_base)
+                self.place_order(&placement)
             }
-            ExtendedCommand::WithContact { command, contact } => {
-                self.apply_with_contact(command, None, contact).map(from_base)
+            Command::WithContact { command, contact } => self.apply_with_contact(command, None, contact),
+            Command::WithCustomer { command, customer, contact } => {
+                self.apply_with_contact(command, Some(*customer), contact)
             }
-            ExtendedCommand::WithCustomer { command, customer, contact } => {
-                self.apply_with_contact(command, Some(*customer), contact).map(from_base)
+            Command::Customer(command) => self.apply_customer_command(command).map(Outcome::Customer),
+            Command::ChangeAccountEmail(change) => self.change_account_email(change).map(Outcome::Customer),
+            Command::CorrectContact(correction) => self.correct_contact(correction),
+            Command::Order(placement) => self.place_order(placement),
+            Command::JoinHolds { holds, extend } => self.join_holds(holds, *extend),
+            Command::OrderHolds(request) => self.order_holds(request),
+            Command::AddGuests(addition) => self.add_guests(addition),
+            Command::IssuePaymentLink(request) => self.issue_payment_link(request),
+            Command::RecordPayment(payment) => self.record_dated_payment(payment),
+            Command::ReversePayment(reversal) => self.reverse_payment(reversal),
+            Command::MarkRefundsPaid(payment) => self.mark_refunds_paid(payment),
+            Command::TradeAtTill(request) => self.trade_at_till(request),
+            Command::SettleAtTill(settlement) => self.settle_at_till(settlement),
+            Command::CorrectAnswers(correction) => self.correct_answers(correction),
+            Command::NameTickets(change) => self.name_tickets(change),
+            Command::MoveSubscriber(request) => self.move_subscriber(request),
+            Command::TransferTickets(transfer) => self.transfer_for_holder(transfer),
+            Command::Invoice(request) => self.request_invoice(request),
+            Command::Recovery(command) => self.apply_recovery(command),
+            Command::AdoptPurchase { venue, orders, record, rows } => {
+                self.adopt_purchase(*venue, orders, record.as_deref(), rows)
             }
-            ExtendedCommand::Customer(command) => {
-                self.apply_customer_command(command).map(ExtendedOutcome::Customer).map(Ok)
+            Command::ImportOrders(batch) => self.import_orders(batch),
+            Command::UndoImport { import, by } => self.undo_import(*import, *by),
+            Command::DecideMove { venue, epoch, decision } => self.decide_move(*venue, *epoch, *decision),
+            Command::OfferCards { performance, product } => self.offer_cards(*performance, product),
+            Command::HoldCards(request) => self.hold_cards(request),
+            Command::Package(command) => self.apply_package_command(command),
+            Command::EditCode(edit) => self.edit_code(edit),
+            Command::LimitQuantities { performance, limits } => self.limit_quantities(*performance, limits),
+            Command::SetCapacity(change) => self.set_capacity(change),
+            Command::Refund(command) => self.apply_refund_command(command),
+            Command::RemoveSandboxSales(step) => self.remove_sandbox_sales(step),
+            Command::Discarded(command) => self.apply_discarded(command),
+            Command::Merge { venue, step } => self.apply_merge_step(*venue, step),
+            Command::ResizeHold(resize) => self.reprice_hold(&resize.repricing, Some(&resize.areas)),
+            Command::CloseSellerPeriod(closing) => self.close_seller_period(closing),
+            Command::ReportOpenCards { branch, allotment, open, decided } => {
+                self.record_open_cards(*branch, *allotment, open, *decided)
             }
-            ExtendedCommand::ChangeAccountEmail(change) => {
-                self.change_account_email(change).map(ExtendedOutcome::Customer).map(Ok)
-            }
-            ExtendedCommand::CorrectContact(correction) => self.correct_contact(correction).map(from_base),
-            ExtendedCommand::Order(placement) => self.place_order(placement).map(from_base),
-            ExtendedCommand::JoinHolds { holds, extend } => self.join_holds(holds, *extend),
-            ExtendedCommand::OrderHolds(request) => self.order_holds(request),
-            ExtendedCommand::AddGuests(addition) => self.add_guests(addition),
-            ExtendedCommand::IssuePaymentLink(request) => self.issue_payment_link(request).map(from_base),
-            ExtendedCommand::RecordPayment(payment) => self.record_dated_payment(payment),
-            ExtendedCommand::ReversePayment(reversal) => self.reverse_payment(reversal),
-            ExtendedCommand::MarkRefundsPaid(payment) => self.mark_refunds_paid(payment).map(from_base),
-            ExtendedCommand::TradeAtTill(request) => self.trade_at_till(request),
-            ExtendedCommand::SettleAtTill(settlement) => self.settle_at_till(settlement).map(from_base),
-            ExtendedCommand::CorrectAnswers(correction) => self.correct_answers(correction),
-            ExtendedCommand::NameTickets(change) => self.name_tickets(change).map(from_base),
-            ExtendedCommand::MoveSubscriber(request) => self.move_subscriber(request).map(from_base),
-            ExtendedCommand::TransferTickets(transfer) => self.transfer_for_holder(transfer).map(from_base),
-            ExtendedCommand::Invoice(request) => self.request_invoice(request),
-            ExtendedCommand::Recovery(command) => self.apply_recovery(command).map(from_base),
-            ExtendedCommand::AdoptPurchase { venue, orders, record, rows } => {
-                self.adopt_purchase(*venue, orders, record.as_deref(), rows).map(from_base)
-            }
-            ExtendedCommand::ImportOrders(batch) => self.import_orders(batch),
-            ExtendedCommand::UndoImport { import, by } => self.undo_import(*import, *by),
-            ExtendedCommand::DecideMove { venue, epoch, decision } => {
-                self.decide_move(*venue, *epoch, *decision)
-            }
-            ExtendedCommand::OfferCards { performance, product } => self.offer_cards(*performance, product),
-            ExtendedCommand::HoldCards(request) => self.hold_cards(request).map(from_base),
-            ExtendedCommand::Package(command) => self.apply_package_command(command).map(Ok),
-            ExtendedCommand::EditCode(edit) => self.edit_code(edit).map(from_base),
-            ExtendedCommand::LimitQuantities { performance, limits } => {
-                self.limit_quantities(*performance, limits).map(from_base)
-            }
-            ExtendedCommand::SetCapacity(change) => self.set_capacity(change).map(from_base),
-            ExtendedCommand::Refund(command) => self.apply_refund_command(command).map(from_base),
-            ExtendedCommand::RemoveSandboxSales(step) => self.remove_sandbox_sales(step).map(from_base),
-            ExtendedCommand::Discarded(command) => self.apply_discarded(command),
-            ExtendedCommand::Merge { venue, step } => self.apply_merge_step(*venue, step).map(from_base),
-            ExtendedCommand::ResizeHold(resize) => {
-                self.reprice_hold(&resize.repricing, Some(&resize.areas)).map(from_base)
-            }
-            ExtendedCommand::CloseSellerPeriod(closing) => self.close_seller_period(closing),
-            ExtendedCommand::ReportOpenCards { branch, allotment, open, decided } => {
-                self.record_open_cards(*branch, *allotment, open, *decided).map(from_base)
-            }
-            ExtendedCommand::RecoverBranchSales(sales) => self.recover_branch_sales(sales).map(from_base),
-            ExtendedCommand::ReopenSales { venue } => self.reopen_sales(Some(*venue)).map(from_base),
+            Command::RecoverBranchSales(sales) => self.recover_branch_sales(sales),
+            Command::ReopenVenueSales { venue } => self.reopen_sales(Some(*venue)),
         }
     }
 
@@ -696,12 +631,6 @@ pub(crate) fn id_counter_from_memo(memo: &[u8]) -> Result<u64, FatalError> {
 impl From<Refusal> for ApplyError {
     fn from(refusal: Refusal) -> Self {
         Self::Refused(refusal)
-    }
-}
-
-impl From<ExtendedRefusal> for ApplyError {
-    fn from(refusal: ExtendedRefusal) -> Self {
-        Self::Extended(refusal)
     }
 }
 

@@ -10,7 +10,7 @@ use crate::ids::{AccountId, CardId, OrderId, OrganizationId};
 use crate::money::Currency;
 use crate::terms::PRICE_MAX;
 
-/// Arguments of [`ExtendedCommand::Card`](crate::ExtendedCommand::Card).
+/// Arguments of [`Command::Card`](crate::Command::Card).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
 pub struct CardCommand {
@@ -108,13 +108,13 @@ pub struct ImportedCard {
     pub terms: CardTerms,
 }
 
-/// The refund that [`ExtendedCommand::RefundToCredit`](crate::ExtendedCommand::RefundToCredit) pays into a new card.
+/// The refund that [`Command::RefundToCredit`](crate::Command::RefundToCredit) pays into a new card.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum CreditSource {
     /// Like [`Command::Cancel`](crate::Command::Cancel).
     #[stored(since = 20)]
     Cancellation(Cancellation),
-    /// Like [`ExtendedCommand::Refund`](crate::ExtendedCommand::Refund).
+    /// Like [`Command::Refund`](crate::Command::Refund).
     #[stored(since = 20)]
     Refund(RefundCommand),
 }

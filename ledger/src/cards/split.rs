@@ -19,7 +19,6 @@ use crate::apply::legacy::Steps;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::exchange::lines::set_amount;
-use crate::extended::ExtendedRefusal;
 use crate::hold::Hold;
 use crate::ids::{CardId, EventId, OrderId, PerformanceId};
 use crate::levels;
@@ -27,6 +26,7 @@ use crate::money::Currency;
 use crate::office::rows::OfficeRows;
 use crate::pricing::{LineKind, Pricing};
 use crate::read::Reader;
+use crate::refusal::Refusal;
 use crate::terms::Terms;
 
 /// The parts that cards pay of a sale. Amounts are in minor units.
@@ -81,8 +81,8 @@ impl<R: OfficeRows> CardRows<'_, R> {
         entered: &[CardCredential],
         items: &mut [SaleItem<'_>],
         rules: SplitRules,
-    ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
-        let refuse = |index, reason| Ok(Err(ExtendedRefusal::Card { index, reason }));
+    ) -> Result<Result<CardSplit, Refusal>, FatalError> {
+        let refuse = |index, reason| Ok(Err(Refusal::Card { index, reason }));
         if entered.len() > MAX_CARDS_PER_PAYMENT {
             return refuse(0, CardRefusal::TooMany);
         }
@@ -114,14 +114,14 @@ impl<R: OfficeRows> CardRows<'_, R> {
         terms: &[Terms],
         minimum_charge: i64,
         steps: Steps,
-    ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
+    ) -> Result<Result<CardSplit, Refusal>, FatalError> {
         let Some(first) = terms.first().filter(|_terms| !entered.is_empty()) else {
             return Ok(Ok(CardSplit { parts: Vec::new(), rest: holds.iter().map(Hold::amount_due).sum() }));
         };
         let mut items = Vec::with_capacity(holds.len());
         for (hold, terms) in holds.iter_mut().zip(terms) {
             let Some(pricing) = hold.pricing.as_deref_mut() else {
-                return Ok(Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::NotApplicable }));
+                return Ok(Err(Refusal::Card { index: 0, reason: CardRefusal::NotApplicable }));
             };
             items.push(SaleItem {
                 performance: hold.performance,
@@ -177,7 +177,7 @@ impl Reader<'_> {
         holds: &mut [Hold],
         minimum_charge: i64,
         now_ms: u64,
-    ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
+    ) -> Result<Result<CardSplit, Refusal>, FatalError> {
         self.quote_cards_at_level(entered, holds, minimum_charge, now_ms, levels::CARDS)
     }
 
@@ -192,9 +192,9 @@ impl Reader<'_> {
         minimum_charge: i64,
         now_ms: u64,
         level: Level,
-    ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
+    ) -> Result<Result<CardSplit, Refusal>, FatalError> {
         let Some(cards) = self.card_rows(now_ms)? else {
-            return Ok(Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::Unknown }));
+            return Ok(Err(Refusal::Card { index: 0, reason: CardRefusal::Unknown }));
         };
         let terms = self.terms_of_holds(holds)?;
         cards.split_holds(entered, holds, &terms, minimum_charge, Steps::at(level))

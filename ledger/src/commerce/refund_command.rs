@@ -8,7 +8,7 @@ use crate::ids::{AccountId, OrderId, TicketId};
 use crate::order::Order;
 use crate::rules::{Party, Prohibition};
 
-/// Arguments of [`ExtendedCommand::Refund`](crate::ExtendedCommand::Refund). Amounts are in minor units.
+/// Arguments of [`Command::Refund`](crate::Command::Refund). Amounts are in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum RefundCommand {
     /// Like [`Command::Cancel`](crate::Command::Cancel) by the seller, who retains the rest of the price.

@@ -15,7 +15,7 @@ use crate::order::{Order, RefundStatus};
 use crate::quote::Payout;
 use crate::rules::DisputeState;
 
-/// Arguments of [`ExtendedCommand::ReversePayment`](crate::ExtendedCommand::ReversePayment).
+/// Arguments of [`Command::ReversePayment`](crate::Command::ReversePayment).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
 pub struct PaymentReversal {
@@ -25,7 +25,7 @@ pub struct PaymentReversal {
     pub(crate) by: AccountId,
 }
 
-/// Arguments of [`ExtendedCommand::MarkRefundsPaid`](crate::ExtendedCommand::MarkRefundsPaid).
+/// Arguments of [`Command::MarkRefundsPaid`](crate::Command::MarkRefundsPaid).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 4)]
 pub struct RefundsPayment {
@@ -35,7 +35,7 @@ pub struct RefundsPayment {
     pub(crate) by: AccountId,
 }
 
-/// Arguments of [`ExtendedCommand::SettleAtTill`](crate::ExtendedCommand::SettleAtTill).
+/// Arguments of [`Command::SettleAtTill`](crate::Command::SettleAtTill).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 7)]
 pub struct TillSettlement {

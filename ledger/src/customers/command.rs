@@ -9,7 +9,7 @@ use crate::contact::ContactInput;
 use crate::contact_records::CustomerRecord;
 use crate::ids::{AccountId, CustomerId, OrderId, OrganizationId};
 
-/// Arguments of [`ExtendedCommand::Customer`](crate::ExtendedCommand::Customer).
+/// Arguments of [`Command::Customer`](crate::Command::Customer).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 4)]
 pub struct CustomerCommand {
@@ -129,7 +129,7 @@ pub struct EmailRequest {
     pub code: String,
 }
 
-/// Arguments of [`ExtendedCommand::ChangeAccountEmail`](crate::ExtendedCommand::ChangeAccountEmail).
+/// Arguments of [`Command::ChangeAccountEmail`](crate::Command::ChangeAccountEmail).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 6)]
 pub struct AccountEmailChange {

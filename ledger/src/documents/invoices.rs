@@ -4,8 +4,7 @@
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
-use super::{Document, DocumentCommand, DocumentNumber, DocumentRequest, InvoiceSettings, TaxDescription};
-use crate::command::Command;
+use super::{Document, DocumentNumber, DocumentRequest, InvoiceSettings, TaxDescription};
 use crate::commerce::Tender;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, OrganizationId};
@@ -118,11 +117,6 @@ impl InvoiceRequest {
     #[must_use]
     pub const fn new(mode: IssueMode, document: DocumentRequest, settings: InvoiceSettings) -> Self {
         Self { mode, document, settings, has_legal_name: true, is_in_eu: false, donation_note: String::new() }
-    }
-
-    pub(crate) fn fallback(&self) -> Option<Command> {
-        (self.mode != IssueMode::Reissue)
-            .then(|| Command::Document(DocumentCommand::Issue(Box::new(self.document.clone()))))
     }
 
     /// Returns the seller's wording for a document of `order`.

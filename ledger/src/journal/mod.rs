@@ -296,9 +296,9 @@ pub fn answer_at(
     table: &str,
     index: u64,
     key: Option<RequestKey>,
-    command: &impl Serialize,
+    command_hash: u128,
 ) -> Result<Option<Vec<u8>>, FatalError> {
-    let wanted = key.map_or_else(|| (None, hash_command(command)), |key| (Some(key.id), key.body));
+    let wanted = key.map_or((None, command_hash), |key| (Some(key.id), key.body));
     let table = state.open_table(table_definition(table))?;
     let (first, last) = (chunk_key(index, 0), chunk_key(index, u32::MAX));
     for chunk in table.range::<&ChunkKey>(&first..=&last)? {

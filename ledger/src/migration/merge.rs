@@ -53,7 +53,7 @@ pub enum MergeStep {
     /// the seller releases them, because buyers may have tickets for them.
     #[stored(since = 20)]
     EndClaims,
-    /// Changes nothing, but is refused with [`OrdersClash`](crate::ExtendedRefusal::OrdersClash) if some orders of a new
+    /// Changes nothing, but is refused with [`OrdersClash`](crate::Refusal::OrdersClash) if some orders of a new
     /// purchase cannot be adopted.
     #[stored(since = 21, fields = 2)]
     CheckOrders {

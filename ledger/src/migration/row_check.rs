@@ -3,18 +3,16 @@
 
 use super::{RowBatch, RowKey, TableKind, decode_for_venue, venue_from_key};
 use crate::change::OutboxTask;
-use crate::command::Outcome;
 use crate::compiled_layout::validate_layout;
 use crate::error::FatalError;
-use crate::extended::ExtendedResult;
 use crate::gateway_calls::GatewayCall;
 use crate::hold::Hold;
 use crate::office::rows::{check_record, has_id_as_item};
 use crate::order::Order;
-use crate::record;
 use crate::refusal::Refusal;
 use crate::sales_totals::SalesTotals;
 use crate::tables::{InventoryCounts, KillRecord, PerformanceRecord, SeatBlock, split_pair};
+use crate::{codec, record};
 
 /// The most price categories that a layout can have.
 const CATEGORIES_MAX: u16 = 256;
@@ -31,7 +29,7 @@ pub fn check_untrusted_batch(venue: u32, batch: &RowBatch) -> Result<(), String>
             .map_err(|fault| format!("a row of the table {:?} is invalid: {fault}", row.name.shelf))?;
     }
     for stored in &batch.answers {
-        decode_for_venue(venue, || check_answer(&stored.answer.0))
+        decode_for_venue(venue, || codec::decode_result(&stored.answer.0).map(drop))
             .map_err(|fault| format!("a stored response is invalid: {fault}"))?;
     }
     Ok(())
@@ -73,13 +71,5 @@ fn check_row(venue: u32, name: &RowKey, bytes: &[u8]) -> Result<(), FatalError> 
             }
             check_record(kind, bytes)
         }
-    }
-}
-
-fn check_answer(bytes: &[u8]) -> Result<(), FatalError> {
-    if record::is_extension(bytes) {
-        record::decode_extension::<ExtendedResult>(bytes).map(drop)
-    } else {
-        record::decode_without_checksum::<Result<Outcome, Refusal>>(bytes).map(drop)
     }
 }

@@ -21,7 +21,7 @@ use crate::pricing::OrderLine;
 use crate::purchase::TillPayment;
 use crate::read::Reader;
 
-/// Arguments of [`ExtendedCommand::TradeAtTill`](crate::ExtendedCommand::TradeAtTill).
+/// Arguments of [`Command::TradeAtTill`](crate::Command::TradeAtTill).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 9)]
 pub struct TillBasket {

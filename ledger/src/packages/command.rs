@@ -5,11 +5,11 @@ use serde::Deserialize;
 
 use super::{AddedDateRequest, PackageDefinition, Subscriber};
 use crate::command::{Holder, Secret, Selection};
-use crate::extended::ExtendedRefusal;
 use crate::ids::{OrderId, OrganizationId, PackageId, PerformanceId, RenewalId};
+use crate::refusal::Refusal;
 use crate::waiting_room::RoomPass;
 
-/// Arguments of [`ExtendedCommand::Package`](crate::ExtendedCommand::Package).
+/// Arguments of [`Command::Package`](crate::Command::Package).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 2)]
 pub struct PackageCommand {
@@ -188,7 +188,7 @@ impl PackageHoldRequest {
     }
 }
 
-impl From<PackageRefusal> for ExtendedRefusal {
+impl From<PackageRefusal> for Refusal {
     fn from(refusal: PackageRefusal) -> Self {
         Self::Package(refusal)
     }

@@ -6,7 +6,6 @@ use super::{
 use crate::apply::legacy::Steps;
 use crate::basket::{BasketRefusal, MAX_TICKETS};
 use crate::command::{PricedSeat, SeatOrArea};
-use crate::extended::ExtendedRefusal;
 use crate::ids::{HallId, PerformanceId};
 use crate::office::counter_pricing::{PricedSale, at_configured_price};
 use crate::pricing::{Basket, SaleKind, split_price};
@@ -136,15 +135,15 @@ impl Package {
         kind: SaleKind,
         now_ms: u64,
         steps: Steps,
-    ) -> Result<PricedSet, ExtendedRefusal> {
+    ) -> Result<PricedSet, Refusal> {
         let mut dates = Vec::new();
         for (performance, seats) in chosen {
-            let date = self.find_date(remaining, *performance).map_err(ExtendedRefusal::Base)?;
+            let date = self.find_date(remaining, *performance)?;
             let with_price = |seat: &PricedSeat| {
                 Some((seat.place, self.price_index(date, seat.category, seat.concession)?))
             };
             let seats: Option<Vec<(SeatOrArea, usize)>> = seats.iter().map(with_price).collect();
-            dates.push((date, seats.ok_or(ExtendedRefusal::Base(Refusal::UnknownPrice))?));
+            dates.push((date, seats.ok_or(Refusal::UnknownPrice)?));
         }
         self.check_complete(&dates)?;
         if self.is_series() {
@@ -152,10 +151,10 @@ impl Package {
             dates = remaining.iter().map(|date| (date, dates[0].1.clone())).collect();
         }
         if dates.iter().map(|(_date, seats)| seats.len()).sum::<usize>() > MAX_TICKETS {
-            return Err(ExtendedRefusal::Basket(BasketRefusal::TooManyTickets));
+            return Err(Refusal::Basket(BasketRefusal::TooManyTickets));
         }
         let basket = Basket { at_ms: now_ms, kind, ..Basket::default() };
-        self.price_dates(&dates, &basket, steps).map_err(ExtendedRefusal::Base)
+        self.price_dates(&dates, &basket, steps)
     }
 
     pub(crate) fn find_date<'d>(

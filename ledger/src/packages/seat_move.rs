@@ -23,7 +23,7 @@ use crate::tables::{self, IdKey, PerformanceRecord};
 /// The gateway name of the orders that a seat move creates. They have no payment of their own.
 pub(crate) const SEAT_MOVE_GATEWAY: &str = "seat_move";
 
-/// Arguments of [`ExtendedCommand::MoveSubscriber`](crate::ExtendedCommand::MoveSubscriber).
+/// Arguments of [`Command::MoveSubscriber`](crate::Command::MoveSubscriber).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 3)]
 pub struct SeatMoveRequest {
@@ -77,7 +77,8 @@ pub enum SeatMoveRefusal {
         /// The tickets' performance.
         performance: PerformanceId,
         /// The refusal that an exchange of these tickets would get.
-        reason: Refusal,
+        #[serde(deserialize_with = "marquee_schema::unnested")]
+        reason: Box<Refusal>,
     },
 }
 

@@ -9,10 +9,7 @@ use marquee_ledger::order::RefundId;
 use marquee_ledger::pricing::{Fee, FeeScope, LineRefund, Percent, SalesRules, Tax, TaxRounding};
 use marquee_ledger::purchase::{PurchasePart, TillMethod, TillPayment};
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{
-    AccountId, Command, ExtendedCommand, ExtendedRefusal, Level, OrderId, OrganizationId, Outcome, Refusal,
-    VenueId, levels,
-};
+use marquee_ledger::{AccountId, Command, Level, OrderId, OrganizationId, Outcome, Refusal, VenueId, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger, VENUE};
 
@@ -190,7 +187,7 @@ fn each_seller_closes_its_own_periods_after_the_shared_ones() {
         let (venue, time_zone) = (VenueId::from_parts(0, VENUE, 0), "UTC".to_owned());
         let period = PeriodClosing { venue, last_entry, until_ms: 0, time_zone, by: AccountId(1) };
         let closing = stage.read(|ledger| ledger.prepare_closing(period, guest)).unwrap();
-        let result = stage.apply_extended(None, &ExtendedCommand::CloseSellerPeriod(Box::new(closing)));
+        let result = stage.submit(None, &Command::CloseSellerPeriod(Box::new(closing)));
         assert_eq!(result.is_ok(), is_open, "{guest:?} through {last_entry}: {result:?}");
     }
     let ranges = |guest| -> Vec<(u64, u64)> {
@@ -201,12 +198,12 @@ fn each_seller_closes_its_own_periods_after_the_shared_ones() {
     assert_eq!(ranges(first), [(4, 4), (2, 3), (1, 1)]);
     assert_eq!(ranges(second), [(2, 2), (1, 1)]);
     assert_eq!(ranges(third), [(1, 1)]);
-    for (performances, refusal) in [(20_001, Some(ExtendedRefusal::PeriodTooLong)), (20_000, None)] {
+    for (performances, refusal) in [(20_001, Some(Refusal::PeriodTooLong)), (20_000, None)] {
         let (venue, time_zone) = (VenueId::from_parts(0, VENUE, 0), "UTC".to_owned());
         let period = PeriodClosing { venue, last_entry: 4, until_ms: 0, time_zone, by: AccountId(1) };
         let mut closing = stage.read(|ledger| ledger.prepare_closing(period, third)).unwrap();
         closing.starts = vec![(PERFORMANCE, START_MS); performances];
-        let result = stage.apply_extended(None, &ExtendedCommand::CloseSellerPeriod(Box::new(closing)));
+        let result = stage.submit(None, &Command::CloseSellerPeriod(Box::new(closing)));
         assert_eq!(result.err(), refusal);
     }
     assert_eq!(numbers(&stage, 0, u64::MAX), [1, 2, 3, 4]);

@@ -17,9 +17,7 @@ use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, OrderStatus, RefundId}
 use marquee_ledger::pricing::{PayLater, SalesRules};
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{
-    AccountId, Change, Command, ExtendedCommand, ExtendedRefusal, Order, OrderId, Outcome, Refusal, levels,
-};
+use marquee_ledger::{AccountId, Change, Command, Order, OrderId, Outcome, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, SHOW_START_MS, START_MS, TestLedger, VENUE};
 
@@ -295,10 +293,10 @@ fn the_journal_has_the_value_date_of_a_payment() {
     ledger.now_ms = utc(2, 9);
     let mut record = |value_at_ms| {
         let payment = BankPayment::new(id, None, value_at_ms, String::new(), AccountId(9));
-        ledger.apply_extended(None, &ExtendedCommand::RecordPayment(Box::new(payment)))
+        ledger.submit(None, &Command::RecordPayment(Box::new(payment)))
     };
     for value_at_ms in [0, utc(3, 0)] {
-        assert_eq!(record(value_at_ms), Err(ExtendedRefusal::InvalidValueDate));
+        assert_eq!(record(value_at_ms), Err(Refusal::InvalidValueDate));
     }
     record(utc(1, 0)).unwrap();
     let mut dates = Vec::new();

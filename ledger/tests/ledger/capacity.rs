@@ -7,7 +7,7 @@ use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::sandbox::SandboxSales;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::waitlist::{Party, WaitlistCommand};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, OrderId, Outcome, Refusal, levels};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 use proptest::prelude::*;
 use redb::Durability;
 
@@ -29,7 +29,7 @@ fn set(ledger: &mut TestLedger, capacity: Option<u32>, withheld: Option<u32>) ->
     let version =
         ledger.read(|reader| reader.performance(PERFORMANCE)).unwrap().unwrap().terms.layout_version;
     let change = CapacityChange::new(PERFORMANCE, version, vec![AreaChange::new(0, capacity, withheld)]);
-    ledger.apply_extended(None, &ExtendedCommand::SetCapacity(Box::new(change))).is_ok()
+    ledger.submit(None, &Command::SetCapacity(Box::new(change))).is_ok()
 }
 
 fn standing(quantity: u16) -> Selection {
@@ -218,7 +218,7 @@ fn going_live_keeps_the_capacity_and_withholds_the_tickets_of_test_comps_again()
     assert!(set(&mut ledger, Some(9), Some(3)));
     comp(&mut ledger, 5).unwrap();
     for step in ledger.read(|reader| reader.plan_sandbox_removal(&mut SandboxSales::default())).unwrap() {
-        ledger.apply_extended(None, &ExtendedCommand::RemoveSandboxSales(step)).unwrap();
+        ledger.submit(None, &Command::RemoveSandboxSales(step)).unwrap();
     }
     assert_eq!(counts(&ledger), [9, 3, 6]);
 }

@@ -15,9 +15,7 @@ use marquee_ledger::order::GatewayRefundState::{self, DisputeLost, DisputeWon, D
 use marquee_ledger::pricing::{FeeScope, LineRefund};
 use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::Prohibition;
-use marquee_ledger::{
-    AccountId, Command, ExtendedCommand, ExtendedRefusal, Level, Order, OrderId, Outcome, Refusal, levels,
-};
+use marquee_ledger::{AccountId, Command, Level, Order, OrderId, Outcome, Refusal, levels};
 
 use crate::fixture::{self, PERFORMANCE, SHOW_START_MS, TestLedger, VENUE};
 use crate::order_lines::sale::{Sale, cancel, sale};
@@ -53,13 +51,9 @@ impl Booking {
     }
 
     fn submit(&mut self, command: RefundCommand) -> Result<(), Refusal> {
-        let result = self.ledger.apply_extended(None, &ExtendedCommand::Refund(Box::new(command)));
+        let result = self.ledger.submit(None, &Command::Refund(Box::new(command)));
         self.ledger.audit();
-        match result {
-            Ok(_outcome) => Ok(()),
-            Err(ExtendedRefusal::Base(refusal)) => Err(refusal),
-            Err(other) => panic!("{other}"),
-        }
+        result.map(drop)
     }
 
     /// Returns the refund.

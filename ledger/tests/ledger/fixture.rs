@@ -11,8 +11,8 @@ use marquee_ledger::order::Buyer;
 use marquee_ledger::read::Reader;
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::{
-    Answer, Command, EventId, ExtendedCommand, ExtendedResult, HallId, Ledger, LedgerEntry, Level,
-    LogPosition, Options, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey, levels,
+    Answer, Command, EventId, HallId, Ledger, LedgerEntry, Level, LogPosition, Options, OrderId, Outcome,
+    PerformanceId, Refusal, Request, RequestKey, levels,
 };
 use redb::backends::InMemoryBackend;
 use redb::{Database, Durability, ReadTransaction, ReadableDatabase};
@@ -117,13 +117,9 @@ impl TestLedger {
         self.with_entry(|entry| requests.iter().map(|request| entry.apply(request).unwrap()).collect())
     }
 
-    /// Applies one extended command in its own entry.
-    pub(crate) fn apply_extended(
-        &mut self,
-        key: Option<RequestKey>,
-        command: &ExtendedCommand,
-    ) -> ExtendedResult {
-        self.with_entry(|entry| entry.apply_extended(key, command).unwrap().result)
+    /// Applies one command in its own entry.
+    pub(crate) fn submit(&mut self, key: Option<RequestKey>, command: &Command) -> Result<Outcome, Refusal> {
+        self.with_entry(|entry| entry.apply(&Request { key, command: command.clone() }).unwrap().result)
     }
 
     pub(crate) fn with_entry<T>(&mut self, apply: impl FnOnce(&mut LedgerEntry<'_>) -> T) -> T {

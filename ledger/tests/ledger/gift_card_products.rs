@@ -4,10 +4,7 @@ use marquee_ledger::card_products::{CardHoldRequest, CardProduct, CardProductKin
 use marquee_ledger::command::{AreaRequest, HoldRequest, Holder, OrderRequest, Selection};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::sales_totals::UtcOffsets;
-use marquee_ledger::{
-    Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, Outcome, PerformanceId,
-    Refusal, levels,
-};
+use marquee_ledger::{Command, Outcome, PerformanceId, Refusal, levels};
 
 use crate::fixture::{self, TestLedger, VENUE, secret_for};
 
@@ -25,11 +22,8 @@ fn pass(visits: u16, visit_value: i64, per_performance: u16) -> CardProduct {
     product(CardProductKind::Pass { visits, visit_value, per_performance, covers_up_to: Some(1_200) })
 }
 
-fn offer(ledger: &mut TestLedger, product: CardProduct) -> ExtendedResult {
-    ledger.apply_extended(
-        None,
-        &ExtendedCommand::OfferCards { performance: PRODUCT, product: Box::new(product) },
-    )
+fn offer(ledger: &mut TestLedger, product: CardProduct) -> Result<Outcome, Refusal> {
+    ledger.submit(None, &Command::OfferCards { performance: PRODUCT, product: Box::new(product) })
 }
 
 fn selling(product: CardProduct) -> TestLedger {
@@ -39,12 +33,12 @@ fn selling(product: CardProduct) -> TestLedger {
     ledger
 }
 
-fn hold(ledger: &mut TestLedger, amount: Option<i64>, quantity: u16) -> ExtendedResult {
+fn hold(ledger: &mut TestLedger, amount: Option<i64>, quantity: u16) -> Result<Outcome, Refusal> {
     let mut request = CardHoldRequest::new(PRODUCT, Holder::Guest(1), secret_for("ann"));
     request.amount = amount;
     request.quantity = quantity;
     request.message = "Enjoy".to_owned();
-    ledger.apply_extended(None, &ExtendedCommand::HoldCards(Box::new(request)))
+    ledger.submit(None, &Command::HoldCards(Box::new(request)))
 }
 
 #[test]
@@ -74,7 +68,7 @@ fn cards_are_held_only_within_the_bounds_and_never_as_tickets() {
         (Some(1_000), 0, Refusal::EmptySelection),
         (Some(1_000), 21, Refusal::TooManyPlaces { max: 20 }),
     ] {
-        assert_eq!(hold(&mut ledger, amount, quantity), Err(ExtendedRefusal::Base(refusal)));
+        assert_eq!(hold(&mut ledger, amount, quantity), Err(refusal));
     }
     let selection = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 1 }]);
     let as_ticket = HoldRequest { performance: PRODUCT, ..fixture::hold_request("ann", selection) };
@@ -93,10 +87,8 @@ fn a_sold_pass_keeps_its_held_price_and_is_no_admission() {
             limit: 9,
         })
         .unwrap();
-    let Ok(ExtendedOutcome::Base(Outcome::Held(held))) = hold(&mut ledger, None, 2) else {
-        panic!("not held")
-    };
-    assert_eq!(offer(&mut ledger, pass(5, 900, 2)), Err(ExtendedRefusal::InvalidCardProduct));
+    let Ok(Outcome::Held(held)) = hold(&mut ledger, None, 2) else { panic!("not held") };
+    assert_eq!(offer(&mut ledger, pass(5, 900, 2)), Err(Refusal::InvalidCardProduct));
     offer(&mut ledger, pass(10, 1_000, 2)).unwrap();
     ledger.reopen();
     let request = OrderRequest {

@@ -28,8 +28,8 @@ use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::rules::Prohibition;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::{
-    AccountId, Command, EventId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, HoldId,
-    Order, OrderId, OrganizationId, Outcome, PerformanceId, Refusal, levels,
+    AccountId, Command, EventId, HoldId, Order, OrderId, OrganizationId, Outcome, PerformanceId, Refusal,
+    levels,
 };
 
 use crate::baskets::basket;
@@ -128,10 +128,7 @@ fn no_card_buys_a_card_and_only_an_unspent_one_can_be_canceled() {
     shop.cancel(spent, CancellingParty::Seller).unwrap();
     let part =
         RefundCommand::Cancel { cancellation: cancellation(sale, CancellingParty::Seller), refund: 100 };
-    assert_eq!(
-        shop.submit(&ExtendedCommand::Refund(Box::new(part))),
-        Err(ExtendedRefusal::Base(Refusal::AmountMismatch))
-    );
+    assert_eq!(shop.submit(&Command::Refund(Box::new(part))), Err(Refusal::AmountMismatch));
     shop.cancel(sale, CancellingParty::Seller).unwrap();
     assert_eq!(shop.card(card).status, CardStatus::Canceled);
     assert_eq!((shop.gateway_refunds(sale), shop.card(old).available), (5_000, 8_000));
@@ -162,7 +159,7 @@ fn credit_replaces_only_the_money_and_freezes_with_its_payment() {
     let order = shop.buy(&[10], &[card]).unwrap();
     shop.capture(order, 1_500);
     let source = Box::new(CreditSource::Cancellation(cancellation(order, CancellingParty::Seller)));
-    shop.submit(&ExtendedCommand::RefundToCredit { source, secret: Secret(7) }).unwrap();
+    shop.submit(&Command::RefundToCredit { source, secret: Secret(7) }).unwrap();
     let cards = [card, shop.funded_by(order)[0]];
     assert_eq!((cards.map(|card| shop.card(card).available), shop.gateway_refunds(order)), ([500, 1_500], 0));
     let payments = shop.0.read(|reader| reader.purchase(order)).unwrap().unwrap().payments;
@@ -241,7 +238,7 @@ fn an_import_never_refills_and_short_codes_need_a_pin_online() {
     let import = CardAction::Import(
         rows.map(|(code, pin)| ImportedCard::new(entered(code, pin), worth(700))).to_vec(),
     );
-    assert_eq!(shop.staff(import.clone()), Ok(ExtendedOutcome::CardsImported(vec![true, true, false])));
+    assert_eq!(shop.staff(import.clone()), Ok(Outcome::CardsImported(vec![true, true, false])));
     for (code, pin) in [("A1001", ""), ("A1001", "43"), ("A1002", "")] {
         assert_eq!(shop.find(&entered(code, pin), true), Err(CardRefusal::Unknown));
         assert!(shop.find(&entered(code, pin), false).is_ok());
@@ -249,7 +246,7 @@ fn an_import_never_refills_and_short_codes_need_a_pin_online() {
     let card = shop.find(&entered("A1001", "42"), true).unwrap().card.id;
     shop.staff(CardAction::Replace(card, Secret(3))).unwrap();
     shop.staff(CardAction::Expire(card)).unwrap();
-    assert_eq!(shop.staff(import), Ok(ExtendedOutcome::CardsImported(vec![false; 3])));
+    assert_eq!(shop.staff(import), Ok(Outcome::CardsImported(vec![false; 3])));
     assert_eq!(shop.card(card).card.balance, 0);
 }
 
@@ -271,7 +268,7 @@ fn going_live_keeps_only_imported_cards_and_undoes_their_test_spending() {
         assert_eq!((sales.cards, sales.kept_cards), (deleted, 1));
         assert_eq!(shop.find(&shop.credential(kept), true).unwrap().available, 1_700);
     }
-    assert_eq!(shop.staff(import), Ok(ExtendedOutcome::CardsImported(vec![false, true])));
+    assert_eq!(shop.staff(import), Ok(Outcome::CardsImported(vec![false, true])));
 }
 
 #[test]
@@ -279,8 +276,8 @@ fn another_seller_neither_accepts_nor_changes_a_card() {
     let mut shop = Shop::new();
     let issue =
         CardCommand::new(VENUE, OrganizationId(2), CardAction::Issue(worth(500), Secret(1)), AccountId(5));
-    let issued = shop.submit(&ExtendedCommand::Card(Box::new(issue)));
-    let Ok(ExtendedOutcome::Card(state)) = issued else { panic!("{issued:?}") };
+    let issued = shop.submit(&Command::Card(Box::new(issue)));
+    let Ok(Outcome::Card(state)) = issued else { panic!("{issued:?}") };
     assert_eq!(shop.buy(&[0], &[state.card.id]), refused(CardRefusal::NotAccepted));
     assert_eq!(shop.staff(CardAction::Replace(state.card.id, Secret(2))), refused(CardRefusal::Unknown));
     assert_eq!(shop.staff(CardAction::Issue(worth(-5), Secret(2))), refused(CardRefusal::Invalid));
@@ -304,7 +301,7 @@ fn adoption_restores_a_card_and_its_spending_in_any_sequence() {
                 lost.0.read(|last| restored.0.read(|now| last.changes_missing_from(now, performance)));
             let record = DiscardedCommand::Record(Box::new(changes.unwrap().remove(0)));
             for command in [record, DiscardedCommand::Adopt(order.into())] {
-                restored.submit(&ExtendedCommand::Discarded(command)).unwrap();
+                restored.submit(&Command::Discarded(command)).unwrap();
             }
         }
         let state = restored.find(&lost.credential(card), true).unwrap();
@@ -373,10 +370,7 @@ fn a_rest_below_the_minimum_after_a_pass_is_waived() {
     let cards = [shop.issue(terms), shop.issue(worth(10))];
     let hold = shop.hold(&[0]);
     let rejected = shop.order_holds(&[hold], &cards);
-    assert!(matches!(
-        rejected,
-        Err(ExtendedRefusal::Base(Refusal::Pricing(PricingRefusal::BelowMinimum(_))))
-    ));
+    assert!(matches!(rejected, Err(Refusal::Pricing(PricingRefusal::BelowMinimum(_)))));
 
     shop.0.level = levels::WHOLE_PURCHASES;
     let id = shop.order_holds(&[hold], &cards).unwrap();
@@ -409,8 +403,8 @@ fn a_phone_order_paid_by_card_keeps_its_campaign_and_extension() {
         if is_kept {
             "Enjoy".clone_into(&mut request.extension.card_message);
         }
-        let placed = shop.submit(&ExtendedCommand::OrderHolds(Box::new(request)));
-        let Ok(ExtendedOutcome::BasketOrdered(placed)) = placed else { panic!("{placed:?}") };
+        let placed = shop.submit(&Command::OrderHolds(Box::new(request)));
+        let Ok(Outcome::BasketOrdered(placed)) = placed else { panic!("{placed:?}") };
         let campaign = shop.0.read(|reader| reader.order_campaign(placed.first_order)).unwrap();
         let extension = shop.0.read(|reader| reader.order_extension(placed.first_order)).unwrap();
         assert_eq!((campaign.is_some(), extension.card_message == "Enjoy"), (is_kept, is_kept));
@@ -445,7 +439,7 @@ fn the_new_buyer_of_an_order_does_not_get_its_credit() {
     let request =
         Cancellation { tickets: vec![order.ticket(0)], ..cancellation(order, CancellingParty::Seller) };
     let source = Box::new(CreditSource::Cancellation(request));
-    shop.submit(&ExtendedCommand::RefundToCredit { source, secret: Secret(7) }).unwrap();
+    shop.submit(&Command::RefundToCredit { source, secret: Secret(7) }).unwrap();
     let sent = shop.credential(shop.funded_by(order)[0]);
     let change = BuyerChange {
         order,
@@ -472,8 +466,8 @@ fn an_account_has_its_credit_and_the_passes_whose_current_code_it_entered() {
         let buyer = Buyer { account: Some(ANN), ..fixture::guest_buyer("ann") };
         let mut request = BasketOrder::new(holds, buyer, fixture::sandbox_payment());
         request.cards = cards.iter().map(|card| shop.credential(*card)).collect();
-        let outcome = shop.submit(&ExtendedCommand::OrderHolds(Box::new(request)));
-        let Ok(ExtendedOutcome::BasketOrdered(placed)) = outcome else { panic!("{outcome:?}") };
+        let outcome = shop.submit(&Command::OrderHolds(Box::new(request)));
+        let Ok(Outcome::BasketOrdered(placed)) = outcome else { panic!("{outcome:?}") };
         placed.first_order
     };
     let own = |shop: &Shop, account: AccountId, order: OrderId| -> Vec<CardId> {
@@ -493,7 +487,7 @@ fn an_account_has_its_credit_and_the_passes_whose_current_code_it_entered() {
     let request =
         Cancellation { tickets: vec![refunded.ticket(0)], ..cancellation(refunded, CancellingParty::Seller) };
     let source = Box::new(CreditSource::Cancellation(request));
-    shop.submit(&ExtendedCommand::RefundToCredit { source, secret: Secret(7) }).unwrap();
+    shop.submit(&Command::RefundToCredit { source, secret: Secret(7) }).unwrap();
     assert_eq!(own(&shop, ANN, refunded), [shop.funded_by(refunded)[0]]);
     hand_over(&mut shop, refunded);
 
@@ -526,8 +520,8 @@ fn an_invoice_for_cards_needs_no_tax_exemption_from_level_21() {
         document.heading.tax_number = "DE1".to_owned();
         let mut request = InvoiceRequest::new(IssueMode::Requested, document, InvoiceSettings::default());
         request.is_in_eu = true;
-        let waiting = ExtendedRefusal::IncompleteInvoice(vec![MissingContent::TaxExemption]);
-        let result = shop.submit(&ExtendedCommand::Invoice(Box::new(request)));
+        let waiting = Refusal::IncompleteInvoice(vec![MissingContent::TaxExemption]);
+        let result = shop.submit(&Command::Invoice(Box::new(request)));
         assert_eq!(result.err(), (!is_issued).then_some(waiting));
     }
 }
@@ -547,8 +541,8 @@ impl Shop {
         let product = Box::new(CardProduct::new("Gift card".to_owned(), terms.currency, kind));
         let events = vec![(terms.event, SELLER), (EventId::for_card_product(PRODUCT), SELLER)];
         shop.apply(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
-        shop.submit(&ExtendedCommand::OfferCards { performance: PRODUCT, product }).unwrap();
-        shop.submit(&ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: SELLER, events }).unwrap();
+        shop.submit(&Command::OfferCards { performance: PRODUCT, product }).unwrap();
+        shop.submit(&Command::RecordSellers { venue: VENUE, venue_owner: SELLER, events }).unwrap();
         shop
     }
 
@@ -560,19 +554,19 @@ impl Shop {
     }
 
     #[track_caller]
-    fn submit(&mut self, command: &ExtendedCommand) -> ExtendedResult {
-        let result = self.0.apply_extended(None, command);
+    fn submit(&mut self, command: &Command) -> Result<Outcome, Refusal> {
+        let result = self.0.submit(None, command);
         self.0.audit();
         result
     }
 
-    fn staff(&mut self, action: CardAction) -> ExtendedResult {
-        self.submit(&ExtendedCommand::Card(Box::new(CardCommand::new(VENUE, SELLER, action, AccountId(5)))))
+    fn staff(&mut self, action: CardAction) -> Result<Outcome, Refusal> {
+        self.submit(&Command::Card(Box::new(CardCommand::new(VENUE, SELLER, action, AccountId(5)))))
     }
 
     fn issue(&mut self, terms: CardTerms) -> CardId {
         let issued = self.staff(CardAction::Issue(terms, Secret(1)));
-        let Ok(ExtendedOutcome::Card(state)) = issued else { panic!("{issued:?}") };
+        let Ok(Outcome::Card(state)) = issued else { panic!("{issued:?}") };
         state.card.id
     }
 
@@ -605,8 +599,8 @@ impl Shop {
     fn hold_card(&mut self, amount: i64) -> HoldId {
         let mut request = CardHoldRequest::new(PRODUCT, Holder::Guest(1), fixture::secret_for("ann"));
         request.amount = Some(amount);
-        let held = self.submit(&ExtendedCommand::HoldCards(Box::new(request)));
-        let Ok(ExtendedOutcome::Base(outcome)) = held else { panic!("{held:?}") };
+        let held = self.submit(&Command::HoldCards(Box::new(request)));
+        let Ok(outcome) = held else { panic!("{held:?}") };
         hold_id(&outcome)
     }
 
@@ -624,26 +618,22 @@ impl Shop {
     }
 
     /// Returns the order that has the payment.
-    fn order_holds(&mut self, holds: &[HoldId], cards: &[CardId]) -> Result<OrderId, ExtendedRefusal> {
+    fn order_holds(&mut self, holds: &[HoldId], cards: &[CardId]) -> Result<OrderId, Refusal> {
         let codes = cards.iter().map(|card| self.credential(*card)).collect();
         self.order_with_codes(holds, codes)
     }
 
-    fn order_with_codes(
-        &mut self,
-        holds: &[HoldId],
-        codes: Vec<CardCredential>,
-    ) -> Result<OrderId, ExtendedRefusal> {
+    fn order_with_codes(&mut self, holds: &[HoldId], codes: Vec<CardCredential>) -> Result<OrderId, Refusal> {
         let holds = holds.iter().map(|hold| BasketHold::new(*hold, fixture::secret_for("ann"))).collect();
         let mut request = BasketOrder::new(holds, fixture::guest_buyer("ann"), fixture::sandbox_payment());
         request.payment.checkout = Some(Box::new(Checkout { minimum_charge: 50, ..Checkout::default() }));
         request.cards = codes;
-        let outcome = self.submit(&ExtendedCommand::OrderHolds(Box::new(request)))?;
-        let ExtendedOutcome::BasketOrdered(placed) = outcome else { panic!("{outcome:?}") };
+        let outcome = self.submit(&Command::OrderHolds(Box::new(request)))?;
+        let Outcome::BasketOrdered(placed) = outcome else { panic!("{outcome:?}") };
         Ok(placed.first_order)
     }
 
-    fn buy(&mut self, seats: &[u32], cards: &[CardId]) -> Result<OrderId, ExtendedRefusal> {
+    fn buy(&mut self, seats: &[u32], cards: &[CardId]) -> Result<OrderId, Refusal> {
         let hold = self.hold(seats);
         self.order_holds(&[hold], cards)
     }
@@ -672,8 +662,8 @@ fn worth(amount: i64) -> CardTerms {
     CardTerms::new(fixture::default_terms().currency, amount)
 }
 
-fn refused<T>(reason: CardRefusal) -> Result<T, ExtendedRefusal> {
-    Err(ExtendedRefusal::Card { index: 0, reason })
+fn refused<T>(reason: CardRefusal) -> Result<T, Refusal> {
+    Err(Refusal::Card { index: 0, reason })
 }
 
 pub(crate) fn cancellation(order: OrderId, ground: CancellingParty) -> Cancellation {

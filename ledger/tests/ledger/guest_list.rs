@@ -4,9 +4,7 @@ use marquee_ledger::capacity::{AreaChange, CapacityChange};
 use marquee_ledger::command::Secret;
 use marquee_ledger::guest_list::{Guest, GuestAddition, GuestPlacement};
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{
-    AccountId, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Refusal, levels,
-};
+use marquee_ledger::{AccountId, Command, Outcome, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger};
 
@@ -21,19 +19,15 @@ fn open(layout: &str) -> TestLedger {
 }
 
 /// Returns the number of new orders.
-fn add(
-    ledger: &mut TestLedger,
-    placement: GuestPlacement,
-    guests: &[(&str, u16)],
-) -> Result<usize, ExtendedRefusal> {
+fn add(ledger: &mut TestLedger, placement: GuestPlacement, guests: &[(&str, u16)]) -> Result<usize, Refusal> {
     let mut addition = GuestAddition::new(PERFORMANCE, placement, String::new(), AccountId(9));
     for (name, quantity) in guests {
         let person = Buyer { name: (*name).to_owned(), ..Buyer::default() };
         addition.guests.push(Guest::new(person, *quantity, Secret(1)));
     }
-    let outcome = ledger.apply_extended(None, &ExtendedCommand::AddGuests(Box::new(addition)))?;
+    let outcome = ledger.submit(None, &Command::AddGuests(Box::new(addition)))?;
     ledger.audit();
-    let ExtendedOutcome::GuestsAdded(orders) = outcome else { panic!("{outcome:?}") };
+    let Outcome::GuestsAdded(orders) = outcome else { panic!("{outcome:?}") };
     Ok(orders.len())
 }
 
@@ -41,9 +35,9 @@ fn add(
 fn all_new_guests_or_none_get_free_and_withheld_tickets() {
     let mut ledger = open(". area:5");
     let withheld = CapacityChange::new(PERFORMANCE, 1, vec![AreaChange::new(0, None, Some(4))]);
-    ledger.apply_extended(None, &ExtendedCommand::SetCapacity(Box::new(withheld))).unwrap();
+    ledger.submit(None, &Command::SetCapacity(Box::new(withheld))).unwrap();
     let area = GuestPlacement::Area(0);
-    let full = |free| Err(ExtendedRefusal::Base(Refusal::AreaFull { area: 0, free }));
+    let full = |free| Err(Refusal::AreaFull { area: 0, free });
     assert_eq!(add(&mut ledger, area, &[("Ana", 3), ("Ben", 3)]), full(5));
     assert_eq!(add(&mut ledger, area, &[("Ana", 3)]), Ok(1));
     // This caller read the list before Ana was added.
@@ -56,6 +50,6 @@ fn a_party_that_cannot_sit_together_is_split() {
     let mut ledger = open("... ...");
     let seats = GuestPlacement::Seats(None);
     let too_many = Refusal::NoneSideBySide { quantity: 7, free: 6 };
-    assert_eq!(add(&mut ledger, seats, &[("Ana", 2), ("Ben", 5)]), Err(ExtendedRefusal::Base(too_many)));
+    assert_eq!(add(&mut ledger, seats, &[("Ana", 2), ("Ben", 5)]), Err(too_many));
     assert_eq!(add(&mut ledger, seats, &[("Ana", 2), ("Ben", 4)]), Ok(2));
 }

@@ -6,7 +6,7 @@ use marquee_ledger::order::OrderStatus;
 use marquee_ledger::pricing::{QuantityLimits, Reduction, SalesRules, Tier, TierEnd};
 use marquee_ledger::terms::Terms;
 use marquee_ledger::waitlist::{Party, WaitlistCommand};
-use marquee_ledger::{Command, ExtendedCommand, ExtendedRefusal, Hold, HoldId, Outcome, Refusal, levels};
+use marquee_ledger::{Command, Hold, HoldId, Outcome, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger};
 
@@ -37,10 +37,10 @@ fn resize(ledger: &mut TestLedger, id: HoldId, size: usize) -> Result<(), Refusa
     let before = stored(ledger, id);
     ledger.now_ms += 1_000;
     let resize = HoldResize::new(id, before.secret, vec![(0, 0); size], before.options());
-    let result = ledger.apply_extended(None, &ExtendedCommand::ResizeHold(Box::new(resize)));
+    let result = ledger.submit(None, &Command::ResizeHold(Box::new(resize)));
     ledger.audit();
     let after = stored(ledger, id);
-    if let Err(ExtendedRefusal::Base(refusal)) = result {
+    if let Err(refusal) = result {
         assert_eq!(after, before);
         return Err(refusal);
     }
@@ -119,9 +119,7 @@ fn a_resized_hold_takes_and_returns_the_tickets_of_a_limited_tier() {
     let mut ledger = open(Terms { rules: Some(rules.into()), ..fixture::default_terms() });
     let mut limits = QuantityLimits::default();
     limits.set_tier("Early", Some(3));
-    ledger
-        .apply_extended(None, &ExtendedCommand::LimitQuantities { performance: PERFORMANCE, limits })
-        .unwrap();
+    ledger.submit(None, &Command::LimitQuantities { performance: PERFORMANCE, limits }).unwrap();
     let [ann, bob] = ["ann", "bob"].map(|buyer| hold(&mut ledger, buyer, 1));
     for (id, size, total, held) in
         [(ann, 3, 2_200, 3), (bob, 2, 1_600, 3), (ann, 2, 1_200, 3), (ann, 1, 600, 2), (bob, 3, 2_200, 3)]

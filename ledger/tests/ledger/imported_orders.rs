@@ -22,8 +22,8 @@ use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::sandbox::SandboxSales;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::{
-    AccountId, BookingNumber, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Order,
-    OrganizationId, Outcome, PerformanceId, TicketId, levels,
+    AccountId, BookingNumber, Command, Order, OrganizationId, Outcome, PerformanceId, Refusal, TicketId,
+    levels,
 };
 use redb::{ReadableTableMetadata, TableDefinition};
 
@@ -214,8 +214,8 @@ fn an_undo_takes_steps_and_leaves_no_money_buyer_or_barcode() {
         (totals.booked, totals.cancelled, totals.sales.len(), totals.online_holds()),
         (0, 0, 0, (0, 0))
     );
-    let resumed = ExtendedCommand::ImportOrders(batch(1, vec![group.clone()]));
-    assert_eq!(ledger.apply_extended(None, &resumed), Err(ExtendedRefusal::Import(ImportRefusal::Undone)));
+    let resumed = Command::ImportOrders(batch(1, vec![group.clone()]));
+    assert_eq!(ledger.submit(None, &resumed), Err(Refusal::Import(ImportRefusal::Undone)));
     assert_eq!(import(&mut ledger, 2, vec![group]), [Imported; 251]);
 }
 
@@ -237,10 +237,10 @@ fn a_batch_is_bounded_and_notifies_once_if_asked() {
     let mut ledger = open();
     let mut batch = batch(1, vec![order("1", vec![row(Seat(0), "a")]); MAX_BATCH_ORDERS + 1]);
     batch.notifies = true;
-    let refused = ledger.apply_extended(None, &ExtendedCommand::ImportOrders(batch.clone()));
-    assert_eq!((refused, ledger.audit().orders), (Err(ExtendedRefusal::Import(ImportRefusal::TooLarge)), 0));
+    let refused = ledger.submit(None, &Command::ImportOrders(batch.clone()));
+    assert_eq!((refused, ledger.audit().orders), (Err(Refusal::Import(ImportRefusal::TooLarge)), 0));
     batch.orders.pop();
-    ledger.apply_extended(None, &ExtendedCommand::ImportOrders(batch)).unwrap();
+    ledger.submit(None, &Command::ImportOrders(batch)).unwrap();
     assert_eq!(ledger.audit().tasks, 1);
 }
 
@@ -348,15 +348,15 @@ fn used(place: SeatOrArea, barcode: &str) -> ImportedTicket {
 /// Returns the verdicts, which must equal those of the preview.
 pub(crate) fn import(ledger: &mut TestLedger, id: usize, orders: Vec<ImportedOrder>) -> Vec<RowVerdict> {
     let preview = ledger.read(|reader| reader.preview_import(&orders)).unwrap();
-    let result = ledger.apply_extended(None, &ExtendedCommand::ImportOrders(batch(id, orders)));
-    assert_eq!(result, Ok(ExtendedOutcome::OrdersImported(preview.clone())));
+    let result = ledger.submit(None, &Command::ImportOrders(batch(id, orders)));
+    assert_eq!(result, Ok(Outcome::OrdersImported(preview.clone())));
     ledger.audit();
     preview.concat()
 }
 
 fn undo(ledger: &mut TestLedger) -> ImportRecord {
-    let result = ledger.apply_extended(None, &ExtendedCommand::UndoImport { import: import_key(1), by: BY });
-    let Ok(ExtendedOutcome::ImportUndone(record)) = result else { panic!("{result:?}") };
+    let result = ledger.submit(None, &Command::UndoImport { import: import_key(1), by: BY });
+    let Ok(Outcome::ImportUndone(record)) = result else { panic!("{result:?}") };
     ledger.audit();
     *record
 }
@@ -364,7 +364,7 @@ fn undo(ledger: &mut TestLedger) -> ImportRecord {
 pub(crate) fn go_live(ledger: &mut TestLedger) -> SandboxSales {
     let mut sales = SandboxSales::default();
     for step in ledger.read(|reader| reader.plan_sandbox_removal(&mut sales)).unwrap() {
-        ledger.apply_extended(None, &ExtendedCommand::RemoveSandboxSales(step)).unwrap();
+        ledger.submit(None, &Command::RemoveSandboxSales(step)).unwrap();
     }
     assert_eq!(ledger.audit().tasks, 0);
     sales

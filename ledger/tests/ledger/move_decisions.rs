@@ -1,7 +1,7 @@
 //! Canceling a venue's migration at the source, and taking the venue back.
 
 use marquee_ledger::migration::{Cutover, MigrationAction, MoveDecision};
-use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, Refusal};
+use marquee_ledger::{Command, Outcome, Refusal};
 use marquee_schema::Level;
 
 use crate::fixture::{FirstLevel, TestLedger, VENUE};
@@ -9,8 +9,8 @@ use crate::migration_coordinator::{TestCoordinator, cutover_command, migration_c
 use crate::venue_migration::{buy, ledger_on_sale};
 
 fn decide(source: &mut TestLedger, decision: MoveDecision) -> Option<MoveDecision> {
-    let command = ExtendedCommand::DecideMove { venue: VENUE, epoch: 1, decision };
-    let Ok(ExtendedOutcome::MoveDecided(decision)) = source.apply_extended(None, &command) else {
+    let command = Command::DecideMove { venue: VENUE, epoch: 1, decision };
+    let Ok(Outcome::MoveDecided(decision)) = source.submit(None, &command) else {
         return None;
     };
     Some(decision)

@@ -13,7 +13,7 @@ use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{Command, ExtendedCommand, HoldId, Order, OrderId, Outcome, Refusal, levels};
+use marquee_ledger::{Command, HoldId, Order, OrderId, Outcome, Refusal, levels};
 
 use crate::exchanges::exchange_as_support;
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, guest_buyer, secret_for};
@@ -36,10 +36,10 @@ pub(crate) fn reserve_command(selection: Selection) -> OfficeCommand {
 }
 
 /// The hold's secret becomes that of `who`.
-pub(crate) fn link_command(hold: HoldId, who: &str, minutes: u32) -> ExtendedCommand {
+pub(crate) fn link_command(hold: HoldId, who: &str, minutes: u32) -> Command {
     let request =
         PaymentLinkRequest::new(hold, guest_buyer(who).email, "Kim".to_owned(), minutes, secret_for(who));
-    ExtendedCommand::IssuePaymentLink(Box::new(request))
+    Command::IssuePaymentLink(Box::new(request))
 }
 
 impl Call {
@@ -64,7 +64,7 @@ impl Call {
         };
         let OfficeOutcome::Reserved(hold) = *outcome else { panic!("{outcome:?}") };
         call.hold = hold;
-        call.ledger.apply_extended(None, &link_command(hold, "ann", 60)).unwrap();
+        call.ledger.submit(None, &link_command(hold, "ann", 60)).unwrap();
         call
     }
 
@@ -168,7 +168,7 @@ fn seats_stay_until_the_deadline_despite_a_decline_and_a_postponement() {
 #[test]
 fn correcting_the_email_address_revokes_the_first_link() {
     let mut call = Call::new();
-    call.ledger.apply_extended(None, &link_command(call.hold, "bob", 60)).unwrap();
+    call.ledger.submit(None, &link_command(call.hold, "bob", 60)).unwrap();
     assert_eq!(call.check_out("ann"), Err(Refusal::UnknownHold));
     call.check_out("bob").unwrap();
 }
@@ -222,10 +222,10 @@ fn another_payer_of_a_link_gets_only_the_phone_number() {
         let selection = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 2 }]);
         let command = Box::new(Command::Office(PERFORMANCE.office(), Box::new(reserve_command(selection))));
         let contact = ContactInput::filled("", "", "Aisle");
-        call.ledger.apply_extended(None, &ExtendedCommand::WithContact { command, contact }).unwrap();
+        call.ledger.submit(None, &Command::WithContact { command, contact }).unwrap();
         let open = call.ledger.read(|reader| reader.reservations(PERFORMANCE)).unwrap();
         let hold = open.iter().map(|(id, ..)| *id).find(|id| *id != call.hold).unwrap();
-        call.ledger.apply_extended(None, &link_command(hold, "ann", 60)).unwrap();
+        call.ledger.submit(None, &link_command(hold, "ann", 60)).unwrap();
         let payment = fixture::sandbox_payment();
         let request = OrderRequest { hold, secret: secret_for("ann"), buyer: guest_buyer(payer), payment };
         let Ok(Outcome::Ordered { order, .. }) = call.apply(Command::PlaceOrder(request)) else {

@@ -11,10 +11,7 @@ use marquee_ledger::command::{
 use marquee_ledger::order::{OrderStatus, RefundId, RefundStatus, TicketStatus};
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::terms::{RefundPolicy, Terms};
-use marquee_ledger::{
-    Command, ExtendedCommand, ExtendedRefusal, HoldId, Order, OrderId, Outcome, Refusal, Request, RequestKey,
-    SalesTotals,
-};
+use marquee_ledger::{Command, HoldId, Order, OrderId, Outcome, Refusal, Request, RequestKey, SalesTotals};
 use proptest::prelude::*;
 use proptest::test_runner::TestCaseError;
 
@@ -34,7 +31,7 @@ const CANCEL_UNTIL_MS: u64 = START_MS + 4_000_000;
 /// A command of a run.
 enum Step {
     Base(Box<Request>),
-    Extended(ExtendedCommand),
+    Extended(Command),
 }
 
 /// The ledger, the reference model, and a live view built from change events.
@@ -101,15 +98,14 @@ impl ModelHarness {
     fn set_capacity(&mut self, capacity: Option<u32>, withheld: Option<u32>) -> ExpectedResponse {
         self.stage.now_ms = self.auditor.now_ms;
         let change = CapacityChange::new(PERFORMANCE, 1, vec![AreaChange::new(0, capacity, withheld)]);
-        let command = ExtendedCommand::SetCapacity(Box::new(change));
-        let result = self.stage.apply_extended(None, &command);
+        let command = Command::SetCapacity(Box::new(change));
+        let result = self.stage.submit(None, &command);
         self.story.push((self.stage.now_ms, Step::Extended(command)));
         self.update_live_view();
         match result {
             Ok(_done) => ExpectedResponse::Done,
-            Err(ExtendedRefusal::Base(refusal)) => ExpectedResponse::Refused(refusal.code()),
-            Err(ExtendedRefusal::Capacity(refusal)) => ExpectedResponse::CapacityRefused(refusal),
-            Err(other) => panic!("unexpected refusal {other:?}"),
+            Err(Refusal::Capacity(refusal)) => ExpectedResponse::CapacityRefused(refusal),
+            Err(refusal) => ExpectedResponse::Refused(refusal.code()),
         }
     }
 
@@ -350,6 +346,20 @@ impl ModelHarness {
             Ok(Outcome::Refunding { amount, .. }) => ExpectedResponse::Refunding(amount.amount),
             Ok(Outcome::Transferred { serial }) => ExpectedResponse::Serial(serial),
             Ok(other @ (Outcome::Stands(_) | Outcome::Office(_))) => panic!("unexpected outcome {other:?}"),
+            Ok(
+                other @ (Outcome::OrdersImported(_)
+                | Outcome::BasketOrdered(_)
+                | Outcome::GuestsAdded(_)
+                | Outcome::Card(_)
+                | Outcome::CardsImported(_)
+                | Outcome::MoveDecided(_)
+                | Outcome::TillQuote(_)
+                | Outcome::PackageSaved(_)
+                | Outcome::PackageHeld(_)
+                | Outcome::ImportUndone(_)
+                | Outcome::CardsWrittenOff(_)
+                | Outcome::Customer(_)),
+            ) => panic!("the model has no command with {other:?}"),
         }
     }
 }
@@ -456,7 +466,9 @@ fn replay_requests(story: &[(u64, Step)], per_entry: usize, restarts: bool) -> T
             for (_at, step) in requests {
                 match step {
                     Step::Base(request) => drop(entry.apply(request).unwrap()),
-                    Step::Extended(command) => drop(entry.apply_extended(None, command).unwrap()),
+                    Step::Extended(command) => {
+                        drop(entry.apply(&Request { key: None, command: command.clone() }).unwrap())
+                    }
                 }
             }
         });

@@ -6,7 +6,7 @@ use marquee_ledger::change::OutboxTask;
 use marquee_ledger::command::{BuyerChange, CancellingParty, OrderRequest};
 use marquee_ledger::migration::{Cutover, MigrationAction, OrderImport};
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{BookingNumber, Command, ExtendedCommand, OrderId, Outcome, Refusal, levels};
+use marquee_ledger::{BookingNumber, Command, OrderId, Outcome, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
 use crate::migration_coordinator::{TestCoordinator, cutover_command, migration_command};
@@ -165,9 +165,9 @@ fn recovery_pauses_online_sales_and_refunds_until_the_venue_reopens() {
     assert_eq!(from.apply_command(refund), Err(Refusal::SalesPaused));
 
     TestCoordinator::start_attempt(&mut from, 1, 100).finish_migration(&mut from, &mut to);
-    to.apply_extended(None, &ExtendedCommand::ReopenSales { venue: VENUE + 1 }).unwrap();
+    to.submit(None, &Command::ReopenVenueSales { venue: VENUE + 1 }).unwrap();
     assert_eq!(buy(&mut to, "ben", &[5]), Err(Refusal::SalesPaused));
-    to.apply_extended(None, &ExtendedCommand::ReopenSales { venue: VENUE }).unwrap();
+    to.submit(None, &Command::ReopenVenueSales { venue: VENUE }).unwrap();
     buy(&mut to, "ben", &[5]).unwrap();
     cancel(&mut to, order, 0);
 }
@@ -176,11 +176,11 @@ fn recovery_pauses_online_sales_and_refunds_until_the_venue_reopens() {
 fn a_divergence_pauses_online_sales_once() {
     let (mut stage, order) = backup();
     stage.level = levels::ROLLBACK_PAUSES;
-    let pause = ExtendedCommand::PauseSales { venue: VENUE, lost_since_ms: stage.now_ms };
-    stage.apply_extended(None, &pause).unwrap();
+    let pause = Command::PauseSales { venue: VENUE, lost_since_ms: stage.now_ms };
+    stage.submit(None, &pause).unwrap();
     assert_eq!(buy(&mut stage, "ben", &[5]), Err(Refusal::SalesPaused));
     stage.apply_command(Command::ReopenSales).unwrap();
-    stage.apply_extended(None, &pause).unwrap();
+    stage.submit(None, &pause).unwrap();
     let later = buy(&mut stage, "ben", &[5]).unwrap();
     assert!(!is_lost(&stage, order) && !is_lost(&stage, later));
     stage.audit();

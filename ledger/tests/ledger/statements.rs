@@ -6,7 +6,7 @@ use marquee_ledger::accounting::JournalSelection;
 use marquee_ledger::commerce::{
     Initiator, StatementCommand, StatementItem, StatementItemKind, StatementRefusal,
 };
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, Money, OrganizationId, levels};
+use marquee_ledger::{Command, Money, OrganizationId, Refusal, levels};
 
 use crate::fixture::{FirstLevel, START_MS, TestLedger, VENUE};
 
@@ -30,8 +30,8 @@ fn reversal() -> StatementCommand {
 /// Applies the command, and returns its refusal.
 fn apply(ledger: &mut TestLedger, command: StatementCommand) -> Option<StatementRefusal> {
     ledger.level = ledger.level.max(levels::TRANSACTIONS);
-    let refusal = ledger.apply_extended(None, &ExtendedCommand::Statement(Box::new(command))).err()?;
-    let ExtendedRefusal::Statement(reason) = refusal else { panic!("{refusal:?}") };
+    let refusal = ledger.submit(None, &Command::Statement(Box::new(command))).err()?;
+    let Refusal::Statement(reason) = refusal else { panic!("{refusal:?}") };
     Some(reason)
 }
 

@@ -13,7 +13,7 @@ use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::order_rows::OrderRows;
 use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::unmerged::RecordDifference;
-use marquee_ledger::{Command, ExtendedCommand, ExtendedRefusal, OrderId, Outcome, Refusal, levels};
+use marquee_ledger::{Command, OrderId, Outcome, Refusal, levels};
 
 use crate::baskets::{Shop, performance, seat_request};
 use crate::fixture::{TestLedger, VENUE};
@@ -52,11 +52,7 @@ impl Fork {
     }
 
     /// Takes the node's steps for every changed purchase, and stops at the first refusal.
-    pub(crate) fn recover(
-        &self,
-        lost: &mut TestLedger,
-        current: &mut TestLedger,
-    ) -> Result<(), ExtendedRefusal> {
+    pub(crate) fn recover(&self, lost: &mut TestLedger, current: &mut TestLedger) -> Result<(), Refusal> {
         if self.path == Path::Restore {
             for performance in lost.read(|reader| reader.performances(None, usize::MAX)).unwrap() {
                 let changes =
@@ -64,7 +60,7 @@ impl Fork {
                 changes.unwrap().into_iter().for_each(|change| record(current, change));
             }
             for change in discarded(current) {
-                submit(current, &ExtendedCommand::Discarded(DiscardedCommand::Adopt(change.id)))?;
+                submit(current, &Command::Discarded(DiscardedCommand::Adopt(change.id)))?;
             }
             return Ok(());
         }
@@ -98,14 +94,14 @@ impl Fork {
     }
 }
 
-fn submit(ledger: &mut TestLedger, command: &ExtendedCommand) -> Result<(), ExtendedRefusal> {
-    let result = ledger.apply_extended(None, command);
+fn submit(ledger: &mut TestLedger, command: &Command) -> Result<(), Refusal> {
+    let result = ledger.submit(None, command);
     ledger.audit();
     result.map(drop)
 }
 
 fn record(current: &mut TestLedger, change: DiscardedChange) {
-    submit(current, &ExtendedCommand::Discarded(DiscardedCommand::Record(Box::new(change)))).unwrap();
+    submit(current, &Command::Discarded(DiscardedCommand::Record(Box::new(change)))).unwrap();
 }
 
 fn discarded(current: &TestLedger) -> Vec<ChangeSummary> {
@@ -116,8 +112,8 @@ fn step(lost: &mut TestLedger, act: MigrationAction) -> Result<Outcome, Refusal>
     lost.apply_command(migration_command(1, act))
 }
 
-fn merge(current: &mut TestLedger, step: MergeStep) -> Result<(), ExtendedRefusal> {
-    submit(current, &ExtendedCommand::Merge { venue: VENUE, step: Box::new(step) })
+fn merge(current: &mut TestLedger, step: MergeStep) -> Result<(), Refusal> {
+    submit(current, &Command::Merge { venue: VENUE, step: Box::new(step) })
 }
 
 fn read_purchase(lost: &TestLedger, first: OrderId) -> (Vec<OrderImport>, Vec<OrderRows>) {
@@ -129,11 +125,11 @@ fn read_purchase(lost: &TestLedger, first: OrderId) -> (Vec<OrderImport>, Vec<Or
     )
 }
 
-fn send_purchase(lost: &TestLedger, current: &mut TestLedger, first: OrderId) -> Result<(), ExtendedRefusal> {
+fn send_purchase(lost: &TestLedger, current: &mut TestLedger, first: OrderId) -> Result<(), Refusal> {
     let (orders, rows) = read_purchase(lost, first);
     let state = lost.read(|reader| reader.purchase_state(first)).unwrap().filter(|state| state.is_stored);
     let record = state.map(|state| Box::new(state.purchase));
-    submit(current, &ExtendedCommand::AdoptPurchase { venue: VENUE, orders, record, rows })
+    submit(current, &Command::AdoptPurchase { venue: VENUE, orders, record, rows })
 }
 
 #[test]
@@ -153,13 +149,13 @@ fn refunding_the_performance_that_clashes_leaves_the_others_valid_and_lists_the_
             if path == Path::Merge {
                 let (imports, rows) = read_purchase(lost, order);
                 let checked = merge(&mut current.0, MergeStep::CheckOrders { orders: imports, rows });
-                assert_eq!(checked, Err(ExtendedRefusal::OrdersClash(vec![order])));
+                assert_eq!(checked, Err(Refusal::OrdersClash(vec![order])));
                 step(lost, MigrationAction::Judge { order, verdict: ConflictVerdict::Refund }).unwrap();
                 send_purchase(lost, &mut current.0, order).unwrap();
             } else {
-                assert_eq!(refusal, ExtendedRefusal::Discarded(DiscardedRefusal::SeatUnavailable));
+                assert_eq!(refusal, Refusal::Discarded(DiscardedRefusal::SeatUnavailable));
                 let command = DiscardedCommand::AdoptAvailable(discarded(&current.0)[0].id);
-                submit(&mut current.0, &ExtendedCommand::Discarded(command)).unwrap();
+                submit(&mut current.0, &Command::Discarded(command)).unwrap();
             }
 
             let mut owed = 0;
@@ -218,11 +214,8 @@ fn a_till_accepts_cards_while_online_sales_are_paused() {
         let exchange = BasketTrade::Exchange(Box::new(sale), whole(earlier), vec![code("GIFT")]);
         for trade in [BasketTrade::Sale(basket), exchange] {
             let request = TillBasket::new(till_id(), trade, CASH, Secret(7), "Kim".to_owned());
-            let refusal = submit(&mut till.0.0, &ExtendedCommand::TradeAtTill(Box::new(request))).err();
-            assert_eq!(
-                refusal,
-                (level == levels::CARDS).then_some(ExtendedRefusal::Base(Refusal::SalesPaused))
-            );
+            let refusal = submit(&mut till.0.0, &Command::TradeAtTill(Box::new(request))).err();
+            assert_eq!(refusal, (level == levels::CARDS).then_some(Refusal::SalesPaused));
         }
     }
 }

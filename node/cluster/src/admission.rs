@@ -12,16 +12,15 @@ use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::allotment::AllotmentCommand;
 use marquee_ledger::{OfficeId, Order, PerformanceId};
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::catalog::Action;
+use marquee_state::catalog::{self, Action};
 use marquee_state::directory::{self, ConfinedOffice, DirectoryView, Placement};
-use marquee_state::machine::{Command, ExtendedCommand, LogCommand};
+use marquee_state::machine::Command;
 use marquee_state::messages::quotas::QuotaKind;
 use marquee_state::messages::{self, MessageDraft, MessageId, MessageSubject};
 use marquee_state::{accounts, webhooks};
 
 use crate::migration::pacing::ReplicaProgressQuery;
 use crate::migration::standby::ArrivalQuery;
-use crate::queries::extended::ExtendedQuery;
 use crate::queries::{Found, Query};
 use crate::rpc::{HttpRequest, RpcRequest};
 use crate::settings::standalone_brand;
@@ -59,10 +58,10 @@ pub fn admit_request(
                 ..request
             }));
         }
-        RpcRequest::Command(ref encoded) => match ExtendedQuery::decode(encoded) {
-            Some(query) => sender.allows_extended_query(&query),
-            None => LogCommand::decode(encoded).is_some_and(|command| {
-                sender.allows_log_command(&command) && !merges_foreign_ids(&command, encoded)
+        RpcRequest::Command(ref encoded) => match Query::decode(encoded) {
+            Some(query) => sender.allows_query(&query),
+            None => Command::decode(encoded).is_some_and(|command| {
+                sender.allows_command(&command) && !merges_foreign_ids(&command, encoded)
             }),
         },
         RpcRequest::Query(ref query) => sender.allows_query(query),
@@ -95,22 +94,17 @@ pub fn is_order_trusted(view: &DirectoryView, group: GroupId, order: &Order) -> 
 }
 
 /// Returns whether a command merges orders into a venue that was taken over, and names an object of another venue.
-fn merges_foreign_ids(command: &LogCommand, encoded: &Bytes) -> bool {
-    use marquee_ledger::ExtendedCommand::{AdoptPurchase, Merge};
-    let venue = if let LogCommand::Extended(
-        _key,
-        ExtendedCommand::Ledger(AdoptPurchase { venue, .. } | Merge { venue, .. }),
-    ) = command
-    {
+fn merges_foreign_ids(command: &Command, encoded: &Bytes) -> bool {
+    use marquee_ledger::Command::{AdoptPurchase, Merge, Transfer};
+    let Command::Ledger(request) = command else { return false };
+    let venue = if let AdoptPurchase { venue, .. } | Merge { venue, .. } = &request.command {
         *venue
-    } else if let LogCommand::Base(Command::Ledger(request)) = command
-        && let marquee_ledger::Command::Transfer(step) = &request.command
-    {
+    } else if let Transfer(step) = &request.command {
         step.venue
     } else {
         return false;
     };
-    decode_for_venue(venue, || Ok(LogCommand::decode(encoded))).is_err()
+    decode_for_venue(venue, || Ok(Command::decode(encoded))).is_err()
 }
 
 /// Returns an IP address in a private network (RFC 4193) unique to the box office. For rate limiting, all of
@@ -140,130 +134,6 @@ struct ConfinedSender<'v> {
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "new variants are rejected until they are listed here")]
 impl ConfinedSender<'_> {
-    fn allows_log_command(&self, command: &LogCommand) -> bool {
-        match command {
-            LogCommand::Base(command) => self.allows_command(command),
-            // The ledger rejects the orders of other venues.
-            LogCommand::Extended(
-                _key,
-                ExtendedCommand::Ledger(
-                    marquee_ledger::ExtendedCommand::AdoptPurchase { venue, .. }
-                    | marquee_ledger::ExtendedCommand::Merge { venue, .. },
-                ),
-            ) => self.has_conflicts_at(*venue),
-            LogCommand::Extended(
-                _key,
-                ExtendedCommand::Ledger(marquee_ledger::ExtendedCommand::ReportOpenCards { branch, .. }),
-            ) => self.owns_branch(*branch),
-            LogCommand::Extended(
-                None,
-                ExtendedCommand::Messages(messages::ExtendedCommand::Queue(draft)),
-            ) => {
-                is_id_of(draft.id, &draft.to)
-                    && marquee_ledger::record::encode(draft).len() <= MESSAGE_BYTES_MAX
-                    && draft.about.venue().is_some_and(|venue| self.office.covers_partition(venue))
-            }
-            // This includes every `WithCreator` command: a box office could name any creator.
-            _ => false,
-        }
-    }
-
-    fn allows_extended_query(&self, query: &ExtendedQuery) -> bool {
-        match query {
-            ExtendedQuery::Settings(query) => !query.with_secrets,
-            ExtendedQuery::NamedRecord(query) => query.0 == standalone_brand::RECORD_NAME,
-            ExtendedQuery::Assignments(query) => query.office == Some(self.office.node),
-            ExtendedQuery::VenueSecrets(query) => query.office == self.office.node,
-            ExtendedQuery::Arrival(ArrivalQuery { venue, .. })
-            | ExtendedQuery::ReplicaProgress(ReplicaProgressQuery { venue }) => self
-                .placement(*venue)
-                .is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to)),
-            ExtendedQuery::UnclaimedSeats(query) => self.has_conflicts_at(query.venue),
-            ExtendedQuery::RecordDifferences(query) => self.has_conflicts_at(query.venue),
-            ExtendedQuery::LatestReviews(_) | ExtendedQuery::Providers(_) => true,
-            ExtendedQuery::EndpointCreators(_)
-            | ExtendedQuery::Books(_)
-            | ExtendedQuery::DoorRules(_)
-            | ExtendedQuery::Cards(_)
-            | ExtendedQuery::GuestPeriods(_)
-            | ExtendedQuery::Donations(_)
-            | ExtendedQuery::TicketRevenue(_)
-            | ExtendedQuery::PerformanceRefunds(_)
-            | ExtendedQuery::Chargebacks(_)
-            | ExtendedQuery::PaymentPage(_)
-            | ExtendedQuery::OpenDisputes(_)
-            | ExtendedQuery::WaitingInvoices(_)
-            | ExtendedQuery::NotificationList(_)
-            | ExtendedQuery::ScheduledMessageIds(_)
-            | ExtendedQuery::Extras(_)
-            | ExtendedQuery::CustomerCandidates(_)
-            | ExtendedQuery::AudienceMembers(_)
-            | ExtendedQuery::AudienceMatches(_)
-            | ExtendedQuery::PackageNames(_)
-            | ExtendedQuery::Buyers(_)
-            | ExtendedQuery::ListedDetails(_)
-            | ExtendedQuery::Withdrawals(_)
-            | ExtendedQuery::EmailCustomers(_)
-            | ExtendedQuery::AccountRecords(_)
-            | ExtendedQuery::CustomerOrders(_)
-            | ExtendedQuery::CustomerTotals(_)
-            | ExtendedQuery::Contacts(_)
-            | ExtendedQuery::Person(_)
-            | ExtendedQuery::FindPerson(_)
-            | ExtendedQuery::CustomerSearch(_)
-            | ExtendedQuery::BuyerData(_)
-            | ExtendedQuery::AccountDetails(_)
-            | ExtendedQuery::SessionCredential(_)
-            | ExtendedQuery::ClerkOffices(_)
-            | ExtendedQuery::DiscardedChanges(_)
-            | ExtendedQuery::HasDiscardedOrders(_)
-            | ExtendedQuery::IsDiscardedOrder(_)
-            | ExtendedQuery::UnmergedRecords(_)
-            | ExtendedQuery::HasGatewayPayments(_)
-            | ExtendedQuery::HasStatement(_)
-            | ExtendedQuery::Statements(_)
-            | ExtendedQuery::HasVenue(_)
-            | ExtendedQuery::SalesReport(_)
-            | ExtendedQuery::Attendance(_)
-            | ExtendedQuery::CampaignReport(_)
-            | ExtendedQuery::SeasonSales(_)
-            | ExtendedQuery::OrderCampaigns(_)
-            | ExtendedQuery::EventRevenue(_)
-            | ExtendedQuery::BalanceAlerts(_)
-            | ExtendedQuery::Packages(_)
-            | ExtendedQuery::Renewals(_)
-            | ExtendedQuery::Subscriber(_)
-            | ExtendedQuery::SeriesBarcodes(_)
-            | ExtendedQuery::CodePage(_)
-            | ExtendedQuery::Inventory(_)
-            | ExtendedQuery::Stock(_)
-            | ExtendedQuery::ImportPreview(_)
-            | ExtendedQuery::Imports(_)
-            | ExtendedQuery::EarlierOrders(_)
-            | ExtendedQuery::KnownDetails(_)
-            | ExtendedQuery::ImportedSubscribers(_)
-            | ExtendedQuery::TouchedOrders(_)
-            | ExtendedQuery::OrderList(_)
-            | ExtendedQuery::OrderRecords(_)
-            | ExtendedQuery::OfficeMembers(_)
-            | ExtendedQuery::OrderedPerformances(_)
-            | ExtendedQuery::OrderPayments(_)
-            | ExtendedQuery::PhoneOrder(_)
-            | ExtendedQuery::ObserveGroup(_)
-            | ExtendedQuery::RepairReport(_)
-            | ExtendedQuery::OrderSeller(_)
-            | ExtendedQuery::CardSales(_)
-            | ExtendedQuery::RestorePoint(_)
-            | ExtendedQuery::RetainedData(_)
-            | ExtendedQuery::ReservationSearch(_)
-            | ExtendedQuery::Lookup(_)
-            | ExtendedQuery::OperatorEmails(_)
-            | ExtendedQuery::VenueActivity(_)
-            | ExtendedQuery::AllottingVenues(_)
-            | ExtendedQuery::SalesPauses(_) => false,
-        }
-    }
-
     /// Returns whether the venue was taken over from this box office, and its conflicts are not settled yet. Nothing
     /// is merged from a removed node.
     fn has_conflicts_at(&self, venue: u32) -> bool {
@@ -278,7 +148,7 @@ impl ConfinedSender<'_> {
             Command::Ledger(request) => self.allows_ledger_command(&request.command),
             Command::Directory { command, .. } => self.allows_directory_command(command),
             Command::Messages(command) => self.allows_message_command(command),
-            Command::Catalog { command, .. } => {
+            Command::Catalog { command: catalog::Command::Act(command), .. } => {
                 let Action::Transfer(step) = &command.action else { return false };
                 // The destination's leader checks the step's data; see `migration::arrival`.
                 let step = &step.ledger;
@@ -301,7 +171,7 @@ impl ConfinedSender<'_> {
                     && what.order.is_none_or(|order| self.office.covers_partition(order.partition()))
                     && what.ticket.is_none_or(|ticket| self.office.covers_partition(ticket.partition()))
             }),
-            // This includes the audit log: a box office could name any actor and any organization.
+            // This includes the audit log and `WithCreator`: a box office could name any actor and any organization.
             _ => false,
         }
     }
@@ -321,6 +191,9 @@ impl ConfinedSender<'_> {
             Of::Office(_venue, act) => {
                 matches!(**act, OfficeCommand::Venue(AllotmentCommand::Claim(branch, ..)) if self.owns_branch(branch))
             }
+            Of::ReportOpenCards { branch, .. } => self.owns_branch(*branch),
+            // The ledger rejects the orders of other venues.
+            Of::AdoptPurchase { venue, .. } | Of::Merge { venue, .. } => self.has_conflicts_at(*venue),
             // Allow importing the orders that the box office sold after another group took over its venue.
             Of::Transfer(step) => {
                 let MigrationAction::Adopt(adoption) = &step.act else { return false };
@@ -379,6 +252,11 @@ impl ConfinedSender<'_> {
                 is_well_formed(*shard, draft)
                     && (is_owner_notice || is_allowed(&draft.about, draft.performance))
             }),
+            Of::Queue(draft) => {
+                is_id_of(draft.id, &draft.to)
+                    && marquee_ledger::record::encode(draft).len() <= MESSAGE_BYTES_MAX
+                    && draft.about.venue().is_some_and(|venue| self.office.covers_partition(venue))
+            }
             Of::Tell { notes, .. } => {
                 notes.iter().all(|note| is_allowed(&note.noted.about, note.noted.performance))
             }
@@ -398,6 +276,17 @@ impl ConfinedSender<'_> {
 
     fn allows_query(&self, query: &Query) -> bool {
         match query {
+            Query::Settings(query) => !query.with_secrets,
+            Query::NamedRecord(query) => query.0 == standalone_brand::RECORD_NAME,
+            Query::Assignments(query) => query.office == Some(self.office.node),
+            Query::VenueSecrets(query) => query.office == self.office.node,
+            Query::Arrival(ArrivalQuery { venue, .. })
+            | Query::ReplicaProgress(ReplicaProgressQuery { venue }) => self
+                .placement(*venue)
+                .is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to)),
+            Query::UnclaimedSeats(query) => self.has_conflicts_at(query.venue),
+            Query::RecordDifferences(query) => self.has_conflicts_at(query.venue),
+            Query::LatestReviews(_) | Query::Providers(_) => true,
             Query::VenueItems(venue) => self.office.covers_partition(venue.0),
             Query::AllottedTo(asked) => self.owns_branch(asked.branch),
             Query::VenueStanding(venue) => self.office.covers_partition(venue.0),
@@ -427,3 +316,6 @@ impl ConfinedSender<'_> {
         at.group == self.office.group() && epoch == at.epoch + 1 && at.takeover_in_progress().is_none()
     }
 }
+
+#[cfg(test)]
+mod tests;

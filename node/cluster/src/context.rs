@@ -9,9 +9,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
-use marquee_config::{CatalogQuotas, ExtendedSettings, Settings, ShopNames};
+use marquee_config::{CatalogQuotas, Settings, ShopNames};
 use marquee_ledger::journal::ChainLink;
-use marquee_ledger::record::is_extension;
 use marquee_ledger::{AccountId, EventId, FatalError, Order, OrderId, PerformanceId};
 use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::accounts::event_lists::EventList;
@@ -20,12 +19,11 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::{CatalogCache, CreatedEntity, Outcome};
 use marquee_state::directory::{DIRECTORY_GROUP, SHARD_COUNT, SharedDirectoryView};
 use marquee_state::levels;
-use marquee_state::machine::{Answer, LogAnswer};
+use marquee_state::machine::Answer;
 use marquee_state::partition::Partition;
 use marquee_state::reviews::Review;
 use marquee_state::secret_files::SecretFiles;
 use parking_lot::{Mutex, RwLock};
-use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -35,10 +33,9 @@ use super::public_cache::PublicCache;
 use super::queries::accounts::{
     AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
 };
-use super::queries::extended::ExtendedQuery;
 use super::queries::orders::{OrderedPerformancesQuery, OrdersByIdQuery};
 use super::queries::venues::VenueStateQuery;
-use super::queries::{Found, Query, ReadQuery, RemoteQuery};
+use super::queries::{Found, Query, QueryResult, RemoteQuery};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
 use crate::admission;
 use crate::assignments::Assignments;
@@ -109,7 +106,7 @@ pub struct NodeContext {
     secret_files: OnceLock<SecretFiles>,
     settings_store: OnceLock<Arc<SettingsStore>>,
     catalog_quotas: OnceLock<CatalogQuotas>,
-    settings: RwLock<(Arc<Settings>, Arc<ExtendedSettings>)>,
+    settings: RwLock<Arc<Settings>>,
     has_settings: AtomicBool,
     settings_changes: watch::Sender<()>,
     /// Locked before `settings`.
@@ -247,7 +244,7 @@ impl NodeContext {
     /// Returns whether this node's settings, or those that it inherits, turn the payment gateway off.
     #[must_use]
     pub fn is_gateway_turned_off(&self) -> bool {
-        self.extended_settings().has_no_gateway || self.providers.read().inherits_no_gateway()
+        self.settings().cluster.payments.is_off() || self.providers.read().inherits_no_gateway()
     }
 
     /// Returns whether a payment gateway is in effect. It follows
@@ -274,7 +271,7 @@ impl NodeContext {
     /// time, so keep the result for one operation only.
     #[must_use]
     pub fn settings(&self) -> Arc<Settings> {
-        Arc::clone(&self.settings.read().0)
+        Arc::clone(&self.settings.read())
     }
 
     /// Returns whether settings were ever put into effect. That is so on every real node.
@@ -288,16 +285,10 @@ impl NodeContext {
         if self.has_settings() { read(&self.settings().cluster) } else { fallback }
     }
 
-    /// Like [`settings`](Self::settings), for the extended settings.
-    #[must_use]
-    pub fn extended_settings(&self) -> Arc<ExtendedSettings> {
-        Arc::clone(&self.settings.read().1)
-    }
-
     /// Returns the shop's public host names under the settings in effect.
     #[must_use]
     pub fn shop_names(&self) -> ShopNames {
-        ShopNames::new(&self.settings(), &self.extended_settings())
+        ShopNames::new(&self.settings())
     }
 
     /// Returns whether this node was restored, and no operator has confirmed that it replaces the old cluster. It may
@@ -333,10 +324,10 @@ impl NodeContext {
 
     /// Puts validated settings into effect. Only `[cluster.*]` may differ from the start-up values. Watchers
     /// are notified even if the settings are equal, because the content of a secret may have changed.
-    pub fn replace_settings(&self, mut settings: Settings, extended: ExtendedSettings) {
+    pub fn replace_settings(&self, mut settings: Settings) {
         let mut providers = self.providers.write();
         providers.configure(&mut settings.cluster);
-        *self.settings.write() = (Arc::new(settings), Arc::new(extended));
+        *self.settings.write() = Arc::new(settings);
         self.has_settings.store(true, Ordering::Release);
         self.settings_changes.send_replace(());
     }
@@ -345,7 +336,7 @@ impl NodeContext {
     pub(crate) fn update_providers(&self, update: impl FnOnce(&mut KnownProviders)) {
         let mut providers = self.providers.write();
         update(&mut providers);
-        providers.complete(&mut Arc::make_mut(&mut self.settings.write().0).cluster);
+        providers.complete(&mut Arc::make_mut(&mut self.settings.write()).cluster);
         self.settings_changes.send_replace(());
     }
 
@@ -355,9 +346,14 @@ impl NodeContext {
         self.providers.read().queues_email()
     }
 
-    /// Replaces only the extended settings.
-    pub fn set_extended_settings(&self, extended: ExtendedSettings) {
-        self.settings.write().1 = Arc::new(extended);
+    /// Changes some of this node's own settings, and keeps those that it inherits.
+    pub fn change_settings(&self, change: impl FnOnce(&mut Settings)) {
+        let mut providers = self.providers.write();
+        let mut settings = Settings::clone(&self.settings());
+        providers.reset(&mut settings.cluster);
+        change(&mut settings);
+        providers.configure(&mut settings.cluster);
+        *self.settings.write() = Arc::new(settings);
         self.settings_changes.send_replace(());
     }
 
@@ -415,138 +411,107 @@ impl NodeContext {
     /// If the request fails or times out.
     #[compile_once]
     pub async fn send_command(&self, group: GroupId, command: Bytes, again: bool) -> Result<Answer, Failure> {
-        Ok(self.send_log_command(group, command, again).await?.base)
-    }
-
-    /// Like [`send_command`](Self::send_command), but keeps an extended answer.
-    pub(crate) async fn send_log_command(
-        &self,
-        group: GroupId,
-        command: Bytes,
-        again: bool,
-    ) -> Result<LogAnswer, Failure> {
         self.send_slow_command(group, command, again, REQUEST_TIMEOUT).await
     }
 
-    /// Like [`send_log_command`](Self::send_log_command), but a leader that has the command gets `timeout` to respond.
+    /// Like [`send_command`](Self::send_command), but a leader that has the command gets `timeout` to respond.
     pub(crate) async fn send_slow_command(
         &self,
         group: GroupId,
         command: Bytes,
         again: bool,
         timeout: Duration,
-    ) -> Result<LogAnswer, Failure> {
-        let answer = self.send_encoded_within(group, command, again, timeout).await?;
-        if is_extension(&answer) {
-            return Ok(LogAnswer::extended(answer));
-        }
-        Answer::decode(&answer).map(LogAnswer::from).map_err(|error| {
+    ) -> Result<Answer, Failure> {
+        let now = Instant::now();
+        let request = RpcRequest::Command(command.clone());
+        let sent = self.home_client.send_with_deadlines(
+            group,
+            &request,
+            now + REQUEST_TIMEOUT,
+            now + timeout,
+            again,
+        );
+        let reply = sent.await?.reply;
+        let Reply::Answer(answer) = reply else { return Err(reply_to_failure(group, reply)) };
+        Answer::decode(&answer, &command).map_err(|error| {
             Failure::Broken(FatalError::Damaged { what: format!("response from group {group}: {error}") })
         })
-    }
-
-    /// Runs an [`ExtendedQuery`] on the leader of the group that owns `partition`, following it if it moves.
-    /// [`Partition::Here`] addresses the group `here`.
-    ///
-    /// # Errors
-    /// If the request fails or times out, or [`Failure::TooNew`] if the leader's version lacks the query.
-    pub async fn query_extended<Q>(
-        &self,
-        here: GroupId,
-        partition: Partition,
-        query: Q,
-    ) -> Result<Q::Answer, Failure>
-    where
-        Q: ReadQuery<Answer: DeserializeOwned> + Into<ExtendedQuery>,
-    {
-        let request = ExtendedQuery::encode(&query.into());
-        let answer = self.send_extended_query(here, partition, request).await?;
-        crate::rpc::decode_message(&answer).ok_or_else(|| {
-            Failure::Broken(FatalError::Damaged { what: format!("query result for {partition:?}") })
-        })
-    }
-
-    #[compile_once]
-    pub(crate) async fn send_extended_query(
-        &self,
-        here: GroupId,
-        partition: Partition,
-        request: Bytes,
-    ) -> Result<Bytes, Failure> {
-        self.retry_during_move(|| {
-            self.send_encoded(self.owning_group(partition, here), request.clone(), true)
-        })
-        .await
-    }
-
-    /// Sends an encoded command or extended query, and returns the encoded response.
-    pub(crate) async fn send_encoded(
-        &self,
-        group: GroupId,
-        request: Bytes,
-        again: bool,
-    ) -> Result<Bytes, Failure> {
-        self.send_encoded_within(group, request, again, REQUEST_TIMEOUT).await
-    }
-
-    async fn send_encoded_within(
-        &self,
-        group: GroupId,
-        request: Bytes,
-        again: bool,
-        timeout: Duration,
-    ) -> Result<Bytes, Failure> {
-        let now = Instant::now();
-        let request = RpcRequest::Command(request);
-        let response = self
-            .home_client
-            .send_with_deadlines(group, &request, now + REQUEST_TIMEOUT, now + timeout, again)
-            .await?;
-        match response.reply {
-            Reply::Answer(answer) => Ok(answer),
-            other @ (Reply::Found(_)
-            | Reply::Http(_)
-            | Reply::NotHome { .. }
-            | Reply::Moved
-            | Reply::Unknown
-            | Reply::Overloaded
-            | Reply::TooLarge
-            | Reply::Failed(_)
-            | Reply::Seats
-            | Reply::Nothing) => Err(reply_to_failure(group, other)),
-        }
     }
 
     /// Runs a query on a group's leader. A query about one account shard follows the shard if it moves.
     ///
     /// # Errors
-    /// If the request fails or times out.
+    /// If the request fails or times out, or [`Failure::TooNew`] if the leader's version lacks the query.
     pub async fn query<Q: RemoteQuery>(&self, group: GroupId, query: Q) -> Result<Q::Answer, Failure> {
         let shards = query.shards();
         Q::answer(self.send_query(group, query.into(), shards).await?)
     }
 
+    /// Like [`query`](Self::query), for the group that owns `partition`, and follows it if it moves.
+    /// [`Partition::Here`] addresses the group `here`.
+    ///
+    /// # Errors
+    /// See [`query`](Self::query).
+    pub async fn query_owner<Q: RemoteQuery>(
+        &self,
+        here: GroupId,
+        partition: Partition,
+        query: Q,
+    ) -> Result<Q::Answer, Failure> {
+        Q::answer(self.send_to_owner(here, partition, query.into()).await?)
+    }
+
     #[compile_once]
-    async fn send_query(&self, mut group: GroupId, query: Query, shards: Vec<u32>) -> Result<Found, Failure> {
+    pub(crate) async fn send_to_owner(
+        &self,
+        here: GroupId,
+        partition: Partition,
+        query: Query,
+    ) -> Result<QueryResult, Failure> {
+        let request = query.into_request();
+        self.retry_during_move(|| {
+            self.send_once(self.owning_group(partition, here), &request, Instant::now() + REQUEST_TIMEOUT)
+        })
+        .await
+    }
+
+    #[compile_once]
+    async fn send_query(
+        &self,
+        mut group: GroupId,
+        query: Query,
+        shards: Vec<u32>,
+    ) -> Result<QueryResult, Failure> {
         let deadline = Instant::now() + REQUEST_TIMEOUT;
         let move_deadline = move_retry::default_deadline();
-        let request = RpcRequest::Query(query);
-        let reply = loop {
-            let reply = self.home_client.send(group, &request, deadline, true).await?.reply;
-            if !matches!(reply, Reply::Moved) || shards.len() != 1 || Instant::now() >= move_deadline {
-                break reply;
+        let request = query.into_request();
+        loop {
+            let result = self.send_once(group, &request, deadline).await;
+            if !matches!(result, Err(Failure::Moved { .. }))
+                || shards.len() != 1
+                || Instant::now() >= move_deadline
+            {
+                return result;
             }
             tokio::time::sleep(SHARD_RETRY_DELAY).await;
             group = self.views.current().group_of_shard(shards[0]);
-        };
-        match reply {
+        }
+    }
+
+    async fn send_once(
+        &self,
+        group: GroupId,
+        query: &RpcRequest,
+        deadline: Instant,
+    ) -> Result<QueryResult, Failure> {
+        match self.home_client.send(group, query, deadline, true).await?.reply {
             Reply::Found(found) if !admission::is_response_trusted(&self.views.current(), group, &found) => {
                 tracing::warn!(%group, "rejected a box office's response: it contains orders of other venues");
                 Err(Failure::Confined)
             }
-            Reply::Found(found) => Ok(found),
-            other @ (Reply::Answer(_)
-            | Reply::Http(_)
+            Reply::Found(found) => Ok(QueryResult::Found(found)),
+            Reply::Answer(encoded) => Ok(QueryResult::Encoded(encoded)),
+            other @ (Reply::Http(_)
             | Reply::NotHome { .. }
             | Reply::Moved
             | Reply::Unknown
@@ -782,7 +747,7 @@ impl NodeContext {
             let venue = Partition::Venue(ids.first()?.partition());
             let read = async {
                 let query = OrderedPerformancesQuery(ids.clone());
-                if let Ok(found) = self.query_extended(here, venue, query).await {
+                if let Ok(found) = self.query_owner(here, venue, query).await {
                     return Some(found);
                 }
                 // A leader of an older version lacks the query.

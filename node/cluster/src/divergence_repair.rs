@@ -14,10 +14,9 @@ use marquee_ledger::documents::DocumentCommand;
 use marquee_ledger::migration::OrderImport;
 use marquee_ledger::order::{OrderStatus, PaymentStatus, TicketStatus};
 use marquee_ledger::read::Reader;
-use marquee_ledger::{Command, ExtendedCommand, Order, Refusal, Request, RequestKey};
+use marquee_ledger::{Command, Order, Refusal, Request, RequestKey};
 use marquee_replication::gossip::Gossip;
 use marquee_replication::{DivergedState, DivergenceStatus, GroupId};
-use marquee_state::levels;
 
 use crate::replica::{Failure, Replica};
 use crate::workers::Worker;
@@ -116,8 +115,7 @@ async fn repair_orders(replica: &Replica, leftover: &DivergedState) -> Result<bo
             RepairAction::Order { layout_version } => {
                 let (body, secret) = (id.0 ^ IDEMPOTENCY_KEY_SALT, order.secret.0);
                 let key = Some(RequestKey { id: body ^ secret.rotate_left(64), body });
-                let keeps_day = replica.group().level() >= levels::RESTORED_PAYMENT_DAY;
-                let lost = OrderImport { order, layout_version, keeps_day };
+                let lost = OrderImport { order, layout_version, keeps_day: true };
                 Request { key, command: Command::Restore(Box::new(lost)) }
             }
             RepairAction::Payment { intent } => {
@@ -178,13 +176,12 @@ async fn pause_sales(replica: &Replica, leftover: &DivergedState, venue: u32) ->
             .ledger_renamed(|name| leftover.table_name(name).unwrap_or_else(|| format!("{name}.none")))?;
         diverged_at_ms(&aside, leftover)?
     };
-    match replica.submit_extended(None, ExtendedCommand::PauseSales { venue, lost_since_ms }).await {
+    match replica.submit(None, Command::PauseSales { venue, lost_since_ms }).await {
         Ok(_answer) => tracing::error!(
             venue,
             "only this diverged replica has some of the venue's sales, so online sales were paused; run \
              `marquee payments reconcile --plan`, and follow the steps that it prints"
         ),
-        Err(Failure::TooNew { .. }) => {}
         Err(failure) => return Err(failure),
     }
     Ok(())

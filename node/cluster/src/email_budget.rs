@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use marquee_replication::NodeId;
-use marquee_state::machine::{Command, ExtendedCommand, LogCommand};
+use marquee_state::machine::Command;
 use marquee_state::messages::{self, MessageId};
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -33,15 +33,8 @@ impl EmailBudgets {
     /// Counts a request's e-mails. Returns `false`, and counts none, if they exceed the budget.
     pub(crate) fn try_spend(&self, office: NodeId, request: &RpcRequest) -> bool {
         let RpcRequest::Command(encoded) = request else { return true };
-        match LogCommand::decode(encoded) {
-            Some(LogCommand::Base(Command::Messages(command))) => {
-                self.0.lock().entry(office).or_default().try_spend(&command, Instant::now())
-            }
-            Some(LogCommand::Extended(_key, ExtendedCommand::Messages(_))) => {
-                self.0.lock().entry(office).or_default().try_add(1, Instant::now())
-            }
-            Some(_) | None => true,
-        }
+        let Some(Command::Messages(command)) = Command::decode(encoded) else { return true };
+        self.0.lock().entry(office).or_default().try_spend(&command, Instant::now())
     }
 }
 
@@ -54,7 +47,7 @@ impl Budget {
                 new_ids.extend(messages.iter().map(|draft| draft.id).filter(|id| !self.counted.contains(id)));
                 new_ids.len()
             }
-            messages::Command::Wish { .. } => 1,
+            messages::Command::Wish { .. } | messages::Command::Queue(_) => 1,
             // The shard would send a deleted message again, so its repeat must count.
             messages::Command::ForgetRecipient { first, .. } => {
                 let last = MessageId(first.0 | u128::from(u64::MAX));

@@ -24,12 +24,8 @@ use marquee_ledger::RequestKey;
 use marquee_replication::NodeId;
 use marquee_replication::transport::{TrafficKind, TransportError, send_join_request, serve_call};
 use marquee_replication::trust::{JoinSecret, JoinToken};
-use marquee_state::directory::{
-    Command, DIRECTORY_GROUP, GroupKind, NodeDescription, Outcome, Refusal, TokenHash,
-};
+use marquee_state::directory::{Command, GroupKind, NodeDescription, Outcome, Refusal, TokenHash};
 use marquee_state::keys::{KeyError, KeyFolder};
-use marquee_state::levels;
-use marquee_state::partition::Partition;
 use marquee_state::secret_files::SecretFiles;
 use serde::{Deserialize, Serialize};
 
@@ -353,16 +349,7 @@ async fn admit_node(
             .ok_or("the joining node's signature does not match its key")
     };
     let newcomer = proof.map(checked).transpose()?;
-    // Underestimating the feature level would reject a box office's token. The timeout allows for an election, and
-    // the fallback is the level of this node's replica, or else of its own group.
-    let status = replica.context().group_status(DIRECTORY_GROUP, JOIN_TIMEOUT / 4).await;
-    let level = match status {
-        Some((status, true)) => status.level,
-        Some((_, false)) | None => {
-            replica.replica_for(Partition::Directory).as_ref().unwrap_or(replica).feature_level()
-        }
-    };
-    let answered = match (newcomer.filter(|_key| level >= levels::JOIN_KEYS), facts.clone()) {
+    let answered = match (newcomer, facts.clone()) {
         _any if violation.is_some() => Ok(Err(Refusal::UnknownToken)),
         (Some(key), facts) => {
             replica.submit_directory(None, Command::JoinWithKey { token, facts, group, key }).await
@@ -374,9 +361,7 @@ async fn admit_node(
         }
     };
     // The request does not state the token's type, so try an unknown token as a box office token.
-    if let (Ok(Err(Refusal::UnknownToken)), Some(key)) = (&answered, newcomer)
-        && level >= levels::BOX_OFFICES
-    {
+    if let (Ok(Err(Refusal::UnknownToken)), Some(key)) = (&answered, newcomer) {
         let keys = issuer.derive_office_keys(key, &token).map_err(|error| error.to_string())?;
         let answered = replica.submit_directory(None, Command::JoinOffice { token, facts, keys }).await;
         if let (Ok(Err(Refusal::UnknownToken)), Some(violation)) = (&answered, violation) {
@@ -420,9 +405,13 @@ fn joined_node_id(
             tracing::warn!(%node, name, "node repeated its join request; resending the response");
             Ok(node)
         }
-        Ok(Ok(Outcome::Done | Outcome::Placed(_) | Outcome::Moving(_) | Outcome::ShardMoving(_))) => {
-            Err("unexpected response from the directory".to_owned())
-        }
+        Ok(Ok(
+            Outcome::Done
+            | Outcome::Placed(_)
+            | Outcome::Moving(_)
+            | Outcome::ShardMoving(_)
+            | Outcome::OfficeReenrolled { .. },
+        )) => Err("unexpected response from the directory".to_owned()),
         Ok(Err(refusal)) => Err(refusal.to_string()),
         Err(Failure::KeyReused) => Err(Refusal::TokenUsed.to_string()),
         Err(failure) => Err(format!("{failure}; {RETRY_ADVICE}")),

@@ -5,7 +5,7 @@
 
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
-use marquee_state::directory::{DIRECTORY_GROUP, ExtendedCommand, NamedRecord};
+use marquee_state::directory::{Command, DIRECTORY_GROUP, NamedRecord};
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 
@@ -29,10 +29,10 @@ impl NodeContext {
     /// Fetches a record from the directory's leader. A record that does not exist has version 0.
     ///
     /// # Errors
-    /// If the request fails or times out, or [`Failure::TooNew`] if the leader runs an older version.
+    /// If the request fails or times out.
     #[compile_once]
     pub async fn named_record(&self, name: &str) -> Result<NamedRecord, Failure> {
-        self.query_extended(DIRECTORY_GROUP, Partition::Directory, NamedRecordQuery(name.to_owned())).await
+        self.query_owner(DIRECTORY_GROUP, Partition::Directory, NamedRecordQuery(name.to_owned())).await
     }
 }
 
@@ -40,7 +40,7 @@ impl Replica {
     /// Replaces a record in the directory. Returns `false` if it does not have `expected_version`.
     ///
     /// # Errors
-    /// If there is no response, or [`Failure::TooNew`] below feature level 14.
+    /// If there is no response.
     #[compile_once]
     pub async fn put_named_record(
         &self,
@@ -48,7 +48,7 @@ impl Replica {
         expected_version: u64,
         value: Bytes,
     ) -> Result<bool, Failure> {
-        let command = ExtendedCommand::PutRecord { name: name.to_owned(), expected_version, value };
-        Ok(self.submit_extended(None, command).await?.is_ok())
+        let command = Command::PutRecord { name: name.to_owned(), expected_version, value };
+        Ok(self.submit(None, command).await?.is_ok())
     }
 }

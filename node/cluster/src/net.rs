@@ -1,6 +1,6 @@
 //! A node's connection to its cluster: transport, membership, gossip and feed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{SocketAddr, ToSocketAddrs, UdpSocket};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -166,9 +166,9 @@ impl ClusterNetwork {
         let mut known = belonging.peers();
         known.retain(|(peer, _at)| !lost.contains(peer));
         let listen = transport.local_addr();
-        let follows_routes = network.advertise.is_none() && listen.ip().is_unspecified();
+        let follows_routes = network.advertised_address().is_none() && listen.ip().is_unspecified();
         let has_name = belonging.advertised_name(node).is_some();
-        let address = network.advertise.map_or_else(
+        let address = network.advertised_address().map_or_else(
             || initial_address(listen, known.iter().map(|(_peer, at)| *at).collect(), has_name),
             ListenAddress::socket_addr,
         );
@@ -255,6 +255,7 @@ impl ClusterNetwork {
             net.spawn_certificate_renewal();
         }
         net.spawn(follow_box_offices(net.membership.clone(), Arc::clone(views)));
+        net.spawn(log_outdated_peers(net.gossip.clone(), Arc::clone(views)));
         net.spawn_address_sync(Arc::clone(views));
         net.spawn_restart_tracking(Arc::clone(views));
         net.spawn_load_reporter();
@@ -296,19 +297,20 @@ impl ClusterNetwork {
         });
     }
 
-    /// Returns a node's liveness, or `None` if it has not been seen since startup.
+    /// Returns a node's liveness, or `None` if it has not been seen since startup. A node of an outdated version is down.
     #[must_use]
     pub fn liveness(&self, node: NodeId) -> Option<Liveness> {
         if node == self.belonging.node() {
             return Some(Liveness::Alive);
         }
-        self.membership.members().borrow().get(&node).map(|member| member.state)
+        let state = self.membership.members().borrow().get(&node)?.state;
+        Some(if state.is_active() && self.is_outdated(node) { Liveness::Down } else { state })
     }
 
     /// Returns whether a node is considered alive. Always true for this node.
     #[must_use]
     pub fn is_alive(&self, node: NodeId) -> bool {
-        node == self.belonging.node() || is_peer_alive(&self.membership, node)
+        node == self.belonging.node() || (is_peer_alive(&self.membership, node) && !self.is_outdated(node))
     }
 
     /// Announces that this node is about to stop. It then transfers leadership of its groups, and neither it nor
@@ -333,7 +335,13 @@ impl ClusterNetwork {
     /// Returns the other live nodes that this one can contact.
     #[must_use]
     pub fn live_peers(&self) -> Vec<NodeId> {
-        live_peers(&self.membership, self.belonging.node())
+        let mut peers = live_peers(&self.membership, self.belonging.node());
+        peers.retain(|peer| !self.is_outdated(*peer));
+        peers
+    }
+
+    fn is_outdated(&self, peer: NodeId) -> bool {
+        self.gossip.watch_values().borrow().get(&peer).is_some_and(levels::is_outdated)
     }
 
     fn spawn_certificate_renewal(&self) {
@@ -599,6 +607,20 @@ pub async fn follow_box_offices(membership: Membership, views: Arc<SharedDirecto
             .add_box_offices(view.members().map(|node| node.id).filter(|node| view.is_box_office(*node)));
         if changes.changed().await.is_err() {
             return;
+        }
+    }
+}
+
+/// Names each peer that counts as down because of its version, once. Runs until the gossip stops.
+async fn log_outdated_peers(gossip: Gossip, views: Arc<SharedDirectoryView>) {
+    let mut values = gossip.watch_values();
+    let mut logged = BTreeSet::new();
+    while values.changed().await.is_ok() {
+        for (node, announced) in values.borrow_and_update().iter() {
+            if levels::is_outdated(announced) && logged.insert(*node) {
+                let name = views.current().nodes().get(node).map(|record| record.facts.name.clone());
+                tracing::error!(%node, name, "the node runs a version before 0.1.2, and counts as down until it is upgraded");
+            }
         }
     }
 }

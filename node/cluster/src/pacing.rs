@@ -11,11 +11,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use marquee_compile_once::compile_once;
+use marquee_ledger::Command as LedgerCommand;
 use marquee_ledger::waitlist::WaitlistCommand;
-use marquee_ledger::{Command as LedgerCommand, ExtendedCommand as ExtendedLedgerCommand};
+use marquee_state::catalog;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_state::machine::{Command, ExtendedCommand, LogCommand};
+use marquee_state::machine::Command;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
@@ -120,41 +121,27 @@ impl Pacer {
     }
 
     /// Notes a command that this node is about to propose, and returns its cost if it must be [admitted](Self::admit).
-    pub(crate) fn observe(&self, command: &LogCommand) -> Option<usize> {
-        if let LogCommand::Base(Command::Catalog { command, .. }) = command {
-            return catalog_cost(&command.action);
+    pub(crate) fn observe(&self, command: &Command) -> Option<usize> {
+        if let Command::Catalog { command, .. } = command {
+            if matches!(command, catalog::Command::ContinueVenueUpdate { .. }) {
+                return Some(SLICE_COST);
+            }
+            return command.request().map_or(Some(COMMAND_COST), |request| catalog_cost(&request.action));
         }
-        if let LogCommand::Extended(_, ExtendedCommand::Catalog(command)) = command {
-            let is_batch =
-                matches!(command, marquee_state::catalog::ExtendedCommand::ContinueVenueUpdate { .. });
-            return Some(if is_batch { SLICE_COST } else { COMMAND_COST });
-        }
-        if let LogCommand::Extended(
-            _,
-            ExtendedCommand::Ledger(
-                marquee_ledger::ExtendedCommand::Order(_)
-                | marquee_ledger::ExtendedCommand::OrderHolds(_)
-                | marquee_ledger::ExtendedCommand::WithCampaign { .. },
-            ),
-        ) = command
-        {
-            self.has_sold.store(true, Ordering::Relaxed);
-        }
-        if let LogCommand::Extended(_, ExtendedCommand::Ledger(command)) = command {
-            return import_cost(command);
-        }
-        let LogCommand::Base(Command::Ledger(request)) = command else { return None };
+        let Command::Ledger(request) = command else { return None };
         if matches!(
             request.command,
             LedgerCommand::Hold(_)
                 | LedgerCommand::PlaceOrder(_)
                 | LedgerCommand::Buy { .. }
                 | LedgerCommand::WithPass { .. }
+                | LedgerCommand::Order(_)
+                | LedgerCommand::OrderHolds(_)
                 | LedgerCommand::Office(..)
         ) {
             self.has_sold.store(true, Ordering::Relaxed);
         }
-        ledger_cost(&request.command)
+        import_cost(&request.command).or_else(|| ledger_cost(&request.command))
     }
 }
 
@@ -168,11 +155,11 @@ fn catalog_cost(action: &Action) -> Option<usize> {
     (!matches!(action, Action::Transfer(_))).then_some(COMMAND_COST)
 }
 
-fn import_cost(command: &ExtendedLedgerCommand) -> Option<usize> {
-    if let ExtendedLedgerCommand::ImportOrders(batch) = command {
+fn import_cost(command: &LedgerCommand) -> Option<usize> {
+    if let LedgerCommand::ImportOrders(batch) = command {
         return Some(batch.orders.iter().map(|order| IMPORTED_ORDER_COST + order.tickets.len()).sum());
     }
-    matches!(command, ExtendedLedgerCommand::UndoImport { .. }).then_some(IDLE_SLICE_COST)
+    matches!(command, LedgerCommand::UndoImport { .. }).then_some(IDLE_SLICE_COST)
 }
 
 fn ledger_cost(command: &LedgerCommand) -> Option<usize> {
@@ -200,7 +187,7 @@ mod tests {
             options: None,
         });
         let pacer = Pacer::default();
-        assert_eq!(pacer.observe(&LogCommand::Base(Command::Ledger(Request { key: None, command }))), None);
+        assert_eq!(pacer.observe(&Command::Ledger(Request { key: None, command })), None);
         pacer
     }
 

@@ -4,7 +4,7 @@
 
 use futures_util::future::{join_all, try_join_all};
 use marquee_ledger::rollback::SalesPause;
-use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, Outcome};
+use marquee_ledger::{Command, Outcome};
 use marquee_replication::GroupId;
 use marquee_state::partition::Partition;
 
@@ -46,10 +46,10 @@ pub(crate) async fn reopen_group_sales(replica: &Replica, group: GroupId) -> Res
 /// Reopens the online sales of one venue. Returns whether they were paused.
 ///
 /// # Errors
-/// If the leader of the venue's group does not respond, or the group is below feature level 14.
+/// If the leader of the venue's group does not respond.
 pub async fn reopen_venue_sales(replica: &Replica, venue: u32) -> Result<bool, Failure> {
-    let answer = replica.submit_extended(None, ExtendedCommand::ReopenSales { venue }).await?;
-    Ok(matches!(answer.result, Ok(ExtendedOutcome::Base(Outcome::Treated { count: 1 }))))
+    let answer = replica.submit(None, Command::ReopenVenueSales { venue }).await?;
+    Ok(matches!(answer.result, Ok(Outcome::Treated { count: 1 })))
 }
 
 /// Returns each group's pauses.
@@ -90,9 +90,9 @@ pub async fn is_venue_paused(replica: &Replica, venue: u32) -> Result<bool, Fail
 }
 
 async fn list_group_pauses(replica: &Replica, group: GroupId) -> Result<Vec<SalesPause>, Failure> {
-    // This fails quickly for a group without a leader, and spares an older leader a query that it cannot read.
+    // This fails quickly for a group without a leader.
     if replica.fetch_group_status(group).await?.paused_venues == 0 {
         return Ok(Vec::new());
     }
-    replica.context().query_extended(group, Partition::Here, SalesPausesQuery).await
+    replica.context().query_owner(group, Partition::Here, SalesPausesQuery).await
 }

@@ -9,7 +9,6 @@ use marquee_ledger::order::PaymentStatus;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{FatalError, Order, OrderId};
 use marquee_state::directory::{DIRECTORY_GROUP, NamedRecord};
-use marquee_state::levels;
 use marquee_state::partition::Partition;
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 use serde::{Deserialize, Serialize};
@@ -104,7 +103,7 @@ pub fn has_gateway_payments(ledger: &Reader<'_>) -> Result<bool, FatalError> {
     }
 }
 
-/// Runs [`has_gateway_payments`] on a group. Fails with [`Failure::TooNew`] until all of its replicas are upgraded.
+/// Runs [`has_gateway_payments`] on a group.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HasGatewayPaymentsQuery;
 
@@ -113,11 +112,7 @@ impl ReadQuery for HasGatewayPaymentsQuery {
 
     const READS_MANY: bool = true;
 
-    fn read(self, replica: &Replica, state: &Snapshot) -> Result<bool, Failure> {
-        let level = replica.feature_level();
-        if level < levels::NO_GATEWAY {
-            return Err(Failure::TooNew { group: replica.id(), level });
-        }
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<bool, Failure> {
         Ok(has_gateway_payments(&state.ledger()?)?)
     }
 }
@@ -138,7 +133,7 @@ pub(crate) async fn admit_no_gateway(replica: &Replica, is_plan: bool) -> Result
     let context = replica.context();
     let record = context.named_record(PAYMENT_MODE_RECORD).await?;
     let mode = PaymentMode::from_record(&record);
-    if mode == PaymentMode::WithoutGateway && context.extended_settings().has_no_gateway {
+    if mode == PaymentMode::WithoutGateway && context.settings().cluster.payments.is_off() {
         return Ok(());
     }
     require_no_sandbox_sales(replica, mode)?;
@@ -148,13 +143,8 @@ pub(crate) async fn admit_no_gateway(replica: &Replica, is_plan: bool) -> Result
         if group.is_written_off() {
             continue;
         }
-        match context.query_extended(group.id, Partition::Here, HasGatewayPaymentsQuery).await {
+        match context.query_owner(group.id, Partition::Here, HasGatewayPaymentsQuery).await {
             Ok(true) => return Err(SettingsError::Refused(GATEWAY_IN_USE)),
-            Err(Failure::TooNew { .. }) => {
-                return Err(SettingsError::Refused(
-                    "nodes of the previous release cannot run without a payment gateway; upgrade all nodes first",
-                ));
-            }
             Err(failure) if selling.contains(&group.id) => return Err(failure.into()),
             // A box office without venues may never respond again.
             Ok(false) | Err(_) => {}
@@ -195,18 +185,4 @@ pub async fn admit_test_payments(replica: &Replica) -> Result<(), SettingsError>
         ));
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn group_reports_its_payments_only_once_it_is_upgraded() {
-        let (replica, _store) = Replica::in_memory_at_first_level(std::sync::Arc::new(|| 1)).await;
-        let read = || HasGatewayPaymentsQuery.read(&replica, &replica.snapshot().unwrap());
-        assert!(matches!(read(), Err(Failure::TooNew { .. })));
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
-        assert!(!read().unwrap());
-    }
 }

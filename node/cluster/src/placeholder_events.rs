@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::commerce::Seller;
-use marquee_ledger::{OrganizationId, PerformanceId, levels};
-use marquee_state::catalog::ExtendedCommand;
+use marquee_ledger::{OrganizationId, PerformanceId};
+use marquee_state::catalog::Command;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::publication::PreviewKey;
 use marquee_state::partition::Partition;
@@ -58,7 +58,7 @@ async fn watch_catalog(worker: &Worker, replica: &Replica) {
 /// `complete_generation` is the generation at which the catalog last lacked no event.
 async fn create_placeholders(replica: &Replica, complete_generation: &mut Option<u64>) {
     let generation = Some(replica.catalog_cache().read().generation());
-    if generation == *complete_generation || replica.group().level() < levels::TAKEOVER_MERGE {
+    if generation == *complete_generation {
         return;
     }
     let performances: Vec<Arc<Performance>> = replica.catalog_cache().read().performances_without_event();
@@ -84,12 +84,11 @@ async fn create_placeholder(replica: &Replica, performance: &Performance) -> Res
         return Ok(());
     }
     let venue = Partition::Venue(performance.id.partition());
-    let seller =
-        replica.context().query_extended(replica.id(), venue, OrderSellerQuery(performance.id)).await?;
+    let seller = replica.context().query_owner(replica.id(), venue, OrderSellerQuery(performance.id)).await?;
     let Some(seller) = seller else { return Ok(()) };
     let owner = seller.organization.map_or(performance.stamp.owner, OrganizationId::owner);
-    let command = ExtendedCommand::CreatePlaceholderEvent { event, owner, preview: PreviewKey::random() };
-    if replica.submit_extended(None, command).await?.is_ok() {
+    let command = Command::CreatePlaceholderEvent { event, owner, preview: PreviewKey::random() };
+    if replica.submit(None, command).await?.is_ok() {
         tracing::warn!(%event, %owner, "created a draft in place of a lost event; its seller must edit and publish it");
     }
     Ok(())

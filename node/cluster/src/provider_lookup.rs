@@ -14,7 +14,6 @@ use std::time::Duration;
 
 use marquee_compile_once::compile_once;
 use marquee_config::{Cluster, GatewayKind, Mail, MailServer, Payments, PublicUrl};
-use marquee_replication::GroupId;
 use marquee_retry::Backoff;
 use marquee_state::directory::{DIRECTORY_GROUP, SHARD_COUNT};
 use marquee_state::partition::Partition;
@@ -94,9 +93,15 @@ impl KnownProviders {
         self.complete(cluster);
     }
 
+    /// Sets `cluster` to the node's own settings.
+    pub(crate) fn reset(&self, cluster: &mut Cluster) {
+        cluster.mail = self.mail.clone();
+        cluster.payments = self.payments.clone();
+    }
+
     /// Sets `cluster` to the node's own settings, plus those that a confined box office inherits.
     pub(crate) fn complete(&self, cluster: &mut Cluster) {
-        (cluster.mail, cluster.payments) = (self.mail.clone(), self.payments.clone());
+        self.reset(cluster);
         let fetched = self.fetched.clone().unwrap_or_default();
         if let Some(sender) = fetched.sender.filter(|_sender| self.is_confined && !self.mail.is_enabled()) {
             cluster.mail.from = sender;
@@ -196,23 +201,13 @@ async fn refresh(context: &NodeContext) -> Result<(), Failure> {
 async fn fetch(context: &NodeContext) -> Result<PublicProviders, Failure> {
     let view = context.views.current();
     let groups: BTreeSet<_> = (0..SHARD_COUNT).map(|shard| view.group_of_shard(shard)).collect();
-    let mut providers = query(context, DIRECTORY_GROUP).await?;
+    let mut providers = context.query_owner(DIRECTORY_GROUP, Partition::Here, ProvidersQuery).await?;
     for group in groups {
         if providers.sender.is_none() && group != DIRECTORY_GROUP {
-            providers.sender = query(context, group).await?.sender;
+            providers.sender = context.query_owner(group, Partition::Here, ProvidersQuery).await?.sender;
         }
     }
     Ok(providers)
-}
-
-async fn query(context: &NodeContext, group: GroupId) -> Result<PublicProviders, Failure> {
-    match context.query_extended(group, Partition::Here, ProvidersQuery).await {
-        // The leader runs an older version.
-        Err(Failure::TooNew { .. } | Failure::Confined) => {
-            Ok(context.providers.read().fetched.clone().unwrap_or_default())
-        }
-        result => result,
-    }
 }
 
 #[cfg(test)]

@@ -219,17 +219,7 @@ impl PublicCache {
     ///
     /// # Errors
     /// Any error from `read_map`.
-    pub fn publish_all<E>(
-        &self,
-        group: GroupId,
-        told: PublicState<'_>,
-        read_map: impl Fn(HallId, u32) -> Result<Option<SeatMap>, E>,
-    ) -> Result<(), E> {
-        self.publish_all_extended(group, told, &PublicExtensions::default(), read_map)
-    }
-
-    /// Like [`publish_all`](Self::publish_all), with the extensions of the records.
-    pub(crate) fn publish_all_extended<E>(
+    pub(crate) fn publish_all<E>(
         &self,
         group: GroupId,
         public: PublicState<'_>,
@@ -240,9 +230,9 @@ impl PublicCache {
         let PublicState { stamp, all, seat_maps, away } = public;
         let head = feed_version(stamp);
         let object = |key, body| FeedObject { key, group, version: head, body: Some(body) };
-        let objects = all
-            .iter()
-            .filter_map(|change| Some(object(key_for_change(change)?, encode_extended(change, extensions)?)));
+        let objects = all.iter().filter_map(|change| {
+            Some(object(key_for_change(change)?, encode_with_extensions(change, extensions)?))
+        });
         let mut state = FeedState { head, objects: objects.collect(), kept: Vec::new() };
         // Keep the objects of venues that left this group. They were not deleted, and the new group's updates
         // are on their way.
@@ -397,7 +387,7 @@ impl PublicCache {
             catalog.retain(|change| {
                 !matches!(change, catalog::Change::SeatMap(..) | catalog::Change::SeatMapGone(..))
             });
-            self.copy.publish_extended(catalog, extensions);
+            self.copy.publish_with_extensions(catalog, extensions);
             self.views.apply_changes(&directory);
         }
         for change in &directory {
@@ -418,15 +408,7 @@ impl ChangePublisher for PublicCache {
         Some(OrganizationId::from_owner(self.copy.read().event_or_draft(event)?.stamp.owner))
     }
 
-    fn opened(&self, group: GroupId, opened: PublicSnapshot) {
-        self.opened_extended(group, opened, &PublicExtensions::default());
-    }
-
-    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>) {
-        self.committed_extended(group, changes, &PublicExtensions::default());
-    }
-
-    fn opened_extended(&self, group: GroupId, opened: PublicSnapshot, extensions: &PublicExtensions) {
+    fn opened(&self, group: GroupId, opened: PublicSnapshot, extensions: &PublicExtensions) {
         let PublicSnapshot { index, stamp, all, away } = opened;
         let version = feed_version(stamp);
         let key_of =
@@ -456,12 +438,7 @@ impl ChangePublisher for PublicCache {
         });
     }
 
-    fn committed_extended(
-        &self,
-        group: GroupId,
-        changes: Vec<(u64, PublicChange)>,
-        extensions: &PublicExtensions,
-    ) {
+    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>, extensions: &PublicExtensions) {
         let head = feed_version(changes.last().map_or(0, |(index, _)| *index));
         for (index, change) in &changes {
             // A box office's group has no accounts, and must not be able to grant roles.
@@ -521,7 +498,7 @@ impl PublicCache {
             key: key.clone(),
             group,
             version: *version,
-            body: encode_extended(change, extensions),
+            body: encode_with_extensions(change, extensions),
         };
         feed.publish(group, head, changes.iter().map(object).collect(), self.is_leader(group));
     }
@@ -532,7 +509,7 @@ impl FeedSink for PublicCache {
         let mut by_group: BTreeMap<GroupId, Vec<_>> = BTreeMap::new();
         let mut extensions = PublicExtensions::default();
         for object in objects {
-            match decode_extended(object, &mut extensions) {
+            match decode_with_extensions(object, &mut extensions) {
                 Some(change) => {
                     let changes = by_group.entry(object.group).or_default();
                     changes.push((object.key.clone(), object.version, change));
@@ -745,7 +722,7 @@ fn is_deletion(change: &PublicChange) -> bool {
 
 /// Encodes a record, followed by its extension. They form one feed object, so they arrive together. Older versions
 /// decode the record and ignore the rest, but store and relay all of it.
-fn encode_extended(change: &PublicChange, extensions: &PublicExtensions) -> Option<Bytes> {
+fn encode_with_extensions(change: &PublicChange, extensions: &PublicExtensions) -> Option<Bytes> {
     let record = encode_change(change)?;
     if let PublicChange::Catalog(change) = change
         && let Some(extension) = extensions.organization(change)
@@ -761,7 +738,7 @@ fn encode_extended(change: &PublicChange, extensions: &PublicExtensions) -> Opti
 }
 
 /// Decodes a feed object, and adds its extension to `extensions`.
-fn decode_extended(object: &FeedObject, extensions: &mut PublicExtensions) -> Option<PublicChange> {
+fn decode_with_extensions(object: &FeedObject, extensions: &mut PublicExtensions) -> Option<PublicChange> {
     let change = decode_change(&object.key, object.body.as_ref())?;
     if let PublicChange::Catalog(change) = &change
         && (matches!(change, catalog::Change::Organization(_)) || change.extensible_record().is_some())

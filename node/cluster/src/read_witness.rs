@@ -3,7 +3,7 @@
 //! The sender observes its vote again for each attempt, so the vote is more recent than every client request
 //! that the attempt answers, including coalesced ones. The vote travels in the RPC envelope, which a client
 //! cannot influence, and the witness is the authenticated peer. Votes from confined box offices are
-//! discarded. Older nodes neither send nor read the field.
+//! discarded.
 //!
 //! See [`Group::witnessed_read_barrier`](marquee_replication::Group::witnessed_read_barrier) for the leader's
 //! side.
@@ -14,7 +14,6 @@ use marquee_replication::{GroupId, NodeId, ObservedVote};
 use tokio::task::futures::TaskLocalFuture;
 
 use crate::queries::Query;
-use crate::queries::extended::ExtendedQuery;
 use crate::rpc::RpcRequest;
 
 /// The node that forwarded a read, and the vote that it held in `group`.
@@ -37,7 +36,7 @@ pub(crate) fn begins_with_barrier(request: &RpcRequest) -> bool {
         RpcRequest::Http(request) => matches!(request.method.as_str(), "GET" | "HEAD"),
         RpcRequest::Query(query) => !matches!(query, Query::GroupStatus | Query::CopyStatus),
         RpcRequest::WatchSeats { .. } => true,
-        RpcRequest::Command(request) => ExtendedQuery::is_query(request),
+        RpcRequest::Command(request) => Query::is_in(request),
         RpcRequest::WhoIsHome
         | RpcRequest::Reconcile { .. }
         | RpcRequest::Gateway { .. }

@@ -15,7 +15,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::Limits;
 use marquee_replication::NodeId;
 use marquee_state::directory::{Command, DIRECTORY_GROUP, DirectoryView, GroupKind, GroupRecord, NodeStatus};
 use tokio::sync::watch;
@@ -155,6 +154,7 @@ impl GroupRebalancer {
     /// it.
     async fn raise_feature_level(&mut self, view: &DirectoryView) -> Result<(), Failure> {
         let (replica, level) = (&self.replica, self.replica.max_feature_level());
+        replica.raise_to_served_level().await?;
         if replica.group().level() >= level {
             return Ok(());
         }
@@ -175,17 +175,7 @@ impl GroupRebalancer {
             }
             return Ok(());
         }
-        // Later groups inherit their sales limits from the cluster's first group.
-        let limits = match replica.id() {
-            DIRECTORY_GROUP => replica.initial_limits(),
-            _later => {
-                let first = replica.fetch_group_status(DIRECTORY_GROUP).await?;
-                let limits =
-                    first.limits.ok_or(Failure::TooNew { group: DIRECTORY_GROUP, level: first.level })?;
-                Limits { ahead_ms: 0, ..limits }
-            }
-        };
-        replica.raise_feature_level(limits).await
+        replica.raise_feature_level().await
     }
 
     /// Makes this node the preferred leader of a solo group that it leads in place of a removed node. Only a restore

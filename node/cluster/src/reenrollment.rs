@@ -26,7 +26,7 @@ use marquee_replication::trust::{JoinSecret, JoinToken};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog;
 use marquee_state::directory::{
-    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, NodeDescription, OfficeClaims, Placement, VenueClaim,
+    Command, NodeDescription, OfficeClaims, Outcome, Placement, Refusal, VenueClaim,
 };
 use marquee_state::machine::Answer;
 use marquee_state::partition::Partition;
@@ -151,7 +151,7 @@ impl ReenrollmentRequest {
                 continue;
             }
             let query = RestorePointQuery { venue: id, known_epoch };
-            let base = replica.context().query_extended(replica.id(), Partition::Venue(venue), query).await;
+            let base = replica.context().query_owner(replica.id(), Partition::Venue(venue), query).await;
             let base = base.map_err(|failure| format!("cannot read venue {venue}: {failure}"))?;
             let Some(base) = base.filter(|_base| id.partition() == venue) else { continue };
             if Some(owner) == group && self.last_entry_ms < base.link.now_ms {
@@ -183,9 +183,9 @@ impl ReenrollmentRequest {
         let claims = Box::new(self.claims(replica, identity).await?);
         let keys = issuer.derive_office_keys(identity, &token).map_err(|error| error.to_string())?;
         let former = self.former;
-        let command = ExtendedCommand::ReenrollOffice { token, facts: Box::new(self.facts), keys, claims };
-        let result = replica.submit_extended(None, command).await.map_err(|failure| failure.to_string())?;
-        let ExtendedOutcome::OfficeReenrolled { node, keys, placements } =
+        let command = Command::ReenrollOffice { token, facts: Box::new(self.facts), keys, claims };
+        let result = replica.submit(None, command).await.map_err(|failure| failure.to_string())?;
+        let Outcome::OfficeReenrolled { node, keys, placements } =
             result.map_err(|refusal| explain_refusal(&refusal))?
         else {
             return Err("unexpected response from the directory".to_owned());
@@ -289,15 +289,15 @@ async fn call<T: DeserializeOwned>(
 }
 
 /// Adds the operator's next step to a refusal.
-fn explain_refusal(refusal: &ExtendedRefusal) -> String {
-    if let ExtendedRefusal::UnconfirmedVenues(venues) = refusal {
+fn explain_refusal(refusal: &Refusal) -> String {
+    if let Refusal::UnconfirmedVenues(venues) = refusal {
         let numbers: Vec<String> = venues.iter().map(ToString::to_string).collect();
         format!(
             "{refusal}; nothing was changed. If it sold for them after the backup, run this on a full node and join \
              with the new token:\n  marquee cluster token --box-office --venues {} --config FILE",
             numbers.join(",")
         )
-    } else if *refusal == ExtendedRefusal::NoRestoredVenue {
+    } else if *refusal == Refusal::NoRestoredVenue {
         format!("{refusal}; nothing was changed. Export its orders with:\n  {EXPORT_COMMAND}")
     } else {
         refusal.to_string()

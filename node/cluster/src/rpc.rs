@@ -40,7 +40,7 @@ pub(crate) struct Envelope {
 /// A request from another node.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum RpcRequest {
-    /// A command, encoded for the log, or an encoded [`ExtendedQuery`](crate::queries::extended::ExtendedQuery).
+    /// A command, encoded for the log, or an encoded [`Query`].
     Command(Bytes),
     /// A read query.
     Query(Query),

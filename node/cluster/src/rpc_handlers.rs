@@ -7,9 +7,7 @@ use futures_util::future::BoxFuture;
 use marquee_compile_once::compile_once;
 use marquee_ledger::rows_read;
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::machine::LogAnswer;
 
-use super::queries::extended::ExtendedQuery;
 use super::queries::{Found, Query};
 use super::rpc::{Reply, RpcRequest};
 use crate::context::NodeContext;
@@ -22,29 +20,15 @@ use crate::replica::{Failure, Replica};
 pub(crate) const DIVERGENCE_RESOLVED_REPLY: &[u8] = b"decided";
 const NO_DIVERGENCE_REPLY: &[u8] = b"nothing to decide";
 
-/// Proposes an encoded command or answers an [`ExtendedQuery`], if the replica exists and is the leader.
-/// Any replica answers `Arrival`, `HasVenue` and `ReplicaProgress`.
+/// Proposes an encoded command or answers an encoded query, if the replica exists and is the leader.
 #[compile_once]
 pub async fn handle_command(replica: Option<&Replica>, command: Bytes) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
-    if let Some(query) = ExtendedQuery::decode(&command) {
-        if let ExtendedQuery::Arrival(arrival) = query {
-            return arrival.answer(replica).await.unwrap_or_else(|failure| failure_reply(replica, &failure));
-        }
-        if matches!(query, ExtendedQuery::HasVenue(_) | ExtendedQuery::ReplicaProgress(_)) {
-            // The caller wants this replica's local state, even without a leader.
-            return query.run(replica).map_or_else(|failure| failure_reply(replica, &failure), Reply::Answer);
-        }
-        let (venues, reads_many) = (query.sold(), query.reads_many());
-        return read_as_leader(replica, &venues, reads_many, |replica| query.run(replica).map(Reply::Answer))
-            .await;
+    if let Some(query) = Query::decode(&command) {
+        return handle_query(Some(replica), query).await;
     }
     match arrival::check_and_propose(replica, command).await {
-        Ok(LogAnswer { extended: Some(encoded), .. }) => Reply::Answer(encoded),
-        Ok(answer) => match rmp_serde::to_vec(&answer.base) {
-            Ok(answer) => Reply::Answer(answer.into()),
-            Err(error) => Reply::Failed(error.to_string()),
-        },
+        Ok(answer) => Reply::Answer(answer.encode()),
         Err(failure) => failure_reply(replica, &failure),
     }
 }
@@ -67,7 +51,8 @@ pub async fn handle_drill(replica: Option<&Replica>, venue: u32) -> Reply {
     }
 }
 
-/// Answers a query, if the replica exists and is the leader. Any replica answers `CopyStatus`.
+/// Answers a query, if the replica exists and is the leader. Any replica answers `Arrival`, `CopyStatus`, `HasVenue`
+/// and `ReplicaProgress`.
 #[compile_once]
 pub async fn handle_query(replica: Option<&Replica>, query: Query) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
@@ -79,15 +64,18 @@ pub async fn handle_query(replica: Option<&Replica>, query: Query) -> Reply {
             not_leader_reply(Some(replica))
         };
     }
-    if let Query::CopyStatus = query {
+    if let Query::Arrival(arrival) = query {
+        return arrival.answer(replica).await.unwrap_or_else(|failure| failure_reply(replica, &failure));
+    }
+    if let Query::CopyStatus | Query::HasVenue(_) | Query::ReplicaProgress(_) = query {
         // The caller wants this replica's local state, even without a leader.
         return match replica.run_query(query) {
-            Ok(found) => Reply::Found(found),
+            Ok(result) => result.into(),
             Err(failure) => failure_reply(replica, &failure),
         };
     }
     let (venues, reads_many) = (query.sold(), query.reads_many());
-    read_as_leader(replica, &venues, reads_many, |replica| replica.run_query(query).map(Reply::Found)).await
+    read_as_leader(replica, &venues, reads_many, |replica| replica.run_query(query).map(Reply::from)).await
 }
 
 /// Runs `read` after a read barrier, on a blocking thread if `reads_many` is set.

@@ -20,8 +20,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_replication::transport::{Dispatcher, TrafficKind, Transport, call, serve_call};
-use marquee_replication::{ClockStatus, Level, NodeId};
-use marquee_state::levels;
+use marquee_replication::{ClockStatus, NodeId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -253,22 +252,11 @@ pub fn serve_time(switch: &Dispatcher, system: Clock) {
     });
 }
 
-/// Like [`run_clock_sync_with_levels`], for a cluster in which every peer serves its time.
+/// Periodically compares the clock with those of reachable peers. Runs until dropped.
 pub async fn run_clock_sync(
     keeper: Arc<Timekeeper>,
     transport: Arc<dyn Transport>,
     peers: impl Fn() -> Vec<NodeId>,
-) {
-    run_clock_sync_with_levels(keeper, transport, peers, |_peer| None).await;
-}
-
-/// Periodically compares the clock with those of reachable peers. `level_of` returns the feature level that a
-/// peer has announced, which identifies versions that do not serve their time. Runs until dropped.
-pub async fn run_clock_sync_with_levels(
-    keeper: Arc<Timekeeper>,
-    transport: Arc<dyn Transport>,
-    peers: impl Fn() -> Vec<NodeId>,
-    level_of: impl Fn(NodeId) -> Option<Level>,
 ) {
     let began = Instant::now();
     loop {
@@ -292,11 +280,7 @@ pub async fn run_clock_sync_with_levels(
         let checked: Vec<NodeId> = polled
             .iter()
             .copied()
-            .filter(|peer| {
-                differences.contains_key(peer)
-                    || transport.is_confined(*peer)
-                    || level_of(*peer).is_some_and(|level| level < levels::CLOCK_CORRECTION)
-            })
+            .filter(|peer| differences.contains_key(peer) || transport.is_confined(*peer))
             .collect();
         keeper.checked.send_modify(|known| known.extend(checked));
 
@@ -353,42 +337,31 @@ mod tests {
         network: &MemoryNetwork,
         (node, peer): (u64, u64),
         hour: u64,
-        peer_level: Level,
     ) -> (Arc<Timekeeper>, Arc<Dispatcher>) {
         let elapsed_ms = tokio_clock();
         let clock: Clock = Arc::new(move || hour * 3_600_000 + elapsed_ms());
         let (keeper, switch) = (Timekeeper::new(Arc::clone(&clock), true), Dispatcher::new());
         serve_time(&switch, clock);
         let transport: Arc<dyn Transport> = network.join(NodeId(node), Arc::clone(&switch));
-        let (peers, level_of) = (move || vec![NodeId(peer)], move |_peer: NodeId| Some(peer_level));
-        tokio::spawn(run_clock_sync_with_levels(Arc::clone(&keeper), transport, peers, level_of));
+        tokio::spawn(run_clock_sync(Arc::clone(&keeper), transport, move || vec![NodeId(peer)]));
         (keeper, switch)
     }
 
     #[tokio::test(start_paused = true)]
     async fn two_voters_whose_clocks_disagree_use_the_earlier_one() {
         let network = MemoryNetwork::new();
-        let (fast, _fast_switch) = start_node(&network, (1, 2), 62, levels::LATEST);
+        let (fast, _fast_switch) = start_node(&network, (1, 2), 62);
         tokio::time::sleep(Duration::from_secs(10)).await;
         assert_eq!(*fast.watch_status().borrow(), ClockStatus::Sure, "a sole voter may stamp entries");
         assert!(!fast.has_checked(NodeId(2)), "a voter of two may not");
 
-        let (right, _right_switch) = start_node(&network, (2, 1), 50, levels::LATEST);
+        let (right, _right_switch) = start_node(&network, (2, 1), 50);
         for keeper in [fast, right] {
             let mut checked = keeper.watch_checked_clocks();
             let compared = async { checked.wait_for(|peers| !peers.is_empty()).await.is_ok() };
             assert!(tokio::time::timeout(Duration::from_secs(60), compared).await.unwrap());
             assert!(keeper.now_ms().abs_diff(50 * 3_600_000) < 120_000, "{}", keeper.now_ms());
         }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn peer_too_old_to_serve_its_time_does_not_block_writes() {
-        let network = MemoryNetwork::new();
-        let (keeper, _switch) = start_node(&network, (1, 2), 50, Level::FIRST);
-        tokio::time::sleep(Duration::from_secs(10)).await;
-        assert!(keeper.has_checked(NodeId(2)));
-        assert_eq!(*keeper.watch_status().borrow(), ClockStatus::Sure);
     }
 
     #[test]

@@ -11,8 +11,8 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use marquee_compile_once::compile_once;
+use marquee_ledger::RequestKey;
 use marquee_ledger::ids::GROUP_PARTITION_FLAG;
-use marquee_ledger::{RequestKey, levels};
 use marquee_replication::NodeId;
 use marquee_state::directory::{DIRECTORY_GROUP, DirectoryView};
 use marquee_state::keys::SecretKey;
@@ -110,35 +110,26 @@ pub(crate) async fn fetch_if_missing(replica: &Replica, venue: u32) -> Result<()
         .received
         .get()
         .is_some_and(|received| !received.secrets.read().contains_key(&venue));
-    if is_missing && replica.feature_level() >= levels::ASSIGNED_VENUES {
+    if is_missing {
         fetch(context).await?;
     }
     Ok(())
 }
 
 impl Replica {
+    /// Returns the key for a venue's waiting rooms. It also accepts tokens from before the venue had a secret.
+    #[must_use]
+    pub fn queue_key(&self, request_secret: &[u8; 32], venue: u32) -> QueueKey {
+        let own = QueueKey::derive(request_secret);
+        let Some(secret) = self.venue_secret(venue) else { return own };
+        let of_venue = QueueKey::derive(&secret);
+        of_venue.also_accepting(own)
+    }
+
     /// Returns the secret that replaces this node's request secret for a venue, if there is one. Whatever was signed
     /// with the request secret must stay valid.
     #[must_use]
     pub fn venue_secret(&self, venue: u32) -> Option<SecretKey> {
-        self.known_venue_secret(venue).filter(|_secret| self.feature_level() >= levels::ASSIGNED_VENUES)
-    }
-
-    /// Returns the key for a venue's waiting rooms. Any full node signs their tokens, so during an upgrade this node also
-    /// accepts the venue's secret before it uses it.
-    #[must_use]
-    pub fn queue_key(&self, request_secret: &[u8; 32], venue: u32) -> QueueKey {
-        let own = QueueKey::derive(request_secret);
-        let Some(secret) = self.known_venue_secret(venue) else { return own };
-        let of_venue = QueueKey::derive(&secret);
-        if self.feature_level() >= levels::ASSIGNED_VENUES {
-            of_venue.also_accepting(own)
-        } else {
-            own.also_accepting(of_venue)
-        }
-    }
-
-    fn known_venue_secret(&self, venue: u32) -> Option<SecretKey> {
         // Events and branches never move.
         if venue == 0 || venue >= GROUP_PARTITION_FLAG {
             return None;
@@ -194,7 +185,7 @@ async fn fetch(context: &NodeContext) -> Result<(), Failure> {
     let Some(received) = context.venue_secrets.received.get() else { return Ok(()) };
     let _fetching = received.fetching.lock().await;
     let query = VenueSecretsQuery { office: context.home_client.local_node() };
-    let secrets = context.query_extended(DIRECTORY_GROUP, Partition::Directory, query).await?;
+    let secrets = context.query_owner(DIRECTORY_GROUP, Partition::Directory, query).await?;
     if secrets == *received.secrets.read() {
         return Ok(());
     }

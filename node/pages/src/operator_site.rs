@@ -54,17 +54,16 @@ pub(crate) async fn show_site(
     page_context: PageContext,
     Query(SavedQuery { saved }): Query<SavedQuery>,
 ) -> Result<Response, Problem> {
-    let (settings, extended) =
-        (page_context.app.settings(), page_context.app.replica.context().extended_settings());
-    let name = if extended.site_name.is_empty() && !saved {
+    let settings = page_context.app.settings();
+    let name = if settings.cluster.site.name.is_empty() && !saved {
         &settings.cluster.seller.name
     } else {
-        &extended.site_name
+        &settings.cluster.site.name
     };
     let form = SiteForm {
         name: name.clone(),
-        color: extended.site_color.clone(),
-        single_seller: extended.single_seller.clone(),
+        color: settings.cluster.site.color.clone(),
+        single_seller: settings.cluster.site.single_seller.clone(),
     };
     page_context.render(&SitePage { is_saved: saved, ..build_page(&page_context, form)? })
 }

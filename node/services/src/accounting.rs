@@ -15,7 +15,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::book_sums::BookSums;
 use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::{AccountingPeriod, JournalSelection, PeriodClosing, SellerClosing};
-use marquee_ledger::{AccountId, ExtendedCommand, OrganizationId, Refusal, RequestKey, VenueId, levels};
+use marquee_ledger::{AccountId, Command, OrganizationId, Refusal, RequestKey, VenueId};
 use marquee_state::organizations::Grant;
 use marquee_state::partition::Partition;
 
@@ -103,9 +103,6 @@ impl Books {
         last_entry: u64,
         limit: usize,
     ) -> Result<Vec<AccountingPeriod>, Failure> {
-        if self.replica.feature_level() < levels::ORDER_LINES {
-            return Ok(Vec::new());
-        }
         let is_guest = self.venues.iter().any(|listed| listed.id == venue && !listed.is_own);
         let query = PeriodsQuery { venue: venue.partition(), last_entry, limit };
         let answer = read_periods(&self.replica, query, is_guest.then_some(self.seller));
@@ -220,16 +217,11 @@ impl Books {
         JournalFilter { venue: venue.id, seller, includes_guests_counter_sales: false, selection, after }
     }
 
-    /// Runs a query on a venue's home node. Below feature level 12, the journal is empty, and other nodes may not know
-    /// the query.
+    /// Runs a query on a venue's home node.
     pub(crate) async fn query<Q>(&self, venue: VenueId, query: Q) -> Result<Q::Answer, Failure>
     where
         Q: RemoteQuery + Clone,
-        Q::Answer: Default,
     {
-        if self.replica.feature_level() < levels::ORDER_LINES {
-            return Ok(Default::default());
-        }
         let answer = self.replica.context().query_venue(self.replica.id(), venue.partition(), &query);
         tokio::time::timeout(QUERY_TIMEOUT, Box::pin(answer)).await.map_err(|_elapsed| Failure::Overloaded)?
     }
@@ -276,14 +268,8 @@ impl Books {
     ) -> Result<BooksPage, Failure> {
         let query = BooksQuery::new(self.filter_with_guests(venue, after), report);
         let partition = Partition::Venue(venue.id.partition());
-        let answer = self.replica.context().query_extended(self.replica.id(), partition, query.clone());
-        let answer =
-            tokio::time::timeout(QUERY_TIMEOUT, answer).await.map_err(|_elapsed| Failure::Overloaded)?;
-        if !matches!(answer, Err(Failure::TooNew { .. })) {
-            return answer;
-        }
-        let entries = self.query(venue.id, query.fallback()).await?;
-        Ok(query.answer_with(&self.replica, entries))
+        let answer = self.replica.context().query_owner(self.replica.id(), partition, query);
+        tokio::time::timeout(QUERY_TIMEOUT, answer).await.map_err(|_elapsed| Failure::Overloaded)?
     }
 
     fn filter_with_guests(&self, venue: &VenueBooks, after: u64) -> JournalFilter {
@@ -322,8 +308,7 @@ impl Books {
 /// that is earlier. The caller must have been authorized.
 ///
 /// # Errors
-/// If `until_ms` is in the future, the open period has no such entry, or the group is below feature level 12 or does not
-/// respond.
+/// If `until_ms` is in the future, the open period has no such entry, or the group does not respond.
 #[compile_once]
 pub async fn close_period(
     replica: &Replica,
@@ -370,8 +355,8 @@ pub(crate) async fn close_seller_period(
     let closing = tokio::task::spawn_blocking(prepare).await.map_err(|_stopped| Failure::Stopping)??;
     // A repeated request may have found a later entry than the original one.
     let query = PeriodsQuery { venue: venue.partition(), last_entry: closing.period.last_entry, limit: 1 };
-    let command = ExtendedCommand::CloseSellerPeriod(Box::new(closing));
-    let outcome = replica.submit_extended(key, command).await?.result?;
+    let command = Command::CloseSellerPeriod(Box::new(closing));
+    let outcome = replica.submit(key, command).await?.result?;
     read_periods(replica, query, guest).await?.pop().ok_or_else(|| unexpected_outcome(&outcome))
 }
 
@@ -390,11 +375,7 @@ async fn read_periods(
 ) -> Result<Vec<AccountingPeriod>, Failure> {
     if let Some(guest) = guest {
         let own = GuestPeriodsQuery::new(query.clone(), guest);
-        let answer = replica.context().query_extended(replica.id(), Partition::Venue(query.venue), own).await;
-        // On an older leader, all sellers share the owner's periods.
-        if !matches!(answer, Err(Failure::TooNew { .. })) {
-            return answer;
-        }
+        return replica.context().query_owner(replica.id(), Partition::Venue(query.venue), own).await;
     }
     replica.context().query_venue(replica.id(), query.venue, &query).await
 }

@@ -97,7 +97,7 @@ impl Donations {
         let Some((venue, after)) = books.venue_at(cursor) else { return Ok(None) };
         let query = DonationsQuery::new(books.filter(venue, after), limit);
         let partition = Partition::Venue(venue.id.partition());
-        let answer = books.replica.context().query_extended(books.replica.id(), partition, query);
+        let answer = books.replica.context().query_owner(books.replica.id(), partition, query);
         let (entries, next) =
             tokio::time::timeout(QUERY_TIMEOUT, answer).await.map_err(|_elapsed| Failure::Overloaded)??;
         Ok(Some(DonationPage { venue: venue.clone(), entries, next: books.next_cursor(venue, next) }))
@@ -162,7 +162,7 @@ async fn read_ticket_revenue(books: &Books, venue: &VenueBooks) -> Result<Revenu
     while let Some(after) = cursor {
         let query = TicketRevenueQuery::new(books.filter(venue, after));
         let partition = Partition::Venue(venue.id.partition());
-        let answer = books.replica.context().query_extended(books.replica.id(), partition, query);
+        let answer = books.replica.context().query_owner(books.replica.id(), partition, query);
         let (found, next) =
             tokio::time::timeout(QUERY_TIMEOUT, answer).await.map_err(|_elapsed| Failure::Overloaded)??;
         add_revenue(&mut sums, found);

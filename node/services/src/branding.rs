@@ -77,12 +77,16 @@ impl Branding {
     /// Returns the brand in `[cluster.site]`, even if there is a single seller.
     #[must_use]
     pub fn for_operator(replica: &Replica) -> Self {
-        let site = replica.context().extended_settings();
+        let site = replica.context().settings();
         Self {
             seller: None,
-            name: non_empty(site.site_name.trim()).unwrap_or_else(|| DEFAULT_SITE_NAME.to_owned()),
-            logo: site.site_logo.map(|logo| Logo::scaled(ImageHash(logo.hash), logo.width, logo.height)),
-            color: Color::parse(&site.site_color),
+            name: non_empty(site.cluster.site.name.trim()).unwrap_or_else(|| DEFAULT_SITE_NAME.to_owned()),
+            logo: site
+                .cluster
+                .site
+                .logo
+                .map(|logo| Logo::scaled(ImageHash(logo.hash), logo.width, logo.height)),
+            color: Color::parse(&site.cluster.site.color),
             reply_to: non_empty(&replica.context().settings().cluster.seller.email),
         }
     }
@@ -115,7 +119,7 @@ impl Branding {
 /// Returns the organization in `cluster.site.single_seller`, if it exists.
 #[must_use]
 pub fn single_seller(replica: &Replica) -> Option<OrganizationId> {
-    let seller: OrganizationId = replica.context().extended_settings().single_seller.parse().ok()?;
+    let seller: OrganizationId = replica.context().settings().cluster.site.single_seller.parse().ok()?;
     replica.catalog_cache().read().has_seller(seller).then_some(seller)
 }
 

@@ -15,7 +15,6 @@ use marquee_ledger::{AccountId, Order, OrganizationId, PerformanceId, RequestKey
 use marquee_replication::NodeId;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::keys::SecretKey;
-use marquee_state::levels;
 use marquee_state::organizations::{Capability, Grant, Permission, Refusal, Resource};
 use marquee_texts::{Language, Locale, Texts};
 
@@ -241,8 +240,7 @@ impl RequestContext {
     /// Returns the language tag for account e-mails, or an empty string if the cluster cannot send them.
     #[must_use]
     pub(crate) fn email_language(&self) -> String {
-        let can_send = self.settings().cluster.mail.is_enabled()
-            && self.replica().feature_level() >= levels::EMAIL_VERIFICATION;
+        let can_send = self.settings().cluster.mail.is_enabled();
         if can_send { self.locale().tag().to_owned() } else { String::new() }
     }
 

@@ -5,7 +5,7 @@ use marquee_cluster::queries::discarded::{DiscardedChangesQuery, HasDiscardedOrd
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::discarded::{ChangeId, ChangeSummary, DISMISSAL_NOTICE, Difference, DiscardedCommand};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, Request};
+use marquee_ledger::{AccountId, Command, Request};
 use marquee_replication::GroupId;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::catalog::Action;
@@ -155,7 +155,7 @@ async fn resolve(
         }
         ("adopted", DiscardedCommand::AdoptWith(id, partners))
     };
-    Ok(match replica.submit_extended(None, ExtendedCommand::Discarded(command)).await?.result {
+    Ok(match replica.submit(None, Command::Discarded(command)).await?.result {
         Ok(_done) => Resolution { outcome, reason: None },
         Err(refusal) => Resolution { outcome: "not_adopted", reason: Some(refusal.to_string()) },
     })
@@ -170,11 +170,7 @@ async fn fetch_changes(
     // This fails quickly for a group without a leader.
     replica.fetch_group_status(group).await?;
     let (context, query) = (replica.context(), DiscardedChangesQuery::new(first, limit));
-    let mut changes = match context.query_extended(group, Partition::Here, query).await {
-        // An older leader cannot have stored any.
-        Err(Failure::TooNew { .. }) => Vec::new(),
-        result => result?,
-    };
+    let mut changes = context.query_owner(group, Partition::Here, query).await?;
     // A box office may have answered, and is trusted only about its own venues.
     let is_owned = |venue: u32| context.owning_group(Partition::Venue(venue), replica.id()) == group;
     changes.retain(|change| {
@@ -213,7 +209,7 @@ async fn cancel_performance(
 ) -> Result<Option<String>, Problem> {
     let performance = change.performance;
     let (venue, query) = (Partition::Venue(performance.partition()), HasDiscardedOrdersQuery(performance));
-    if replica.context().query_extended(replica.id(), venue, query).await? {
+    if replica.context().query_owner(replica.id(), venue, query).await? {
         return Ok(Some(
             "resolve its bookings first, because they may have been refunded already".to_owned(),
         ));

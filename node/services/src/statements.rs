@@ -11,7 +11,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::commerce::{
     Initiator, StatementCommand, StatementEntry, StatementItem, StatementItemKind, StatementRefusal,
 };
-use marquee_ledger::{Currency, ExtendedCommand, Money, OrganizationId, RequestKey, VenueId};
+use marquee_ledger::{Command, Currency, Money, OrganizationId, RequestKey, VenueId};
 use marquee_state::organizations::{Authority, Grant, Permission, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::sanitize::normalize_text;
@@ -173,7 +173,6 @@ pub async fn list_entries(
         let time = venue.time.start.max(start_ms)..venue.time.end.min(end_ms);
         let mut next = Some(StatementSelection::Latest(time.clone(), limit + 1));
         while let Some(selection) = next.take() {
-            let is_latest = matches!(selection, StatementSelection::Latest(..));
             match read_page(context, venue, organization, selection).await {
                 Ok(page) => {
                     next = page.next;
@@ -186,11 +185,6 @@ pub async fn list_entries(
                         entry,
                     }));
                 }
-                // A leader of an older version sends the whole period, or has no entries.
-                Err(Failure::TooNew { .. }) if is_latest => {
-                    next = Some(StatementSelection::ValueTime(time.clone(), [0; 16]));
-                }
-                Err(Failure::TooNew { .. }) => {}
                 Err(failure) => list.unreachable.push((venue.clone(), failure)),
             }
         }
@@ -321,7 +315,7 @@ async fn read_page(
 ) -> Result<StatementsPage, Failure> {
     let (replica, number) = (context.replica(), venue.id.partition());
     let query = StatementsQuery::new(number, organization, selection);
-    let answer = replica.context().query_extended(replica.id(), Partition::Venue(number), query);
+    let answer = replica.context().query_owner(replica.id(), Partition::Venue(number), query);
     tokio::time::timeout(QUERY_TIMEOUT, answer).await.map_err(|_elapsed| Failure::Overloaded)?
 }
 
@@ -330,7 +324,7 @@ async fn submit(
     key: Option<RequestKey>,
     command: StatementCommand,
 ) -> Result<(), Problem> {
-    context.replica().submit_extended(key, ExtendedCommand::Statement(Box::new(command))).await?.result?;
+    context.replica().submit(key, Command::Statement(Box::new(command))).await?.result?;
     Ok(())
 }
 

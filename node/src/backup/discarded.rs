@@ -8,12 +8,12 @@ use marquee_cluster::placement_check::GroupHoldings;
 use marquee_ledger::discarded::{DiscardedChange, DiscardedCommand};
 use marquee_ledger::documents::DocumentNumber;
 use marquee_ledger::read::Reader;
-use marquee_ledger::{AccountId, ExtendedCommand, FatalError, PerformanceId};
+use marquee_ledger::{AccountId, Command, FatalError, PerformanceId};
 use marquee_replication::{GroupId, OfflineEntry, Restoration, StorageKey, StoreOptions};
 use marquee_state::accounts;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::keys::random_bytes;
-use marquee_state::machine::LogCommand;
+use marquee_state::machine::{self, RegisteredCommand as _};
 use redb::ReadTransaction;
 
 use super::BackupPreamble;
@@ -42,7 +42,7 @@ pub(super) struct RestoredState<'r> {
 #[derive(Default)]
 pub(super) struct DiscardedChanges {
     /// The commands that record the changes, for each restored group.
-    commands: BTreeMap<GroupId, Vec<LogCommand>>,
+    commands: BTreeMap<GroupId, Vec<machine::Command>>,
     /// The number of changed purchases and performances.
     adoptable: usize,
     /// Documents cannot be adopted, because a rollback starts a new series.
@@ -97,12 +97,11 @@ impl DiscardedChanges {
     }
 
     fn push(&mut self, group: GroupId, change: DiscardedChange) {
-        let command = ExtendedCommand::Discarded(DiscardedCommand::Record(Box::new(change)));
-        self.commands.entry(group).or_default().push(LogCommand::Extended(None, command.into()));
+        let command = Command::Discarded(DiscardedCommand::Record(Box::new(change)));
+        self.commands.entry(group).or_default().push(command.with_key(None));
     }
 
-    /// Appends a group's commands to its log, which must end with `rollback`. Raising the level strands no replica,
-    /// because the restored node is the only member of its new cluster.
+    /// Appends a group's commands to its log, which must end with `rollback`.
     pub(super) fn append(
         &self,
         restoration: &Restoration,
@@ -110,10 +109,12 @@ impl DiscardedChanges {
         rollback: &OfflineEntry,
     ) -> Result<(), RestoreBackupError> {
         let Some(commands) = self.commands.get(&group) else { return Ok(()) };
-        let level = commands.iter().map(LogCommand::level).fold(rollback.level, Ord::max);
         for chunk in commands.chunks(ENTRY_CHANGES_MAX) {
-            let commands = chunk.iter().map(LogCommand::encode).collect();
-            restoration.append_entry(group, &OfflineEntry { now_ms: rollback.now_ms, level, commands })?;
+            let commands = chunk.iter().map(machine::Command::encode).collect();
+            restoration.append_entry(
+                group,
+                &OfflineEntry { now_ms: rollback.now_ms, level: rollback.level, commands },
+            )?;
         }
         Ok(())
     }

@@ -14,21 +14,19 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::erasure::ErasureScope;
-use marquee_ledger::office::OfficeCommand;
-use marquee_ledger::office::till::TillCommand;
 use marquee_ledger::plural::counted;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{AccountId, FatalError, OrderId, Request};
 use marquee_replication::{GroupId, Restoration};
 use marquee_state::accounts::{self, Account, Accounts, EmailAddress};
-use marquee_state::directory;
-use marquee_state::machine::{Command, ExtendedCommand, LogCommand, RegisteredPart as _, encode_command};
+use marquee_state::machine::{Command, RegisteredCommand as _, RegisteredPart as _};
 use marquee_state::messages::{self, MailboxId, MessageId, Messages};
 use marquee_state::organizations::{self, Organization, Organizations};
 use marquee_state::reviews::{self, Reviews};
-use marquee_state::rollback::erasure_record_name;
+use marquee_state::rollback::{self, erasure_record_name};
 use marquee_state::support::{self, Support};
 use marquee_state::webhooks::{self, Webhooks};
+use marquee_state::{directory, levels};
 use redb::ReadTransaction;
 use serde::{Deserialize, Serialize};
 
@@ -71,16 +69,6 @@ struct Anonymization {
 }
 
 impl Erasure {
-    /// Returns the erasure that `command` requests, if any.
-    pub(super) fn from_log(at_ms: u64, command: &LogCommand, hash_key: &[u8; 32]) -> Option<Self> {
-        if let LogCommand::Base(command) = command {
-            return Self::from_command(at_ms, command, hash_key);
-        }
-        let LogCommand::Extended(_key, ExtendedCommand::Ledger(command)) = command else { return None };
-        let repeated = LogCommand::Extended(None, command.erasure_to_repeat()?.into());
-        Some(Self::Ledger { at_ms, command: repeated.encode() })
-    }
-
     /// Returns an erasure for each other order of the purchase that this one erases too. A restore may lose the
     /// exchange that links them.
     pub(super) fn of_same_purchase(&self, ledger: &Reader<'_>) -> Result<Vec<Self>, FatalError> {
@@ -101,7 +89,7 @@ impl Erasure {
                     Some(marquee_ledger::erasure::Erasure { scope: other.buyer_erasure_scope(), ..terms });
                 let command =
                     marquee_ledger::Command::Anonymise { orders: vec![other.id], account: None, erasure };
-                let command = encode_command(&Command::Ledger(Request { key: None, command }));
+                let command = Command::Ledger(Request { key: None, command }).encode();
                 erasures.push(Self::Ledger { at_ms: self.at_ms(), command });
             }
         }
@@ -137,14 +125,15 @@ impl Erasure {
 
     fn anonymization(&self) -> Option<Anonymization> {
         let Self::Ledger { command, .. } = self else { return None };
-        let LogCommand::Base(Command::Ledger(request)) = LogCommand::decode(command)? else { return None };
+        let Command::Ledger(request) = Command::decode(command)? else { return None };
         let marquee_ledger::Command::Anonymise { orders, account, erasure } = request.command else {
             return None;
         };
         Some(Anonymization { orders, account, terms: erasure })
     }
 
-    fn from_command(at_ms: u64, command: &Command, hash_key: &[u8; 32]) -> Option<Self> {
+    /// Returns the erasure that `command` requests, if any.
+    pub(super) fn from_log(at_ms: u64, command: &Command, hash_key: &[u8; 32]) -> Option<Self> {
         if let Some((_key, accounts::Command::Delete { account, .. })) = Accounts::asked(command) {
             return Some(Self::Account { account: account.0, at_ms });
         }
@@ -158,37 +147,23 @@ impl Erasure {
             return Some(Self::Conversations { at_ms, guest: keyed_hash(hash_key, *guest) });
         }
         let Command::Ledger(request) = command else { return None };
-        let is_redaction = matches!(&request.command, marquee_ledger::Command::Office(_, act)
-            if matches!(**act, OfficeCommand::Till(_, TillCommand::Redact(_))));
-        if !is_redaction && !matches!(request.command, marquee_ledger::Command::Anonymise { .. }) {
-            return None;
-        }
-        let mut command = request.command.clone();
-        // The list can have gaps, so a replay must not move the retention cursor. `Account` erases the same people.
-        if let marquee_ledger::Command::Anonymise { erasure: Some(terms), .. } = &mut command
-            && terms.scope == ErasureScope::Expired
-        {
-            terms.scope = ErasureScope::Account;
-        }
-        Some(Self::Ledger {
-            at_ms,
-            command: encode_command(&Command::Ledger(Request { key: None, command })),
-        })
+        Some(Self::Ledger { at_ms, command: request.command.erasure_to_repeat()?.with_key(None).encode() })
     }
 }
 
 /// Describes a ledger erasure that does not anonymize orders.
 fn describe_other(command: &Bytes) -> (&'static str, String) {
-    let Some(LogCommand::Extended(_key, ExtendedCommand::Ledger(command))) = LogCommand::decode(command)
-    else {
-        return ("redacted receipts", String::new());
+    let Some(Command::Ledger(Request { command, .. })) = Command::decode(command) else {
+        return ("erased personal data", String::new());
     };
-    if let marquee_ledger::ExtendedCommand::Customer(erasure) = &command
+    if let marquee_ledger::Command::Customer(erasure) = &command
         && let marquee_ledger::customers::CustomerRef::Id(id) = erasure.customer
     {
         ("erased customer", id.to_string())
-    } else if matches!(command, marquee_ledger::ExtendedCommand::Package(_)) {
+    } else if matches!(command, marquee_ledger::Command::Package(_)) {
         ("deleted a renewal", String::new())
+    } else if matches!(command, marquee_ledger::Command::Office(..)) {
+        ("redacted receipts", String::new())
     } else {
         ("removed names from tickets", String::new())
     }
@@ -204,7 +179,7 @@ pub(super) fn reconciliation_records(
     state: &ReadTransaction,
     groups: &[GroupId],
     erasures: &[(GroupId, Erasure)],
-) -> Result<Vec<LogCommand>, FatalError> {
+) -> Result<Vec<Command>, FatalError> {
     let (mut names, mut lost) = (BTreeSet::<String>::new(), BTreeSet::<OrderId>::new());
     for (_group, erasure) in erasures {
         names.extend(erasure.account().map(|account| erasure_record_name(&account)));
@@ -224,36 +199,32 @@ pub(super) fn reconciliation_records(
         }
     }
     names.extend(lost.into_iter().map(|order| erasure_record_name(&order)));
-    let put = |name| directory::ExtendedCommand::PutRecord { name, expected_version: 0, value: Bytes::new() };
-    Ok(names.into_iter().map(put).map(|command| LogCommand::Extended(None, command.into())).collect())
+    let put = |name| directory::Command::PutRecord { name, expected_version: 0, value: Bytes::new() };
+    Ok(names.into_iter().map(put).map(|command| command.with_key(None)).collect())
 }
 
 /// Repeats the erasures on the restored groups. No venue may be in the middle of a move.
-///
-/// Returns the commands that need a higher feature level than their group has. The caller must add them to the
-/// group's log, in an entry that raises the level.
 pub(super) fn apply_erasures(
     restoration: &Restoration,
     groups: &[GroupId],
     list: &DecisionList,
-) -> Result<BTreeMap<GroupId, Vec<LogCommand>>, RestoreBackupError> {
-    let mut left_out =
-        if list.erasures.is_empty() { BTreeMap::new() } else { apply_list(restoration, groups, list)? };
+) -> Result<(), RestoreBackupError> {
+    if !list.erasures.is_empty() {
+        apply_list(restoration, groups, list)?;
+    }
     // The node would send an erased person's queued e-mails before its outbox gets to these tasks.
     let pending = pending_email_deletions(restoration, groups)?;
     if !pending.is_empty() {
-        for (group, commands) in apply_everywhere(restoration, groups, &|_now_ms| pending.clone())? {
-            left_out.entry(group).or_default().extend(commands);
-        }
+        apply_everywhere(restoration, groups, &|_now_ms| pending.clone())?;
     }
-    Ok(left_out)
+    Ok(())
 }
 
 fn apply_list(
     restoration: &Restoration,
     groups: &[GroupId],
     list: &DecisionList,
-) -> Result<BTreeMap<GroupId, Vec<LogCommand>>, RestoreBackupError> {
+) -> Result<(), RestoreBackupError> {
     let (timed, mut teams) = (timed_commands(restoration, groups, list)?, Vec::new());
     for group in groups {
         let state = restoration.snapshot()?;
@@ -271,7 +242,6 @@ fn apply_list(
         }
         Ok(commands)
     })?;
-    // A group at an older feature level has none of the data that a later command would delete.
     apply_everywhere(restoration, groups, &|_now_ms| deletions.clone())?;
     // The deletions stay pending, so the node finishes whatever is left, such as the orders of a missing group.
     let follow_ups = collect_commands(restoration, groups, &|accounts| {
@@ -298,7 +268,7 @@ fn timed_commands(
     restoration: &Restoration,
     groups: &[GroupId],
     DecisionList { hash_key, erasures, .. }: &DecisionList,
-) -> Result<Vec<(u64, LogCommand)>, RestoreBackupError> {
+) -> Result<Vec<(u64, Command)>, RestoreBackupError> {
     let (state, mut people) = (restoration.snapshot()?, BTreeMap::new());
     for group in groups {
         let recipients = messages::Snapshot::new(&state, &group.table_prefix()).recipient_keys()?;
@@ -309,28 +279,19 @@ fn timed_commands(
     }
     let unreadable =
         || ArchiveError::Unavailable("the archive lists an erasure from a later version".to_owned());
-    let mut commands: Vec<(u64, LogCommand)> = Vec::new();
+    let mut commands: Vec<(u64, Command)> = Vec::new();
     for (_group, erasure) in erasures {
         commands.extend(match erasure {
             Erasure::Ledger { at_ms, command } => {
-                Some((*at_ms, LogCommand::decode(command).ok_or_else(unreadable)?))
+                Some((*at_ms, Command::decode(command).ok_or_else(unreadable)?))
             }
             Erasure::Account { .. } => None,
             Erasure::Emails { at_ms, recipient, order } => people.get(recipient).map(|&(shard, first)| {
                 let (first, order) = (MessageId(first), order.map(OrderId));
-                (
-                    *at_ms,
-                    LogCommand::Base(Messages::command(
-                        None,
-                        messages::Command::ForgetRecipient { shard, first, order },
-                    )),
-                )
+                (*at_ms, Messages::command(None, messages::Command::ForgetRecipient { shard, first, order }))
             }),
             Erasure::Conversations { at_ms, guest } => people.get(guest).map(|&(shard, guest)| {
-                (
-                    *at_ms,
-                    LogCommand::Base(Support::command(None, support::Command::ForgetGuest { shard, guest })),
-                )
+                (*at_ms, Support::command(None, support::Command::ForgetGuest { shard, guest }))
             }),
         });
     }
@@ -342,7 +303,7 @@ fn timed_commands(
 fn pending_email_deletions(
     restoration: &Restoration,
     groups: &[GroupId],
-) -> Result<Vec<LogCommand>, RestoreBackupError> {
+) -> Result<Vec<Command>, RestoreBackupError> {
     let (state, mut commands) = (restoration.snapshot()?, Vec::new());
     for group in groups {
         let ledger = Reader::open(&state, &group.table_prefix())?;
@@ -357,7 +318,7 @@ fn pending_email_deletions(
             commands.push(Messages::command(None, messages::Command::forget_recipient(&to, Some(order))));
         }
     }
-    Ok(commands.into_iter().map(LogCommand::Base).collect())
+    Ok(commands)
 }
 
 type ReadCommands<'r> = &'r dyn Fn(&accounts::Snapshot<'_>) -> Result<Vec<Command>, FatalError>;
@@ -367,36 +328,34 @@ fn collect_commands(
     restoration: &Restoration,
     groups: &[GroupId],
     read: ReadCommands<'_>,
-) -> Result<Vec<LogCommand>, RestoreBackupError> {
+) -> Result<Vec<Command>, RestoreBackupError> {
     let (state, mut commands) = (restoration.snapshot()?, Vec::new());
     for group in groups {
         commands.extend(read(&accounts::Snapshot::new(&state, &group.table_prefix()))?);
     }
-    Ok(commands.into_iter().map(LogCommand::Base).collect())
+    Ok(commands)
 }
 
 /// Applies commands to each group. `commands_at` receives the time of the group's last entry, in Unix milliseconds.
-/// Returns the commands that were left out because they need a higher feature level.
 pub(super) fn apply_everywhere(
     restoration: &Restoration,
     groups: &[GroupId],
-    commands_at: &dyn Fn(u64) -> Vec<LogCommand>,
-) -> Result<BTreeMap<GroupId, Vec<LogCommand>>, RestoreBackupError> {
-    let mut left_out = BTreeMap::new();
+    commands_at: &dyn Fn(u64) -> Vec<Command>,
+) -> Result<(), RestoreBackupError> {
     for &group in groups {
         let machine = new_machine(group);
         let ahead_ms = machine.clock_offset_ms();
         let mut restored = restoration.open_group(group, machine)?;
         let commands = commands_at(restored.now_ms().saturating_sub(ahead_ms.load(Ordering::Acquire)));
-        let (commands, too_new): (Vec<_>, Vec<_>) =
-            commands.into_iter().partition(|command| command.level() <= restored.level());
-        left_out.insert(group, too_new);
-        let encoded: Vec<Bytes> = commands.iter().map(LogCommand::encode).collect();
+        // No replica is stranded, because the restored node is the only member of its new cluster.
+        let limits = rollback::missing_limits(restored.level());
+        restored.raise_level(levels::OLDEST_SERVED);
+        let encoded: Vec<Bytes> = limits.iter().chain(&commands).map(Command::encode).collect();
         for batch in encoded.chunks(BATCH_COMMANDS) {
             restored.apply(batch)?;
         }
     }
-    Ok(left_out)
+    Ok(())
 }
 
 /// Returns the commands that delete the webhooks, announcements and scheduled messages of the organizations that end
@@ -458,6 +417,8 @@ fn anonymize_commands(orders: &[OrderId], account: AccountId) -> Vec<Command> {
 #[cfg(test)]
 mod tests {
     use marquee_ledger::OfficeId;
+    use marquee_ledger::office::OfficeCommand;
+    use marquee_ledger::office::till::TillCommand;
 
     use super::*;
 
@@ -482,9 +443,8 @@ mod tests {
             (till(TillCommand::Redact(vec![3])), Some(till(TillCommand::Redact(vec![3])))),
             (till(TillCommand::Printed(3)), None),
         ] {
-            let listed =
-                replayed.map(|command| Erasure::Ledger { at_ms: 5, command: encode_command(&command) });
-            assert_eq!(Erasure::from_command(5, &applied, &[0; 32]), listed);
+            let listed = replayed.map(|command| Erasure::Ledger { at_ms: 5, command: command.encode() });
+            assert_eq!(Erasure::from_log(5, &applied, &[0; 32]), listed);
         }
     }
 
@@ -507,7 +467,7 @@ mod tests {
             Messages::command(None, messages::Command::forget_recipient(&email, None)),
             Support::command(None, support::Command::forget_guest(email)),
         ] {
-            let [first, second] = [1, 2].map(|key| Erasure::from_command(5, &command, &[key; 32]).unwrap());
+            let [first, second] = [1, 2].map(|key| Erasure::from_log(5, &command, &[key; 32]).unwrap());
             assert_ne!(first, second);
         }
     }

@@ -20,7 +20,6 @@ use marquee_cluster::replica::Replica;
 use marquee_cluster::rpc::{decode_message, encode_message};
 use marquee_replication::transport::{DuplexStream, TrafficKind};
 use marquee_replication::{DivergenceStatus, GroupId, NodeId, applied_index};
-use marquee_state::levels;
 use redb::ReadTransaction;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
@@ -140,9 +139,6 @@ impl GroupCopy {
         group: GroupId,
         min_index: u64,
     ) -> Option<Self> {
-        if levels::announced_by_node(&net.gossip, peer).is_some_and(|level| level < levels::GROUP_HOLDINGS) {
-            return None;
-        }
         let mut stream = net.transport.open(peer, TrafficKind::Backup, CONNECT_TIMEOUT).await.ok()?;
         if net.transport.is_confined(peer) {
             return None;

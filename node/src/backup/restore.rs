@@ -26,15 +26,11 @@ use marquee_replication::{
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, NodeStatus};
 use marquee_state::keys::{KeyError, KeyFolder};
-use marquee_state::machine::{
-    Answer, GroupStateMachine, LogCommand, RegisteredPart as _, Subscribers, encode_command,
-};
+use marquee_state::machine::{Answer, GroupStateMachine, RegisteredPart as _, Subscribers};
 use marquee_state::rollback;
 use marquee_state::secret_files::SecretFiles;
 
-use super::decisions::{
-    DecisionList, DecisionReport, RepeatedDecisions, RestoredPositions, repeat_decisions,
-};
+use super::decisions::{DecisionList, DecisionReport, RestoredPositions, repeat_decisions};
 use super::discarded::{DiscardedChanges, RestoredState};
 use super::folder::{FolderError, KeyFile, StaleCopy};
 use super::loading::BackupFolders;
@@ -277,8 +273,7 @@ fn build_data_dir(
     let keys = KeyFolder::open(&options.data_dir)?.with_files(&files);
     keys.import_secrets(&beginning.keys)?;
     let decisions = source.decisions(&positions)?;
-    let RepeatedDecisions { report, mut late_commands } =
-        repeat_decisions(&restoration, &positions, &decisions, excluded, &keys)?;
+    let report = repeat_decisions(&restoration, &positions, &decisions, excluded, &keys)?;
     let state = RestoredState {
         restoration: &restoration,
         preamble: &beginning,
@@ -294,9 +289,6 @@ fn build_data_dir(
     for &group in found.keys() {
         let restored = restoration.open_group(group, new_machine(group))?;
         let mut entry = rollback::log_entry(group, RollbackCause::Restore, restored.level(), now_ms);
-        for command in late_commands.remove(&group).unwrap_or_default() {
-            push_command(&mut entry, &command);
-        }
         restored.finish(beginning.node, now_ms)?;
         if group == DIRECTORY_GROUP {
             adopt_box_offices(&restoration, &|group| found.contains_key(&group), beginning.node, &mut entry)?;
@@ -338,11 +330,6 @@ fn build_data_dir(
     Ok((summary, report))
 }
 
-fn push_command(entry: &mut OfflineEntry, command: &LogCommand) {
-    entry.level = entry.level.max(command.level());
-    entry.commands.push(command.encode());
-}
-
 /// Adds commands to the directory's `entry` that give the restored groups of confined box offices to `node`. The node
 /// must not conclude this from leading such a group, because a compromised box office can hand over its leadership. A
 /// stolen box office's group is left out, because its log may be forged.
@@ -365,7 +352,7 @@ pub fn adopt_box_offices(
             directory::Command::SetStatus { node: office.node, status: NodeStatus::Removed },
             directory::Command::AdoptGroup { group: office.group(), node },
         ] {
-            push_command(entry, &LogCommand::Base(Directory::command(None, command)));
+            entry.commands.push(Directory::command(None, command).encode());
         }
     }
     Ok(())
@@ -381,7 +368,7 @@ fn revoke_edge_credentials(
     for change in directory::Snapshot::new(&state, &DIRECTORY_GROUP.table_prefix()).all_as_changes()? {
         let directory::Change::EdgeCredential(credential) = change else { continue };
         let command = directory::Command::RevokeEdgeCredential { id: credential.id() };
-        push_command(entry, &LogCommand::Base(Directory::command(None, command)));
+        entry.commands.push(Directory::command(None, command).encode());
     }
     Ok(())
 }
@@ -411,7 +398,7 @@ pub fn resolve_restored_moves<T>(
     };
     let holdings = read_holdings(restoration, groups, 0)?;
     for (group, command) in shard_moves::commands_after_restore(&holdings) {
-        apply(group, encode_command(&command))?;
+        apply(group, command.encode())?;
     }
     resolve_moves(&holdings, &mut apply)
 }

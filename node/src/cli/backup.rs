@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use marquee_cluster::identity::ClusterMembership;
-use marquee_config::{ExtendedSettings, Settings};
+use marquee_config::Settings;
 use marquee_ledger::plural::counted;
 use serde::Serialize;
 
@@ -319,12 +319,11 @@ impl SourceArgs {
     pub(super) fn read_with<T>(
         self,
         settings: &Settings,
-        extended: &ExtendedSettings,
         tolerance: Tolerance,
         read: impl FnOnce(&dyn RestoreSource, &[String]) -> Result<T, CliError>,
     ) -> Result<T, CliError> {
         let Self { from, key, archive, until, history, exclude } = self;
-        let session_token = extended.archive_session_token.as_ref();
+        let session_token = settings.cluster.archive.session_token.as_ref();
         if !from.is_empty() {
             let folders = open_backups(from, key.as_deref())?;
             if settings.cluster.archive.location.is_none() {
@@ -401,14 +400,13 @@ struct VerifyOutput<'c> {
 
 pub(super) fn verify(
     settings: &Settings,
-    extended: &ExtendedSettings,
     source: SourceArgs,
     temp_dir: Option<PathBuf>,
     json: bool,
 ) -> Result<ExitCode, CliError> {
     let temp_dir = temp_dir.unwrap_or_else(std::env::temp_dir);
     let tolerance = Tolerance { gaps: false, unreadable_decisions: true };
-    let (summary, decisions) = source.read_with(settings, extended, tolerance, |source, excluded| {
+    let (summary, decisions) = source.read_with(settings, tolerance, |source, excluded| {
         Ok(backup::verify(source, &temp_dir, excluded)?)
     })?;
     let contents = RestoredContents::new(&summary);

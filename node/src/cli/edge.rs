@@ -35,15 +35,14 @@ pub(super) struct EdgeArgs {
 }
 
 pub(super) fn run(arguments: EdgeArgs) -> Result<ExitCode, CliError> {
-    let (settings, extended) =
-        arguments.config.as_deref().map(load_file_settings).transpose()?.unwrap_or_default();
+    let settings = arguments.config.as_deref().map(load_file_settings).transpose()?.unwrap_or_default();
     if settings.http.acme.is_some() {
         let words =
             "an edge node cannot use http.acme, because it has no data directory; use http.tls instead";
         return Err(CliError::usage(words.to_owned()));
     }
     logging::start(&settings.logging)?;
-    super::languages::install(extended.languages.as_deref())?;
+    super::languages::install(settings.node.languages.as_deref())?;
     let from_environment = || SecretSource::Env(CREDENTIAL_VARIABLE.to_owned());
     let source = arguments.credential_file.map_or_else(from_environment, SecretSource::File);
     let secret = source.read().map_err(|error| CliError::usage(format_error_chain(&error)))?;
@@ -72,7 +71,7 @@ pub(super) fn run(arguments: EdgeArgs) -> Result<ExitCode, CliError> {
         }
         let address = listener.local_addr()?;
         tracing::info!(%address, "listening");
-        Arc::clone(&edge).serve_with_proxy_protocol(listener, tls, extended.proxy_protocol_from).await;
+        Arc::clone(&edge).serve_with_proxy_protocol(listener, tls, settings.http.proxy_protocol_from).await;
         tracing::info!("stopped");
         Ok(ExitCode::SUCCESS)
     })

@@ -5,13 +5,13 @@ use std::process::ExitCode;
 
 use clap::Args;
 use marquee_cluster::payment_mode::PaymentMode;
-use marquee_config::{ExtendedSettings, Settings};
+use marquee_config::Settings;
 use marquee_http::monitor::forget_backups;
 use marquee_ledger::BookingNumber;
 use marquee_replication::{Store, StoreOptions};
 use marquee_state::secret_files::SecretFiles;
 
-use super::{CliError, build_runtime, format_error_chain, load_extended_settings, output};
+use super::{CliError, build_runtime, format_error_chain, load_settings, output};
 use crate::backup::probe_archive;
 use crate::generated_files::NodeUser;
 use crate::go_live::{GoLiveError, RemovalPlan, StoppedNode};
@@ -39,17 +39,15 @@ pub(super) struct GoLiveArgs {
 }
 
 pub(super) fn run(args: &GoLiveArgs) -> Result<ExitCode, CliError> {
-    let (mut settings, extended) = load_extended_settings(&args.config)?;
-    if !extended.has_no_gateway {
+    let mut settings = load_settings(&args.config)?;
+    if !settings.cluster.payments.is_off() {
         inline_secrets(&mut settings.cluster.payments.api_key)?;
     }
     let data_dir = &settings.storage.data_dir;
     if !data_dir.join("state.redb").exists() {
         return Err(CliError::usage(format!("{} has no node's data", data_dir.display())));
     }
-    let mode = with_stopped_node(&settings, async |node| {
-        preview_and_confirm(node, &settings, &extended, args).await
-    })?;
+    let mode = with_stopped_node(&settings, async |node| preview_and_confirm(node, &settings, args).await)?;
     // Closing the store has synced the mode, so the node cannot start on partly deleted data after a crash.
     if mode == PaymentMode::GoingLive {
         with_stopped_node(&settings, async |node| Ok(node.remove_sandbox_data().await?))?;
@@ -87,7 +85,6 @@ fn with_stopped_node<T>(
 async fn preview_and_confirm(
     node: &StoppedNode,
     settings: &Settings,
-    extended: &ExtendedSettings,
     args: &GoLiveArgs,
 ) -> Result<PaymentMode, CliError> {
     require_sandbox(node.mode()?)?;
@@ -112,7 +109,7 @@ async fn preview_and_confirm(
         ));
     } else if args.delete_orders.is_none() {
         output::text(&preview(&plan));
-        if let Some(obstacle) = find_archive_obstacle(settings, extended, args).await {
+        if let Some(obstacle) = find_archive_obstacle(settings, args).await {
             output::notice(&format!("Going live is not possible yet: {obstacle}."));
         }
         return Ok(mode);
@@ -122,16 +119,17 @@ async fn preview_and_confirm(
         )));
     }
     let payments = &settings.cluster.payments;
-    if !extended.has_no_gateway && (payments.is_test_mode() || payments.has_test_publishable_key()) {
+    if !settings.cluster.payments.is_off() && (payments.is_test_mode() || payments.has_test_publishable_key())
+    {
         return Err(CliError::usage(format!(
             "nothing was changed: first put Stripe's live keys in [cluster.payments] of {}, or gateway = \"none\" to \
              sell without online card payments",
             args.config.display()
         )));
     }
-    check_providers(settings, extended)?;
+    check_providers(settings)?;
     if mode != PaymentMode::GoingLive
-        && let Some(obstacle) = find_archive_obstacle(settings, extended, args).await
+        && let Some(obstacle) = find_archive_obstacle(settings, args).await
     {
         return Err(CliError::new(format!("nothing was changed: {obstacle}")));
     }
@@ -141,11 +139,7 @@ async fn preview_and_confirm(
 }
 
 /// Returns the reason why continuous backup would not protect the first real sales.
-async fn find_archive_obstacle(
-    settings: &Settings,
-    extended: &ExtendedSettings,
-    args: &GoLiveArgs,
-) -> Option<String> {
+async fn find_archive_obstacle(settings: &Settings, args: &GoLiveArgs) -> Option<String> {
     if args.without_archive {
         return None;
     }
@@ -155,7 +149,8 @@ async fn find_archive_obstacle(
             .to_owned()
     } else {
         let user = NodeUser::of(&settings.storage.data_dir);
-        let error = probe_archive(archive, extended.archive_session_token.as_ref(), user).await.err()?;
+        let error =
+            probe_archive(archive, settings.cluster.archive.session_token.as_ref(), user).await.err()?;
         format!("the archive does not work: {}. Correct [cluster.archive]", format_error_chain(&error))
     };
     Some(format!("{reason} in {}, or add --without-archive", args.config.display()))

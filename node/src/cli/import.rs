@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use marquee_cluster::replica::Replica;
-use marquee_config::{ExtendedSettings, Settings};
+use marquee_config::Settings;
 use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::{
     CheckedImport, Confirmation, Diagnostic, Encoding, ImportFailure, ImportField, ImportInput,
@@ -115,11 +115,7 @@ struct CountsOutput {
     performances: usize,
 }
 
-pub(super) fn run(
-    settings: Settings,
-    extended: ExtendedSettings,
-    wanted: &ImportArgs,
-) -> Result<ExitCode, CliError> {
+pub(super) fn run(settings: Settings, wanted: &ImportArgs) -> Result<ExitCode, CliError> {
     let mut input = ImportInput::from_path(&wanted.file, wanted.format, wanted.encoding)?;
     // Print the guessed encoding before any parse errors, because a wrong guess may have caused them.
     for (name, guess) in std::mem::take(&mut input.guessed_encodings) {
@@ -131,7 +127,6 @@ pub(super) fn run(
         input.check_documents(&settings.cluster.selling).map(map_validation_errors).transpose()?;
     build_runtime()?.block_on(async {
         let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
-        node.app().replica.context().set_extended_settings(extended);
         let done = import_files(&node, &input, documents, wanted).await;
         node.close().await?;
         done

@@ -54,7 +54,7 @@ use std::process::ExitCode;
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
 use marquee_cluster::settings::{SettingsError, SettingsFile};
-use marquee_config::{ExtendedSettings, ListenAddress, NotAListenAddress, Settings, SettingsSource};
+use marquee_config::{ListenAddress, NotAListenAddress, Settings, SettingsSource};
 use marquee_formats::file_format::ImportFormat;
 use marquee_formats::import::Encoding;
 use marquee_outbound::trust;
@@ -475,7 +475,7 @@ impl DataDirArgs {
         if let Some(file) = &self.config {
             return load_settings(file);
         }
-        let settings = self.settings_for_new_dir()?.0;
+        let settings = self.settings_for_new_dir()?;
         // Do not create a data directory for a mistyped path.
         if !settings.storage.data_dir.join("state.redb").is_file() {
             let folder = settings.storage.data_dir.display();
@@ -487,21 +487,14 @@ impl DataDirArgs {
         Ok(settings)
     }
 
-    fn extended_settings(&self) -> Result<(Settings, ExtendedSettings), CliError> {
-        match &self.config {
-            Some(file) => load_extended_settings(file),
-            None => Ok((self.settings()?, ExtendedSettings::default())),
-        }
-    }
-
-    /// Like `extended_settings`, but the data directory need not exist.
-    fn settings_for_new_dir(&self) -> Result<(Settings, ExtendedSettings), CliError> {
+    /// Like `settings`, but the data directory need not exist.
+    fn settings_for_new_dir(&self) -> Result<Settings, CliError> {
         if let Some(file) = &self.config {
-            return load_extended_settings(file);
+            return load_settings(file);
         }
         let mut settings = Settings::default();
         settings.storage.data_dir = self.data.clone().unwrap_or_default();
-        Ok((settings, ExtendedSettings::default()))
+        Ok(settings)
     }
 }
 
@@ -512,17 +505,8 @@ fn parse_listen_address(text: &str) -> Result<SocketAddr, NotAListenAddress> {
 
 /// Loads the settings with which the node would start, including the replicated ones in its data directory.
 fn load_settings(file: &std::path::Path) -> Result<Settings, CliError> {
-    Ok(load_extended_settings(file)?.0)
-}
-
-/// Loads only the file, for commands that use no cluster setting.
-fn load_node_settings(file: &std::path::Path) -> Result<Settings, CliError> {
-    Ok(load_file_settings(file)?.0)
-}
-
-fn load_extended_settings(file: &std::path::Path) -> Result<(Settings, ExtendedSettings), CliError> {
     let configured = load_file_settings(file)?;
-    let storage = &configured.0.storage;
+    let storage = &configured.storage;
     if !SettingsFile::exists(&storage.data_dir) {
         return Ok(configured);
     }
@@ -540,13 +524,12 @@ fn load_extended_settings(file: &std::path::Path) -> Result<(Settings, ExtendedS
 
 /// Loads a configuration file and trusts its extra CA. An unusable CA file is only a warning here, because many
 /// commands use no TLS. A node refuses to start with it.
-fn load_file_settings(file: &std::path::Path) -> Result<(Settings, ExtendedSettings), CliError> {
-    let (settings, extended) =
-        Settings::load_extended(file).map_err(|error| CliError::usage(format_error_chain(&error)))?;
+fn load_file_settings(file: &std::path::Path) -> Result<Settings, CliError> {
+    let settings = Settings::load(file).map_err(|error| CliError::usage(format_error_chain(&error)))?;
     if let Some(Err(error)) = settings.node.extra_ca_file.as_deref().map(trust::add_ca_file) {
         output::notice(&format!("warning: node.extra_ca_file: {error}"));
     }
-    Ok((settings, extended))
+    Ok(settings)
 }
 
 /// A command's error message and exit status.
@@ -643,7 +626,7 @@ fn find_data_dir(matches: &ArgMatches) -> Option<PathBuf> {
     let path = |id: &str| matches.try_get_one::<PathBuf>(id).ok().flatten();
     // A pipe can be read only once.
     match path("config").filter(|file| file.is_file()) {
-        Some(file) => Some(Settings::load_extended(file).ok()?.0.storage.data_dir),
+        Some(file) => Some(Settings::load(file).ok()?.storage.data_dir),
         None => path("data").cloned(),
     }
 }
@@ -687,15 +670,14 @@ fn execute(command: Command) -> Result<ExitCode, CliError> {
                 dry_run,
                 json,
             };
-            let (settings, extended) = folder.extended_settings()?;
-            import::run(settings, extended, &wanted)
+            let settings = folder.settings()?;
+            import::run(settings, &wanted)
         }
         Command::Backup {
             command: Some(BackupCommand::Verify { source, config, temp_dir, json }), ..
         } => {
-            let (settings, extended) =
-                config.as_deref().map(load_extended_settings).transpose()?.unwrap_or_default();
-            backup::verify(&settings, &extended, source, temp_dir, json)
+            let settings = config.as_deref().map(load_settings).transpose()?.unwrap_or_default();
+            backup::verify(&settings, source, temp_dir, json)
         }
         Command::Backup { command: None, to, key, folder, json } => {
             let to =

@@ -59,11 +59,11 @@ struct RestoreOutput<'c> {
 
 pub(super) fn run(arguments: RestoreArgs) -> Result<ExitCode, CliError> {
     let RestoreArgs { source, accept_loss, replace_cluster, settings_from_file, folder, json } = arguments;
-    let (settings, extended) = &folder.settings_for_new_dir()?;
+    let settings = &folder.settings_for_new_dir()?;
     let store = store_options(settings)?;
     let certificate_lifetime = settings.cluster.trust.certificate_lifetime;
     let tolerance = Tolerance { gaps: accept_loss, unreadable_decisions: true };
-    let (restored, decisions) = source.read_with(settings, extended, tolerance, |source, excluded| {
+    let (restored, decisions) = source.read_with(settings, tolerance, |source, excluded| {
         Ok(backup::restore_from(
             source,
             &store,

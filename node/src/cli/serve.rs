@@ -8,7 +8,7 @@ use std::sync::Arc;
 use marquee_cluster::geo::public_url;
 use marquee_cluster::identity::ClusterMembership;
 use marquee_config::{
-    ByteSize, Encryption, ExtendedSettings, FailoverMode, GatewayKind, Settings, SettingsSource,
+    ByteSize, Encryption, FailoverMode, GatewayKind, NodeNetwork, Settings, SettingsSource,
 };
 use marquee_replication::{QuarantinedFile, StoreOptions, quarantine_corrupt_state};
 use marquee_state::secret_files::SecretFiles;
@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use super::cluster::printed_commands::shell_quote;
 use super::cluster::rollback_report;
 use super::{
-    CliError, allocator, build_runtime, load_extended_settings, load_file_settings, logging, output, signals,
+    CliError, allocator, build_runtime, load_file_settings, load_settings, logging, output, signals,
 };
 use crate::node::{Node, is_replicated_elsewhere, store_options, with_replicated_settings};
 use crate::shutdown::leave_service;
@@ -27,15 +27,14 @@ use crate::shutdown::leave_service;
 const BOX_OFFICE_CACHE: ByteSize = ByteSize::mib(16);
 
 pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<ExitCode, CliError> {
-    let (mut settings, extended) =
-        if check { load_extended_settings(config)? } else { load_file_settings(config)? };
+    let mut settings = if check { load_settings(config)? } else { load_file_settings(config)? };
     logging::start(&settings.logging)?;
     if check {
-        super::doctor::warn_about_files(config, settings, extended);
+        super::doctor::warn_about_files(config, settings);
         output::line(&format!("{} is valid", config.display()));
         return Ok(ExitCode::SUCCESS);
     }
-    super::languages::install(extended.languages.as_deref())?;
+    super::languages::install(settings.node.languages.as_deref())?;
     let source = SettingsSource::load(config);
     // There is no source if the configuration is a pipe, which could not be read again after the restart either.
     if let Some(source) = &source
@@ -56,11 +55,10 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
         let asked = signals::shutdown_signal()?;
         let listener = bind_http(&settings)?;
         let options = store_options(&settings)?;
-        let (settings, extended) = with_replicated_settings((settings, extended), source.as_ref(), &options)?;
+        let settings = with_replicated_settings(settings, source.as_ref(), &options)?;
         let payments = &settings.cluster.payments;
         if payments.gateway == GatewayKind::Sandbox
             && payments.url.is_none()
-            && !extended.has_no_gateway
             && !ClusterMembership::is_confined_directory(&settings.storage.data_dir).unwrap_or(false)
         {
             tracing::warn!(
@@ -70,7 +68,6 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
         }
         let served = serve(
             settings.clone(),
-            extended,
             source.map(|source| (config, source)),
             options.clone(),
             listener,
@@ -94,7 +91,6 @@ pub(super) fn is_box_office(settings: &Settings) -> bool {
 
 async fn serve(
     settings: Settings,
-    extended: ExtendedSettings,
     source: Option<(&Path, SettingsSource)>,
     options: StoreOptions,
     listener: TcpListener,
@@ -103,8 +99,9 @@ async fn serve(
 ) -> Result<ExitCode, CliError> {
     let (config, source) = source.unzip();
     let address = listener.local_addr()?;
-    ClusterMembership::save_own_name(&settings.storage.data_dir, extended.advertised_name.as_ref())?;
-    let node = Node::open_with_options(settings, Some(extended), address, options).await?;
+    let name = settings.network.as_ref().and_then(NodeNetwork::advertised_name);
+    ClusterMembership::save_own_name(&settings.storage.data_dir, name)?;
+    let node = Node::open_with_options(settings, address, options).await?;
     if let Some(path) = config.and_then(|config| std::path::absolute(config).ok()) {
         node.app().replica.context().set_config_argument(shell_quote(&path.to_string_lossy()));
     }

@@ -11,7 +11,7 @@ use marquee_replication::{StoreOptions, compact_store, encrypt_store, inspect_lo
 use marquee_state::secret_files::SecretFiles;
 
 use super::setup::files::generate_storage_key;
-use super::{CliError, load_node_settings, output};
+use super::{CliError, load_file_settings, output};
 use crate::node::store_options;
 
 #[derive(Debug, Subcommand)]
@@ -45,7 +45,7 @@ pub(super) fn run(command: &StorageCommand) -> Result<ExitCode, CliError> {
 }
 
 fn compact(config: &Path) -> Result<ExitCode, CliError> {
-    let settings = load_node_settings(config)?;
+    let settings = load_file_settings(config)?;
     for compacted in compact_store(&store_options(&settings)?)? {
         let [before, after] = [compacted.bytes_before, compacted.bytes_after].map(indicatif::HumanBytes);
         output::line(&format!("{}: {before} before, {after} after", compacted.file));
@@ -54,7 +54,7 @@ fn compact(config: &Path) -> Result<ExitCode, CliError> {
 }
 
 fn encrypt(config: &Path) -> Result<ExitCode, CliError> {
-    let settings = load_node_settings(config)?;
+    let settings = load_file_settings(config)?;
     let data_dir = &settings.storage.data_dir;
     if let Encryption::KeyFile(file) = &settings.storage.encryption
         && !file.exists()

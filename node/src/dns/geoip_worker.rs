@@ -7,7 +7,7 @@ use std::time::Duration;
 use marquee_cluster::geo::GeoRouter;
 use marquee_http::App;
 use marquee_services::NodeServices;
-use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind};
+use marquee_services::cluster::{Condition, ConditionKind};
 use maxminddb::MaxMindDbError;
 
 use super::geoip::{GeoIpDatabase, GeoIpError};
@@ -38,7 +38,7 @@ pub(crate) async fn run_geoip_worker(app: App, locator: ClientLocator) {
     let mut checks = tokio::time::interval(CHECK_INTERVAL);
     loop {
         checks.tick().await;
-        let Some(path) = app.replica.context().extended_settings().geoip_database.clone() else { continue };
+        let Some(path) = app.replica.context().settings().dns.geoip_database.clone() else { continue };
         let version = FileVersion::read(&path).await;
         if version.is_none() || version != checked_version {
             let opened = open_database(&app, path.clone()).await;
@@ -53,14 +53,14 @@ pub(crate) async fn run_geoip_worker(app: App, locator: ClientLocator) {
                     tracing::warn!(?path, %error, "failed to load dns.geoip_database; DNS locates only the listed networks");
                 }
             }
-            report(&app, ExtendedConditionKind::GeoipUnusable, failure.as_slice());
+            report(&app, ConditionKind::GeoipUnusable, failure.as_slice());
             last_failure = failure;
         }
         let unlocated = nodes_without_coordinates(&app.geo);
         for node in unlocated.iter().filter(|node| !last_unlocated.contains(*node)) {
             tracing::warn!(%node, "a node has no coordinates, so DNS ranks it last; set its node.location");
         }
-        report(&app, ExtendedConditionKind::LocationMissing, &unlocated);
+        report(&app, ConditionKind::LocationMissing, &unlocated);
         last_unlocated = unlocated;
     }
 }
@@ -79,9 +79,8 @@ fn nodes_without_coordinates(geo: &GeoRouter) -> Vec<String> {
         .collect()
 }
 
-fn report(app: &App, kind: ExtendedConditionKind, subjects: &[String]) {
+fn report(app: &App, kind: ConditionKind, subjects: &[String]) {
     let now_ms = app.replica.clock_ms();
-    let conditions =
-        subjects.iter().map(|subject| ExtendedCondition::new(kind, now_ms).with_subject(subject));
+    let conditions = subjects.iter().map(|subject| Condition::new(kind, now_ms).with_subject(subject));
     app.health().report(kind, conditions.collect());
 }

@@ -134,7 +134,7 @@ impl GroupWorkers {
         // A simulated node runs the controller only if its scenario enables it from the start.
         if let Some(ClusterServices { peers, .. }) = cluster
             && replica.id() == DIRECTORY_GROUP
-            && (!self.is_simulated || replica.context().extended_settings().repair_enabled)
+            && (!self.is_simulated || replica.context().settings().cluster.repair.enabled)
         {
             self.spawn(self_repair::run_repair_controller(Arc::clone(peers), replica.clone()));
         }

@@ -5,7 +5,7 @@ use marquee_cluster::replica::Replica;
 use marquee_http::App;
 use marquee_replication::GroupId;
 use marquee_services::NodeServices;
-use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind};
+use marquee_services::cluster::{Condition, ConditionKind};
 use marquee_state::directory::SHARD_COUNT;
 
 use crate::backup::is_archived_here;
@@ -18,8 +18,8 @@ pub(super) fn report_gaps(app: &App, led: &[Replica]) {
     let Some(net) = app.cluster_network().filter(|net| !net.belonging.is_confined()) else { return };
     let context = app.replica.context();
     let settings = context.settings();
-    let report = |kind: ExtendedConditionKind, groups: Vec<GroupId>| {
-        let condition = |group| ExtendedCondition::new(kind, app.now_ms()).with_group(group);
+    let report = |kind: ConditionKind, groups: Vec<GroupId>| {
+        let condition = |group| Condition::new(kind, app.now_ms()).with_group(group);
         app.health().report(kind, groups.into_iter().map(condition).collect());
     };
 
@@ -27,11 +27,11 @@ pub(super) fn report_gaps(app: &App, led: &[Replica]) {
         is_only_elsewhere(net, ARCHIVE_GOSSIP_KEY, settings.cluster.archive.location.is_some());
     let mut unarchived = context.replicas();
     unarchived.retain(|replica| lacks_archive && is_archived_here(app, replica));
-    report(ExtendedConditionKind::ArchiveMissing, unarchived.iter().map(Replica::id).collect());
+    report(ConditionKind::ArchiveMissing, unarchived.iter().map(Replica::id).collect());
 
     let lacks_email = is_only_elsewhere(net, EMAIL_GOSSIP_KEY, app.outbox.providers().mailer.is_some());
     report(
-        ExtendedConditionKind::EmailMissing,
+        ConditionKind::EmailMissing,
         led.iter().filter(|replica| lacks_email && has_shards(replica)).map(Replica::id).collect(),
     );
 }

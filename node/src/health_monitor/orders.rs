@@ -26,7 +26,11 @@ impl OrderSurvey {
         let mut add = |kind: ConditionKind, order: OrderId, since_ms: u64| {
             if is_owned(replica, order.partition()) {
                 let venue = Some(order.partition());
-                affected.push(Condition { kind, since_ms, amount: 1, venue, order: Some(order) });
+                affected.push(Condition {
+                    venue,
+                    order: Some(order),
+                    ..Condition::new(kind, since_ms).with_amount(1)
+                });
             }
         };
         let stuck = PendingPaymentsQuery {
@@ -81,12 +85,15 @@ mod tests {
     fn orders_are_counted_by_venue_and_further_venues_share_an_entry() {
         let order = |venue: u32, since_ms: u64| Condition {
             venue: Some(venue),
-            ..Condition::new(ConditionKind::RefundsFailed, since_ms, 1)
+            ..Condition::new(ConditionKind::RefundsFailed, since_ms).with_amount(1)
         };
         let orders = (1..=13).map(|venue| order(venue, 100 + u64::from(venue))).chain([order(2, 50)]);
         let summaries = summarize_by_venue(orders.collect());
         assert_eq!(summaries.len(), NAMED_VENUES_MAX + 1);
         assert_eq!(summaries[0], Condition { amount: 2, ..order(2, 50) });
-        assert_eq!(summaries[NAMED_VENUES_MAX], Condition::new(ConditionKind::RefundsFailed, 111, 3));
+        assert_eq!(
+            summaries[NAMED_VENUES_MAX],
+            Condition::new(ConditionKind::RefundsFailed, 111).with_amount(3)
+        );
     }
 }

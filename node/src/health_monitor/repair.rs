@@ -5,25 +5,25 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::self_repair::RepairReportQuery;
 use marquee_http::App;
 use marquee_services::NodeServices;
-use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind};
+use marquee_services::cluster::{Condition, ConditionKind};
 use marquee_state::directory::DIRECTORY_GROUP;
 
 pub(super) fn report_obstacles(app: &App, led: &[Replica]) -> Result<(), Failure> {
     let context = app.replica.context();
     let (mut paused, mut blocked) = (Vec::new(), Vec::new());
-    if context.extended_settings().repair_enabled
+    if context.settings().cluster.repair.enabled
         && let Some(directory) = led.iter().find(|replica| replica.id() == DIRECTORY_GROUP)
     {
         let report = RepairReportQuery.read(directory, &directory.snapshot()?)?;
-        let condition = |kind| ExtendedCondition::new(kind, app.now_ms());
+        let condition = |kind| Condition::new(kind, app.now_ms());
         if report.is_paused() {
-            paused.push(condition(ExtendedConditionKind::RepairPaused));
+            paused.push(condition(ConditionKind::RepairPaused));
         }
         for code in report.blocking_codes(&context.views.current()) {
-            blocked.push(condition(ExtendedConditionKind::RepairBlocked).with_subject(code));
+            blocked.push(condition(ConditionKind::RepairBlocked).with_subject(code));
         }
     }
-    app.health().report(ExtendedConditionKind::RepairPaused, paused);
-    app.health().report(ExtendedConditionKind::RepairBlocked, blocked);
+    app.health().report(ConditionKind::RepairPaused, paused);
+    app.health().report(ConditionKind::RepairBlocked, blocked);
     Ok(())
 }

@@ -32,7 +32,7 @@ pub async fn confirm_clock(app: &App, keeper: &Timekeeper) -> Result<Vec<ClockCo
     let is_home = |replica: &Replica| app.net.is_none() || replica.is_leader();
     for replica in app.replica.context().replicas().into_iter().filter(is_home) {
         if app.net.is_none() {
-            replica.raise_feature_level(replica.initial_limits()).await?;
+            replica.raise_feature_level().await?;
         }
         let was_ahead_ms = replica.reset_time_to_clock().await?;
         tracing::info!(group = %replica.id(), was_ahead_ms, "operator confirmed the clock");

@@ -22,7 +22,7 @@ use marquee_cluster::public_cache::{PublicCache, offline_copy};
 use marquee_cluster::replica::Clock;
 use marquee_cluster::timekeeper::{self, Timekeeper};
 use marquee_cluster::{assignments, confinement, join_protocol, provider_lookup, rpc_server, venue_secrets};
-use marquee_config::{ExtendedSettings, FailoverMode, Settings};
+use marquee_config::{FailoverMode, Settings};
 use marquee_http::NodeState;
 use marquee_http::catalog::layout_cache::HallLayoutCache;
 use marquee_http::cluster::conditions::HealthBoard;
@@ -36,7 +36,7 @@ use marquee_http::web::staleness::StalenessTracker;
 use marquee_outbound::trust;
 use marquee_replication::{GroupId, GroupNetwork, NodeId, Store, StoreOptions};
 use marquee_services::catalog::images::ImageService;
-use marquee_services::cluster::ExtendedConditionKind;
+use marquee_services::cluster::ConditionKind;
 use marquee_services::forecast::scaling::DemandPeaks;
 use marquee_services::office::member_notices;
 use marquee_services::search::{SearchService, indexer};
@@ -74,33 +74,29 @@ const CATALOG_LOAD_TIMEOUT: Duration = Duration::from_secs(20);
 
 impl Node {
     /// Opens a node on its configured data directory. `address` is used for its public URL if none is
-    /// configured. Replicated settings in the data directory replace `settings.cluster`. Without them, extended settings
-    /// have their defaults until [`NodeContext::set_extended_settings`] is called.
+    /// configured. Replicated settings in the data directory replace `settings.cluster`.
     ///
     /// # Errors
     /// If the keys or the storage are unusable. Nothing is left running.
     pub async fn open(settings: Settings, address: SocketAddr) -> Result<Self, OpenError> {
         let options = store_options(&settings)?;
-        let (settings, extended) =
-            with_replicated_settings((settings, ExtendedSettings::default()), None, &options)?;
-        Self::open_with_options(settings, Some(extended), address, options).await
+        let settings = with_replicated_settings(settings, None, &options)?;
+        Self::open_with_options(settings, address, options).await
     }
 
     /// Like [`open`](Self::open), but with explicit store options. The caller can keep a clone of them to
     /// check later whether the store detected corruption.
     pub(crate) async fn open_with_options(
         settings: Settings,
-        extended: Option<ExtendedSettings>,
         address: SocketAddr,
         options: StoreOptions,
     ) -> Result<Self, OpenError> {
-        Self::open_with_clock(settings, extended, address, options, system_clock()).await
+        Self::open_with_clock(settings, address, options, system_clock()).await
     }
 
     /// Like [`open_with_options`](Self::open_with_options), but timestamps log entries with another clock.
     pub(crate) async fn open_with_clock(
         settings: Settings,
-        extended: Option<ExtendedSettings>,
         address: SocketAddr,
         options: StoreOptions,
         time_source: Clock,
@@ -125,8 +121,7 @@ impl Node {
         let Secrets { tokens, request_secret, form_secret, ticket_keys, office_key } =
             Secrets::open(&settings, &keys, &files, belonging.as_deref(), &revocations, &views)?;
         let passwords = PasswordHasher::new(&accounts.password, settings.limits.passwords_waiting)?;
-        let extended = extended.unwrap_or_default();
-        let mut providers = ProviderBuilder::new(&settings, extended.has_no_gateway)?;
+        let mut providers = ProviderBuilder::new(&settings)?;
         let key = options.key.clone();
         let has_peers = belonging.as_ref().is_some_and(|belonging| !belonging.peers().is_empty());
         let has_parity = !is_replicated_elsewhere(&settings, belonging.as_deref());
@@ -138,7 +133,7 @@ impl Node {
             let _ = store.close().await;
             return Err(error);
         }
-        let checked = if !extended.has_no_gateway {
+        let checked = if !settings.cluster.payments.is_off() {
             Box::pin(check_start(&store, belonging.as_deref(), &settings, providers.is_test_mode())).await
         } else if has_data {
             Box::pin(check_start_without_gateway(&store, belonging.as_deref(), &settings)).await
@@ -188,7 +183,7 @@ impl Node {
         let home_client = LeaderClient::new(node, transport, Arc::clone(&views));
         let context =
             NodeContext::new(copy, Arc::clone(&views), revocations, spread, Arc::clone(&home_client));
-        context.replace_settings(settings.clone(), extended);
+        context.replace_settings(settings.clone());
         context.set_secret_files(files);
         context.set_restore_unconfirmed(is_restore_unconfirmed(&settings.storage.data_dir));
         match &net {
@@ -203,7 +198,7 @@ impl Node {
                 tracing::error!(section, %error, "failed to apply the settings that this node inherits");
             }
         }
-        let watcher = SettingsWatcher::new(&context, ExtendedConditionKind::SettingsUnusable);
+        let watcher = SettingsWatcher::new(&context, ConditionKind::SettingsUnusable);
         let candidates: Arc<dyn CandidateSource> = match &net {
             Some(net) => Arc::new(RoutablePeers::new(
                 Arc::clone(net),
@@ -297,13 +292,10 @@ impl Node {
             let context = Arc::clone(front.app.replica.context());
             net.spawn(run_supervised(&front.app, "clock-sync", move || {
                 let context = Arc::clone(&context);
-                let (peers, gossip) = (Arc::clone(&peers), peers.gossip.clone());
-                timekeeper::run_clock_sync_with_levels(
-                    Arc::clone(&synced),
-                    Arc::clone(&peers.transport),
-                    move || clock_peers(&peers, &context),
-                    move |peer| marquee_state::levels::announced_by_node(&gossip, peer),
-                )
+                let peers = Arc::clone(&peers);
+                timekeeper::run_clock_sync(Arc::clone(&synced), Arc::clone(&peers.transport), move || {
+                    clock_peers(&peers, &context)
+                })
             }));
             let (reported, gossip) = (Arc::clone(&keeper), net.gossip.clone());
             net.spawn(run_supervised(&front.app, "clock-report", move || {

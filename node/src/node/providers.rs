@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use marquee_config::{
-    ExtendedSettings, GatewayKind, Mail, Payments, PublicUrl, RelaySettings, SecretError, SecretSource,
-    Settings, Wallets, Webhooks,
+    GatewayKind, Mail, Payments, PublicUrl, RelaySettings, SecretError, SecretSource, Settings, Wallets,
+    Webhooks,
 };
 use marquee_http::webhooks::endpoints::allowed_destinations;
 use marquee_mail::{Mailer, MailerOptions, ServerOptions};
@@ -27,8 +27,8 @@ const SANDBOX_URL: &str = "http://127.0.0.1:8081";
 
 /// Checks that the client of every provider can be built from `settings`. Reads the secrets, but connects to
 /// nothing.
-pub(crate) fn check_providers(settings: &Settings, extended: &ExtendedSettings) -> Result<(), OpenError> {
-    ProviderBuilder::new(settings, extended.has_no_gateway).map(drop)
+pub(crate) fn check_providers(settings: &Settings) -> Result<(), OpenError> {
+    ProviderBuilder::new(settings).map(drop)
 }
 
 /// The clients, and the settings that each was built from, with the content of their secrets.
@@ -43,9 +43,9 @@ pub(super) struct ProviderBuilder {
 }
 
 impl ProviderBuilder {
-    pub(super) fn new(settings: &Settings, has_no_gateway: bool) -> Result<Self, OpenError> {
+    pub(super) fn new(settings: &Settings) -> Result<Self, OpenError> {
         let mut builder = Self::default();
-        let failure = builder.update(settings, has_no_gateway).into_iter().next();
+        let failure = builder.update(settings, settings.cluster.payments.is_off()).into_iter().next();
         failure.map_or(Ok(builder), |(_section, error)| Err(error))
     }
 
@@ -96,7 +96,10 @@ impl ProviderBuilder {
             inline_secrets(&mut payments.connect_webhook_secret)?;
         }
         if self.payments.as_ref() != Some(&payments) {
-            let (gateways, guarded) = build_gateways(&payments)?;
+            let Some((gateways, guarded)) = build_gateways(&payments)? else {
+                self.remove_gateways();
+                return Ok(());
+            };
             if payments.has_mixed_key_modes() {
                 tracing::error!(
                     "payments in the card form will fail: cluster.payments.api_key and publishable_key must both be live keys or both be test keys"
@@ -183,8 +186,10 @@ fn read_secret(source: &SecretSource) -> Result<marquee_config::Secret, SecretEr
 }
 
 /// Builds the configured payment gateway, wraps it with rate limits and a circuit breaker, and registers it
-/// under its name.
-pub(crate) fn build_gateways(payments: &Payments) -> Result<(Gateways, Arc<GuardedGateway>), OpenError> {
+/// under its name. Returns `None` if the gateway is turned off.
+pub(crate) fn build_gateways(
+    payments: &Payments,
+) -> Result<Option<(Gateways, Arc<GuardedGateway>)>, OpenError> {
     let (name, gateway): (&str, Arc<dyn PaymentGateway>) = match payments.gateway {
         GatewayKind::Sandbox => {
             let client = Client::new(&ClientOptions {
@@ -200,11 +205,12 @@ pub(crate) fn build_gateways(payments: &Payments) -> Result<(Gateways, Arc<Guard
             ("sandbox", Arc::new(client))
         }
         GatewayKind::Stripe => ("stripe", Arc::new(build_stripe(payments)?)),
+        GatewayKind::None => return Ok(None),
     };
     let guard = GuardOptions { in_flight_max: payments.calls_in_flight as usize, ..GuardOptions::default() };
     let guarded = Arc::new(GuardedGateway::new(gateway, guard));
     let registered: Arc<dyn PaymentGateway> = Arc::<GuardedGateway>::clone(&guarded);
-    Ok((Gateways::from([(name.to_owned(), registered)]), guarded))
+    Ok(Some((Gateways::from([(name.to_owned(), registered)]), guarded)))
 }
 
 pub(crate) fn build_stripe(payments: &Payments) -> Result<Stripe, OpenError> {

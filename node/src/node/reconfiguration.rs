@@ -13,7 +13,7 @@ use marquee_config::GatewayKind;
 use marquee_http::webhooks::endpoints::allowed_destinations;
 use marquee_http::{App, NodeState};
 use marquee_payments::stripe;
-use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind};
+use marquee_services::cluster::{Condition, ConditionKind};
 use marquee_services::{NodeServices, ProviderClients};
 use marquee_webhooks::Downloader;
 use tokio::sync::watch;
@@ -27,12 +27,12 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 /// Wakes a worker when it must apply the settings, and reports its failures in the cluster status.
 pub(crate) struct SettingsWatcher {
     changes: watch::Receiver<()>,
-    kind: ExtendedConditionKind,
+    kind: ConditionKind,
     has_failed: bool,
 }
 
 impl SettingsWatcher {
-    pub(crate) fn new(context: &NodeContext, kind: ExtendedConditionKind) -> Self {
+    pub(crate) fn new(context: &NodeContext, kind: ConditionKind) -> Self {
         Self { changes: context.watch_settings(), kind, has_failed: false }
     }
 
@@ -52,7 +52,7 @@ impl SettingsWatcher {
         for (section, error) in failures {
             let error: &(dyn Error + 'static) = error;
             tracing::error!(%section, error, "failed to apply changed settings; keeping the previous ones, and will retry");
-            conditions.push(ExtendedCondition::new(self.kind, app.now_ms()).with_subject(section));
+            conditions.push(Condition::new(self.kind, app.now_ms()).with_subject(section));
         }
         NodeServices::health(app).report(self.kind, conditions);
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use marquee_cluster::identity::ClusterMembership;
 use marquee_cluster::settings::{SettingsError, SettingsFile};
-use marquee_config::{Encryption, ExtendedSettings, FailoverMode, Settings, SettingsSource};
+use marquee_config::{Encryption, FailoverMode, Settings, SettingsSource};
 use marquee_replication::{StorageKey, Store, StoreOptions};
 use marquee_state::secret_files::SecretFiles;
 
@@ -38,10 +38,10 @@ pub fn store_options(settings: &Settings) -> Result<StoreOptions, OpenError> {
 
 /// Returns the settings to start with; see [`SettingsFile::apply_to`].
 pub(crate) fn with_replicated_settings(
-    configured: (Settings, ExtendedSettings),
+    configured: Settings,
     source: Option<&SettingsSource>,
     options: &StoreOptions,
-) -> Result<(Settings, ExtendedSettings), OpenError> {
+) -> Result<Settings, OpenError> {
     marquee_replication::check_storage_key(options)?;
     let file = SettingsFile::new(&options.data_dir, &SecretFiles::new(options.key.as_ref()));
     file.apply_to(configured, source).map_err(|error| {

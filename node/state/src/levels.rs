@@ -8,6 +8,11 @@
 //! level ([`LEVEL_GOSSIP_KEY`] in gossip). Older versions cannot read the entry that raises the level. A replica that was overlooked
 //! stops at that entry and continues once it is upgraded.
 //!
+//! Rules below [`OLDEST_SERVED`] only replay: a group below it finishes its log, and is raised before it serves a write.
+//! Only a restore still decides interrupted moves at the backup's level, before it raises that.
+//! **A level test above the state machine therefore lasts for one release.** After a release, raise `OLDEST_SERVED` to its
+//! level, and delete the tests that are then always true. Those in the ledger and in this crate stay.
+//!
 //! | level | data format | changes |
 //! |---|---|---|
 //! | 0 | 1 | Limits come from each node's settings. An unreadable command is skipped. |
@@ -23,8 +28,8 @@
 //! | 10 | 11 | Waiting rooms. Credentials for edge nodes. On-sales are recorded for the demand forecast. Public pages have no form token. Account shards move with their data. Placement rules and retired groups. Signing keys rotate. Erasure for guests, and retention periods. |
 //! | 11 | 12 | Organizations with teams, API keys, shared venues and connected gateway accounts. Two-factor authentication. The audit log. Marketing consent. |
 //! | 12 | 13 | Order lines with tax, fees and discounts. Promo codes. Exchanges and split payments. Waitlist offers. Bank transfers. Numbered documents and the accounting journal. |
-//! | 13 | 15 | Extended commands, queries and organization records. API keys, webhook endpoints and office members record their creators. Takedowns, freezes and the deletion of applications. Limits count people. Erasure is per purchase and field. Waitlist offers of wheelchair spaces. |
-//! | 14 | 16 | The directory has extended commands and named records, such as the replicated settings. Every rollback pauses online sales. Exchanges can be kept after a takeover. An organization records that the gateway rejects its payments. |
+//! | 13 | 15 | API keys, webhook endpoints and office members record their creators. Takedowns, freezes and the deletion of applications. Limits count people. Erasure is per purchase and field. Waitlist offers of wheelchair spaces. |
+//! | 14 | 16 | The directory has named records, such as the replicated settings. Every rollback pauses online sales. Exchanges can be kept after a takeover. An organization records that the gateway rejects its payments. |
 //! | 15 | 17 | Money is recorded as transactions, and a purchase owns its lines and payments. |
 //! | 16 | 18 | The work of one log entry is bounded: waitlists are closed and webhook endpoints and scheduled messages removed in steps. Confirmations overtake notices to all ticket holders. Lost refunds replace repeated ones, and a till's card sale takes effect once it is confirmed. |
 //! | 17 | 19 | Price lists and inherited terms. Tiers by quantity and add-on stock. Answers can be corrected. Promo codes in any script. Going live removes sandbox sales. |
@@ -50,8 +55,8 @@
 //!      `#[stored(level = function)]`.
 //!    - Never remove, reorder or retype a field. A renamed field or variant needs `#[serde(rename)]`.
 //! 3. **Check the level where the command is created.** The leader rejects a command that [needs](required_for_command) more than
-//!    its group's level. Give an extended command a `fallback`, leave the field unset on a group below `N`, or handle
-//!    the rejection.
+//!    its group's level. The caller then gets `update-unfinished`, which suits a new feature. If an existing feature sends the
+//!    command, leave the addition out on a group below `N`.
 //! 4. **Check the level where the command is applied.** If an existing command gets a different answer or writes
 //!    different records, including a newly set field, compare `N` with `LedgerEntry::level` in the ledger or with
 //!    [`EntryContext::level`](crate::part::EntryContext::level) in other parts. Keep the old behavior, because old logs are replayed.
@@ -63,6 +68,8 @@
 //!
 //! Text that is produced while a command is applied is hashed state, too. Rewording it is a change of rules.
 
+use std::collections::BTreeMap;
+
 use marquee_ledger::{Limits, Request};
 use marquee_replication::Level;
 use marquee_replication::gossip::Gossip;
@@ -73,11 +80,9 @@ use crate::machine::Command;
 /// support it.
 pub const LATEST: Level = Level(22);
 
-/// From this level on, a venue's source can cancel a move without the destination, or take the venue back.
-pub const MOVE_DECISIONS: Level = Level(20);
-
-/// Guests get public pages without a CSRF token. Nothing is stored, but older nodes reject the forms of such pages.
-pub const PUBLIC_PAGES: Level = Level(10);
+/// The oldest feature level at which a group serves writes. A group below it only applies its log, and its leader raises
+/// it to this level without waiting for other nodes.
+pub const OLDEST_SERVED: Level = Level(22);
 
 /// The ledger's limits are replicated through the log instead of being read from each node's settings.
 pub(crate) const REPLICATED_LIMITS: Level = Level(1);
@@ -151,8 +156,6 @@ pub const AFTER_SALES: Level = marquee_ledger::levels::AFTER_SALES;
 pub const END_BASED_WINDOWS: Level = marquee_ledger::levels::END_BASED_WINDOWS;
 /// A venue change or a canceled performance is announced to everyone affected.
 pub(crate) const CANCELLATION_FOLLOW_UP: Level = marquee_ledger::levels::CANCELLATION_FOLLOW_UP;
-/// Nodes report which venues and account shards a group has, and copy groups for another node's backup.
-pub const GROUP_HOLDINGS: Level = Level(9);
 /// A lost group can be written off.
 pub const GROUP_WRITE_OFF: Level = Level(9);
 /// A restore, recovery or takeover is recorded, so that no identifier is issued twice.
@@ -172,10 +175,6 @@ pub const PLACEMENT_RULES: Level = Level(10);
 pub const KEY_ROTATION: Level = Level(10);
 /// Performances have waiting rooms.
 pub const WAITING_ROOMS: Level = marquee_ledger::levels::WAITING_ROOMS;
-/// Guests can erase their personal data, and retention periods apply.
-pub const ERASURE: Level = marquee_ledger::levels::ERASURE;
-/// The signals and outcomes of on-sales are recorded for the demand forecast.
-pub const ON_SALE_RECORDS: Level = Level(10);
 
 /// Organizations are stored, with their teams, API keys and shared venues.
 pub const ORGANIZATIONS: Level = marquee_ledger::levels::ORGANIZATIONS;
@@ -188,16 +187,14 @@ pub(crate) const UNCLAIMED_ACCOUNTS: Level = Level(13);
 /// Performances have sales rules, and orders have lines, numbered documents and journal entries.
 pub const ORDER_LINES: Level = marquee_ledger::levels::ORDER_LINES;
 
-/// Groups accept [extended commands](crate::machine::ExtendedCommand), and credentials record their creators.
+/// Credentials record their creators, and organizations have a second record.
 pub const EXTENSIONS: Level = marquee_ledger::levels::EXTENSIONS;
 /// Limits count people instead of e-mail addresses, and an erasure is per person and field.
 pub const PEOPLE: Level = marquee_ledger::levels::PEOPLE;
 /// A confined box office receives access tokens that only it accepts. Nothing is stored, but older nodes reject them.
 pub const SCOPED_TOKENS: Level = Level(13);
-/// Each team member gets a separate booking link. Nothing is stored, but older nodes reject these links.
-pub const MEMBER_LINKS: Level = Level(13);
 
-/// The directory accepts extended commands and stores [named records](crate::directory::NamedRecord).
+/// The directory stores [named records](crate::directory::NamedRecord).
 pub const CLUSTER_CONTROL: Level = Level(14);
 
 /// Ledgers record money as transactions, and organizations have accounting settings.
@@ -208,8 +205,6 @@ pub const BOUNDED_WORK: Level = marquee_ledger::levels::BOUNDED_WORK;
 
 /// Performances inherit their terms from organizations, venues, events and price lists.
 pub const PRICE_LISTS: Level = Level(17);
-/// The weekdays of a price list can be program days.
-pub const PROGRAM_DAY_LISTS: Level = Level(20);
 
 /// Organizations have storefronts, which can have their own host names.
 pub const STOREFRONTS: Level = Level(18);
@@ -217,24 +212,11 @@ pub const STOREFRONTS: Level = Level(18);
 /// Deleting a moved venue reads a bounded number of rows per log entry.
 pub const BOUNDED_CLEANUP: Level = marquee_ledger::levels::BOUNDED_CLEANUP;
 
-/// Payments carry their booking number, and the directory stores how far each gateway account's events were read.
-pub const GATEWAY_TRACKING: Level = Level(20);
-/// Owners get a separate notice about a connected payout account.
-pub const SETUP_NOTICES: Level = Level(20);
 /// A host name records who claimed it, and stays in service until its replacement is verified.
 pub(crate) const HOST_REPLACEMENTS: Level = Level(20);
 
-/// Actions can cover a whole purchase, and events have a note for visitors.
-pub const WHOLE_PURCHASES: Level = marquee_ledger::levels::WHOLE_PURCHASES;
-
-/// The directory's leader carries out the cancellation of a move whose source was offline.
-pub const PENDING_CANCELLATIONS: Level = Level(21);
-
 /// Every replica understands `cluster.payments.gateway = "none"`.
 pub const NO_GATEWAY: Level = Level(21);
-
-/// Venues can be assigned to box offices.
-pub const ASSIGNED_VENUES: Level = marquee_ledger::levels::ASSIGNED_VENUES;
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.
@@ -249,6 +231,15 @@ pub fn announced_by_node(gossip: &Gossip, node: marquee_replication::NodeId) -> 
         .get(&node)
         .map(|state| state.get(LEVEL_GOSSIP_KEY).and_then(|level| level.parse().ok()));
     announced.map(|level| level.map_or(Level::FIRST, Level))
+}
+
+/// Returns whether a node's gossip announces a level below [`OLDEST_SERVED`].
+#[must_use]
+pub fn is_outdated(announced: &BTreeMap<String, String>) -> bool {
+    announced
+        .get(LEVEL_GOSSIP_KEY)
+        .and_then(|level| level.parse().ok())
+        .is_some_and(|level| Level(level) < OLDEST_SERVED)
 }
 
 /// Returns the command to include in the log entry that raises a group's feature level. It sets the group's

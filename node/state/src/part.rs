@@ -88,11 +88,6 @@ pub trait Part: Sized {
         false
     }
 
-    /// The feature level that a group needs for a command. Implement it with [`marquee_schema::Stored::required_level`].
-    fn level(_command: &Self::Command) -> Level {
-        Level::FIRST
-    }
-
     /// Returns whether a refusal is temporary, such as during a venue migration, so that a retry may succeed.
     /// Such a refusal is not recorded in the journal.
     fn is_transient(_refusal: &Self::Refusal) -> bool {

@@ -9,17 +9,16 @@ use marquee_replication::{GroupId, Level, NodeId, OfflineEntry};
 
 use crate::directory::{self, DIRECTORY_GROUP, Directory};
 use crate::levels;
-use crate::machine::{Command, LogCommand, RegisteredPart as _, encode_command};
+use crate::machine::{Command, RegisteredCommand as _, RegisteredPart as _};
 
 /// Returns the entry for a group at feature level `level`. `clock_ms` is the machine's time in Unix milliseconds, and
 /// becomes the epoch. The directory's group also skips the numbers of lost venues.
 ///
-/// The entry raises an older group to [`levels::ROLLBACK_EPOCHS`]. That is safe because the node is the group's only
+/// The entry raises an older group to [`levels::OLDEST_SERVED`]. That is safe because the node is the group's only
 /// member. A group that has no replicated limits yet gets the default ones.
 #[must_use]
 pub fn log_entry(group: GroupId, cause: RollbackCause, level: Level, clock_ms: u64) -> OfflineEntry {
-    let limits =
-        (level < levels::REPLICATED_LIMITS).then(|| levels::raise_level_command(Options::default().into()));
+    let limits = missing_limits(level);
     let command = marquee_ledger::Command::RecordRollback { cause, clock_ms };
     let skip = (group == DIRECTORY_GROUP).then(|| {
         Directory::command(None, directory::Command::SkipVenueNumbers { through: series_start(clock_ms) })
@@ -27,12 +26,18 @@ pub fn log_entry(group: GroupId, cause: RollbackCause, level: Level, clock_ms: u
     let commands = limits.into_iter().chain([Command::Ledger(Request { key: None, command })]).chain(skip);
     OfflineEntry {
         now_ms: clock_ms,
-        level: level.max(levels::ROLLBACK_EPOCHS),
-        commands: commands.map(|command| encode_command(&command)).collect(),
+        level: level.max(levels::OLDEST_SERVED),
+        commands: commands.map(|command| command.encode()).collect(),
     }
 }
 
-/// Returns the [`log_entry`] of a recovery. From feature level 14 on, the directory's group also stores `records`, and
+/// Returns the command that gives a group at `level` the default limits, if it has no replicated ones yet.
+#[must_use]
+pub fn missing_limits(level: Level) -> Option<Command> {
+    (level < levels::REPLICATED_LIMITS).then(|| levels::raise_level_command(Options::default().into()))
+}
+
+/// Returns the [`log_entry`] of a recovery. The directory's group also stores `records`, and
 /// issues only node ids above `last_node`.
 #[must_use]
 pub fn recovery_entry(
@@ -43,9 +48,9 @@ pub fn recovery_entry(
     records: Vec<directory::Change>,
 ) -> OfflineEntry {
     let mut entry = log_entry(group, RollbackCause::Recovery, level, clock_ms);
-    if group == DIRECTORY_GROUP && level >= levels::CLUSTER_CONTROL {
-        let command = directory::ExtendedCommand::RecoverRecords { last_node, records };
-        entry.commands.push(LogCommand::Extended(None, command.into()).encode());
+    if group == DIRECTORY_GROUP {
+        let command = directory::Command::RecoverRecords { last_node, records };
+        entry.commands.push(command.with_key(None).encode());
     }
     entry
 }
@@ -70,7 +75,6 @@ pub fn erasure_record_name(id: &dyn std::fmt::Display) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::machine::decode_command;
 
     #[test]
     fn entry_raises_an_older_group_to_the_level_of_its_commands() {
@@ -82,7 +86,7 @@ mod tests {
             (DIRECTORY_GROUP, Level(8), 2),
         ] {
             let entry = log_entry(group, RollbackCause::Restore, level, 5);
-            let needed = entry.commands.iter().map(|command| decode_command(command).unwrap().level()).max();
+            let needed = entry.commands.iter().map(|command| Command::decode(command).unwrap().level()).max();
             assert!(entry.level >= level && Some(entry.level) >= needed);
             assert_eq!(entry.commands.len(), count);
         }

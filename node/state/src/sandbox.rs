@@ -14,8 +14,8 @@ use serde::Deserialize;
 
 use self::Rule::{Keep, Ledger, Remove, RemoveByName, ResetDeliveryCount};
 use crate::directory::{PENDING_EMAIL_CHANGES_RECORD, PENDING_ERASURES_RECORD, SETTINGS_RECORD};
-use crate::machine::{ExtendedCommand, LogCommand, RegisteredPart as _};
-use crate::organizations::{self, Edit, ExtendedEdit, Organizations};
+use crate::machine::{Command, RegisteredCommand as _, RegisteredPart as _};
+use crate::organizations::{self, Edit, Organizations};
 use crate::part::Part as _;
 use crate::shards::ShardTables;
 use crate::wallets::Wallets;
@@ -111,11 +111,11 @@ pub fn plan_removal(
     state: &ReadTransaction,
     namespace: &str,
     data: &mut SandboxData,
-) -> Result<Vec<LogCommand>, FatalError> {
+) -> Result<Vec<Command>, FatalError> {
     let mut commands = Vec::new();
     for step in Reader::open(state, namespace)?.plan_sandbox_removal(&mut data.sales)? {
-        let command = marquee_ledger::ExtendedCommand::RemoveSandboxSales(step);
-        commands.push(LogCommand::Extended(None, command.into()));
+        let command = marquee_ledger::Command::RemoveSandboxSales(step);
+        commands.push(command.with_key(None));
     }
     for record in organizations::Snapshot::new(state, namespace).all()? {
         let organization = record.id;
@@ -124,12 +124,11 @@ pub fn plan_removal(
             let edit = Box::new(Edit::PayoutAccount(None));
             let command =
                 organizations::Command::Change { organization, implicit_name: None, by: None, edit };
-            commands.push(LogCommand::Base(Organizations::command(None, command)));
+            commands.push(Organizations::command(None, command));
         }
-        let edit = Box::new(ExtendedEdit::PaymentBlock(None));
-        let command =
-            organizations::ExtendedCommand::Change { organization, implicit_name: None, by: None, edit };
-        commands.push(LogCommand::Extended(None, command.into()));
+        let edit = Box::new(Edit::PaymentBlock(None));
+        let command = organizations::Command::Change { organization, implicit_name: None, by: None, edit };
+        commands.push(command.with_key(None));
     }
     let tables = changed_tables(namespace);
     for (rule, table) in table_rules().filter(|(rule, _table)| !matches!(rule, Keep | Ledger)) {
@@ -148,7 +147,7 @@ pub fn plan_removal(
         }
         for rows in rows.chunks(BATCH_ROWS) {
             let batch = SandboxRows { table: table.clone(), rows: rows.to_vec() };
-            commands.push(LogCommand::Extended(None, ExtendedCommand::Sandbox(batch)));
+            commands.push(Command::Sandbox(batch));
         }
     }
     Ok(commands)

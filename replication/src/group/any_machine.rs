@@ -9,7 +9,7 @@ use super::snapshot::SnapshotTables;
 use crate::identity::Level;
 use crate::machine::{DigestLookup, EntryPosition, Machine, MachineError};
 
-/// A [`Machine::Answer`], paired with its entry in [`Machine::take_extended_answers`].
+/// A [`Machine::Answer`].
 pub(super) type AnyAnswer = Box<dyn Any + Send>;
 /// The answers to an entry's commands. Each is boxed only when the leader delivers it.
 pub(super) type AnyAnswers = Box<dyn ExactSizeIterator<Item = AnyAnswer> + Send>;
@@ -57,13 +57,7 @@ impl<M: Machine> AnyMachine for M {
     ) -> Result<AnyAnswers, MachineError> {
         let mut answers = Vec::with_capacity(commands.len());
         Machine::apply(self, state, at, commands, &mut answers)?;
-        let mut extended = self.take_extended_answers();
-        let answers = answers.into_iter().enumerate();
-        Ok(Box::new(
-            answers.map(move |(position, answer)| -> AnyAnswer {
-                Box::new((answer, extended.remove(&position)))
-            }),
-        ))
+        Ok(Box::new(answers.into_iter().map(|answer| -> AnyAnswer { Box::new(answer) })))
     }
 
     fn maintain(&mut self, state: &WriteTransaction) -> Result<bool, MachineError> {

@@ -337,6 +337,11 @@ impl<M: Machine> RestoredGroup<'_, M> {
         self.progress.level
     }
 
+    /// Raises the group's feature level for the following entries, if it is lower.
+    pub fn raise_level(&mut self, level: Level) {
+        self.progress.level = self.progress.level.max(level);
+    }
+
     /// Returns the group's time, in milliseconds since the Unix epoch.
     #[must_use]
     pub const fn now_ms(&self) -> u64 {

@@ -242,14 +242,6 @@ impl<M: Machine> Group<M> {
     /// # Errors
     /// See [`ProposeError`].
     pub async fn propose(&self, command: Bytes) -> Result<M::Answer, ProposeError> {
-        Ok(self.enqueue(command, None).await?.0)
-    }
-
-    /// Like [`propose`](Self::propose), but also returns the [extended answer](Machine::take_extended_answers), if any.
-    ///
-    /// # Errors
-    /// See [`ProposeError`].
-    pub async fn propose_extended(&self, command: Bytes) -> Result<(M::Answer, Option<Bytes>), ProposeError> {
         self.enqueue(command, None).await
     }
 
@@ -260,7 +252,7 @@ impl<M: Machine> Group<M> {
     /// # Errors
     /// See [`ProposeError`].
     pub async fn raise_level(&self, level: Level, command: Bytes) -> Result<M::Answer, ProposeError> {
-        Ok(self.enqueue(command, Some(level)).await?.0)
+        self.enqueue(command, Some(level)).await
     }
 
     /// Waits until this node's clock has been verified.
@@ -356,11 +348,7 @@ impl<M: Machine> Group<M> {
         self.inner.lasting.marks.level()
     }
 
-    async fn enqueue(
-        &self,
-        command: Bytes,
-        raises_to: Option<Level>,
-    ) -> Result<(M::Answer, Option<Bytes>), ProposeError> {
+    async fn enqueue(&self, command: Bytes, raises_to: Option<Level>) -> Result<M::Answer, ProposeError> {
         let bytes = command.len();
         if bytes > COMMAND_BYTES_MAX {
             return Err(ProposeError::TooLarge { bytes, bytes_max: COMMAND_BYTES_MAX });

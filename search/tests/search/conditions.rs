@@ -22,7 +22,7 @@ static CATALOG: LazyLock<(TestCatalog, Index)> = LazyLock::new(|| {
             age_rating: event_field(catalog.name_for_key(document.key), 11).to_owned(),
             ..DocumentExtension::default()
         };
-        writer.put_extended(document, &extension).unwrap();
+        writer.put_with(document, &extension).unwrap();
     }
     writer.commit(b"").unwrap();
     (catalog, index)

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use jiff::{Timestamp, ToSpan};
-use marquee_search::document::{Accessibility, Currency, Document, DocumentKey, EntityClass, Kind};
+use marquee_search::document::{
+    Accessibility, Currency, Document, DocumentExtension, DocumentKey, EntityClass, Kind,
+};
 use marquee_search::feed::Interests;
 use marquee_search::index::{Index, Options};
 use marquee_search::places::{self, Point};
@@ -485,7 +487,8 @@ fn a_started_event_is_found_until_its_sale_ends() {
     document.starts = vec![start];
     let index = Index::in_memory(Options::default()).unwrap();
     let mut writer = index.writer().unwrap();
-    writer.put_with_late_sales(&document, &[sale]).unwrap();
+    let extension = DocumentExtension { late_sales: vec![sale], ..DocumentExtension::default() };
+    writer.put_with(&document, &extension).unwrap();
     writer.commit(b"").unwrap();
     let found =
         |query: &Query| index.search(query, None).unwrap().hits.first().and_then(|hit| hit.next_start);

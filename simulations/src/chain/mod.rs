@@ -100,7 +100,7 @@ pub async fn generate(data: &Path, options: ChainOptions) -> anyhow::Result<Trut
     let clock: Clock = Arc::new(move || shared_ms.load(Ordering::Relaxed));
     let pipeline = Pipeline::open_with_clock(data, clock).await?;
     let replica = pipeline.replica();
-    replica.raise_feature_level(replica.initial_limits()).await?;
+    replica.raise_feature_level().await?;
 
     let truth = Box::pin(people::create_sellers(&replica, &password)).await?;
     let generator = Generator {

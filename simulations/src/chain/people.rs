@@ -8,7 +8,7 @@ use marquee_node::replica::Replica;
 use marquee_state::accounts::command::CreateAccount;
 use marquee_state::accounts::passwords::PasswordHash;
 use marquee_state::accounts::{self, EmailAddress, Role, Roles, shard_of};
-use marquee_state::organizations::{self, OrganizationStatus, Organizations, ProfileField};
+use marquee_state::organizations::{self, OrganizationStatus, ProfileField};
 
 use super::{Login, PASSWORD, SellerTruth, Truth};
 
@@ -86,7 +86,7 @@ async fn create_organization(replica: &Replica, owner: Login, name: &str) -> any
     ];
     let command =
         organizations::Command::Create { owner: owner.account, status: OrganizationStatus::Active, profile };
-    let outcome = replica.submit::<Organizations>(None, command).await??;
+    let outcome = replica.submit(None, command).await??;
     Ok(SellerTruth {
         organization: outcome.versions.first().context("no organization was created")?.0,
         owner,

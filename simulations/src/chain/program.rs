@@ -10,7 +10,7 @@ use marquee_state::catalog::entity::{EventDetails, Point, VenueDetails};
 use marquee_state::catalog::rules::{RuleChange, TaxSetting};
 use marquee_state::catalog::{Action, Actor, CreatedEntity, EventKind, VenueKind};
 use marquee_state::directory;
-use marquee_state::organizations::{self, Edit, Organizations, VenueShare};
+use marquee_state::organizations::{self, Edit, VenueShare};
 
 use super::{DayOffset, Generator, HOUR_MS, SampleVenue, run_batched};
 use crate::past_sales::{create_as, plain_offer, seat_map};
@@ -85,7 +85,7 @@ impl Generator {
             by: Some(self.truth.chain.owner.account),
             edit: Box::new(Edit::Share(VenueShare { venue, guest: self.truth.guest.organization })),
         };
-        self.replica.submit::<Organizations>(None, share).await??;
+        self.replica.submit(None, share).await??;
         Ok(())
     }
 

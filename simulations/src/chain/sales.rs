@@ -11,7 +11,7 @@ use marquee_ledger::command::{
 use marquee_ledger::documents::{DocumentCommand, DocumentHeading, DocumentRequest, TicketLabel};
 use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, GatewayRefundState, OrderStatus};
-use marquee_ledger::{BookingNumber, Command, ExtendedCommand, OrderId, OrganizationId, Outcome, TicketId};
+use marquee_ledger::{BookingNumber, Command, OrderId, OrganizationId, Outcome, TicketId};
 use marquee_state::accounts::Role;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -202,9 +202,9 @@ impl Generator {
             if order.plan.kind == OrderKind::BankTransfer {
                 let payment =
                     BankPayment::new(order.id, None, self.time_ms(day, 0), "Bank statement".to_owned(), by);
-                let command = ExtendedCommand::RecordPayment(Box::new(payment));
+                let command = Command::RecordPayment(Box::new(payment));
                 self.replica
-                    .submit_extended(None, command)
+                    .submit(None, command)
                     .await?
                     .result
                     .context("failed to record a bank transfer")?;

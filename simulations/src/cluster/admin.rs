@@ -405,7 +405,7 @@ impl AdminClient {
         action: Action,
     ) -> Option<Result<catalog::Outcome, catalog::Refusal>> {
         let id = self.visitor.dice.next_u128();
-        let command = catalog::Command { by: organizer_identity(), action };
+        let command = catalog::ActionRequest { by: organizer_identity(), action };
         let got = self
             .visitor
             .send_with_retries(ClientRequest::Catalog(Some(RequestKey { id, body: id }), command))

@@ -15,9 +15,7 @@ use marquee_ledger::command::{
 };
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::{Buyer, OrderStatus};
-use marquee_ledger::{
-    Command, ExtendedCommand, ExtendedResult, HoldId, OrderId, Outcome, Refusal, Request, RequestKey,
-};
+use marquee_ledger::{Command, HoldId, OrderId, Outcome, Refusal, Request, RequestKey};
 use marquee_node::replica::Replica;
 use marquee_replication::NodeId;
 use marquee_replication::testing::SeededRng;
@@ -25,7 +23,7 @@ use parking_lot::Mutex;
 use tokio::time::sleep;
 
 use super::auditor::{Auditor, PerformanceSpec};
-use super::frontend::{ClientRequest, ClientResponse, NodeEndpoints, RequestError, respond, submit_extended};
+use super::frontend::{ClientRequest, ClientResponse, NodeEndpoints, RequestError, respond};
 use super::gateway::{CARD_DECLINED, CARD_OK, CARD_SLOW};
 use super::history::{Reply, SeatAction};
 use super::trace::{Trace, note};
@@ -187,13 +185,9 @@ impl SimClient {
         Some((request, result))
     }
 
-    /// Like [`send_command`](Self::send_command). It also retries while the group's feature level is too low.
-    pub(super) async fn send_extended(&mut self, command: ExtendedCommand) -> Option<ExtendedResult> {
-        let (id, activity) = (self.dice.next_u128(), format!("{command:?}"));
-        let handler = move |replica| submit_extended(replica, RequestKey { id, body: id }, command);
-        let result = self.call_with_retries(activity.clone(), handler).await?;
-        note!(self.public.trace, "{}: {activity} -> {result:?}", self.name);
-        Some(result)
+    /// Like [`send_command`](Self::send_command), but returns only the result.
+    pub(super) async fn submit(&mut self, command: Command) -> Option<Result<Outcome, Refusal>> {
+        self.send_command(command).await.map(|(_request, result)| result)
     }
 
     /// Sends a ledger request that may have been sent before.

@@ -4,7 +4,6 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use marquee_node::directory::NodeStatus;
-use marquee_node::levels;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::transport::LinkConditions;
 use marquee_replication::{GroupId, NodeId};
@@ -328,7 +327,7 @@ impl World {
     /// Schedules a rolling upgrade of the nodes that still run the earlier version.
     pub(super) fn schedule_upgrades(&mut self, delay_ms: u64, interval_ms: u64) {
         let is_earlier = |(node, site): &(&NodeId, &Host)| {
-            site.life.is_some() && self.plan.level_max(**node, site.starts) < levels::LATEST
+            site.life.is_some() && self.plan.awaits_upgrade(**node, site.starts)
         };
         let earlier: Vec<NodeId> = self.sites.iter().filter(is_earlier).map(|(node, _site)| *node).collect();
         for (nth, node) in (0..).zip(earlier) {

@@ -14,8 +14,7 @@ use marquee_ledger::change::SeatStatus;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::{
-    Command as LedgerCommand, ExtendedCommand, ExtendedResult, OfficeId, Order, OrderId, PerformanceId,
-    Request, RequestKey,
+    Command as LedgerCommand, OfficeId, Order, OrderId, PerformanceId, Request, RequestKey,
 };
 use marquee_node::cluster::context::NodeContext;
 use marquee_node::cluster::divergence_resolution;
@@ -24,7 +23,7 @@ use marquee_node::cluster::partition::Partition;
 use marquee_node::cluster::queries::orders::OrdersByIdQuery;
 use marquee_node::cluster::rpc::{HttpReply, HttpRequest, Reply, RpcRequest};
 use marquee_node::cluster::rpc_handlers;
-use marquee_node::machine::{Command, encode_command};
+use marquee_node::machine::Command;
 use marquee_node::replica::{Failure, Replica};
 use marquee_node::{catalog, directory};
 use marquee_replication::{GroupId, NodeId, ObservedVote};
@@ -44,7 +43,7 @@ pub(crate) enum ClientRequest {
     /// A ledger command.
     Ledger(Request),
     /// A catalog command.
-    Catalog(Option<RequestKey>, catalog::Command),
+    Catalog(Option<RequestKey>, catalog::ActionRequest),
     /// A directory command.
     Directory(Option<RequestKey>, directory::Command),
     /// A box office action with its idempotency key.
@@ -167,29 +166,11 @@ pub(super) fn respond(
     async move { handle_request(&replica, request).await }.boxed()
 }
 
-/// Like [`respond`], for a ledger command from feature level 13 on.
-pub(super) fn submit_extended(
-    replica: Replica,
-    key: RequestKey,
-    command: ExtendedCommand,
-) -> BoxFuture<'static, Result<ExtendedResult, RequestError>> {
-    async move {
-        let answer = replica.submit_extended(Some(key), command).await;
-        answer.map(|answer| answer.result).map_err(|why| classify_failure(&why))
-    }
-    .boxed()
-}
-
 async fn handle_request(replica: &Replica, asked: ClientRequest) -> Result<ClientResponse, RequestError> {
     let context = replica.context();
     match asked {
         ClientRequest::Ledger(request) => {
-            let answer = match (replica.submit_ledger(request.clone()).await, without_language(request)) {
-                (Err(Failure::TooNew { .. } | Failure::Broken(_)), Some(plain)) => {
-                    replica.submit_ledger(plain).await
-                }
-                (answer, _plain) => answer,
-            };
+            let answer = replica.submit_ledger(request).await;
             answer.map(ClientResponse::Ledger).map_err(|why| classify_failure(&why))
         }
         ClientRequest::Catalog(key, command) => replica
@@ -219,7 +200,7 @@ async fn handle_request(replica: &Replica, asked: ClientRequest) -> Result<Clien
         ClientRequest::Seat(performance, seat) => read_seat_at_leader(replica, performance, seat).await,
         ClientRequest::Touch(group) => {
             let command = LedgerCommand::FinishTasks { tasks: Vec::new() };
-            let command = encode_command(&Command::Ledger(Request { key: None, command }));
+            let command = Command::Ledger(Request { key: None, command }).encode();
             context
                 .send_command(group, command, true)
                 .await
@@ -240,14 +221,6 @@ async fn handle_request(replica: &Replica, asked: ClientRequest) -> Result<Clien
             decided.map(|_silent| ClientResponse::Done).map_err(|_undecided| RequestError::NotDone)
         }
     }
-}
-
-/// Removes the buyer's language from an order, for groups whose feature level predates e-mail. Returns `None`
-/// if the request is not an order or has no language.
-fn without_language(request: Request) -> Option<Request> {
-    let Request { key, command: LedgerCommand::PlaceOrder(mut order) } = request else { return None };
-    let language = std::mem::take(&mut order.buyer.language);
-    (!language.is_empty()).then_some(Request { key, command: LedgerCommand::PlaceOrder(order) })
 }
 
 fn classify_failure(failure: &Failure) -> RequestError {

@@ -280,7 +280,12 @@ impl Plan {
     /// Returns the highest feature level that a node supports after it has been started `starts` times.
     #[must_use]
     pub(crate) fn level_max(&self, node: NodeId, starts: u64) -> Level {
-        if self.begins_earlier && node.0 <= self.nodes && starts == 1 { Level::FIRST } else { levels::LATEST }
+        if self.awaits_upgrade(node, starts) { levels::OLDEST_SERVED } else { levels::LATEST }
+    }
+
+    /// Returns whether a node still runs the previous release after it has been started `starts` times.
+    pub(super) fn awaits_upgrade(&self, node: NodeId, starts: u64) -> bool {
+        self.begins_earlier && node.0 <= self.nodes && starts == 1
     }
 
     /// Returns a node's local ledger options for one start. They are random, except on the first node, whose

@@ -25,8 +25,8 @@ use marquee_ledger::packages::{
 use marquee_ledger::read::Reader;
 use marquee_ledger::unmerged::RecordDifference;
 use marquee_ledger::{
-    AccountId, EventId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, FatalError, HallId, Order,
-    OrderId, OrganizationId, PackageId, PerformanceId, Refusal, RenewalId, TillId,
+    AccountId, Command, EventId, FatalError, HallId, Order, OrderId, OrganizationId, Outcome, PackageId,
+    PerformanceId, Refusal, RenewalId, TillId,
 };
 use marquee_node::replica::Replica;
 use marquee_services::office::read_ledger;
@@ -100,18 +100,17 @@ impl Season {
         definition.renewal = Some(RenewalTerms::new(None, u64::MAX));
         let subscribers = (0..SUBSCRIBERS).map(subscriber).collect();
         let events = vec![(EVENT, SELLER)];
-        require(client, ExtendedCommand::RecordSellers { venue, venue_owner: SELLER, events }).await?;
+        require(client, Command::RecordSellers { venue, venue_owner: SELLER, events }).await?;
         for action in [
             PackageAction::Save { seller: SELLER, definition },
             PackageAction::Import { subscribers, seed: Secret(1) },
         ] {
-            require(client, ExtendedCommand::Package(Box::new(PackageCommand::new(season.series(), action))))
-                .await?;
+            require(client, Command::Package(Box::new(PackageCommand::new(season.series(), action)))).await?;
         }
         for _card in 0..CARDS {
             let terms = CardTerms::new("USD".parse().ok()?, CARD_VALUE);
             let issue = season.card_command(CardAction::Issue(terms, Secret(client.dice.next_u128())));
-            let ExtendedOutcome::Card(state) = require(client, issue).await? else { return None };
+            let Outcome::Card(state) = require(client, issue).await? else { return None };
             season.cards.push(state.card);
         }
         for till in season.tills() {
@@ -179,16 +178,13 @@ impl Season {
             secret,
             "Kim".to_owned(),
         );
-        let result = client.send_extended(ExtendedCommand::TradeAtTill(Box::new(request))).await?;
+        let result = client.submit(Command::TradeAtTill(Box::new(request))).await?;
         client.public.stage.mark_idle(&client.name);
         if result.is_ok() {
             let mut records = self.records.lock();
             records.tickets.extend(performances.into_iter().map(|id| (name.clone(), id, seat)));
             records.renewed.extend(renewal);
-        } else if matches!(
-            result,
-            Err(ExtendedRefusal::Base(Refusal::SalesPaused) | ExtendedRefusal::Card { .. })
-        ) {
+        } else if matches!(result, Err(Refusal::SalesPaused | Refusal::Card { .. })) {
             client.public.auditor.record_violation(format!("a till rejected {task:?}: {result:?}"));
         }
         Some(())
@@ -302,8 +298,8 @@ impl Season {
         Some(())
     }
 
-    fn card_command(&self, action: CardAction) -> ExtendedCommand {
-        ExtendedCommand::Card(Box::new(CardCommand::new(self.venue, SELLER, action, AccountId(1))))
+    fn card_command(&self, action: CardAction) -> Command {
+        Command::Card(Box::new(CardCommand::new(self.venue, SELLER, action, AccountId(1))))
     }
 
     const fn performances(&self) -> [PerformanceId; 3] {
@@ -324,7 +320,7 @@ pub(super) async fn adopt(mut client: SimClient, changes: Vec<DiscardedChange>) 
     for change in changes {
         let id = change.id();
         for command in [DiscardedCommand::Record(Box::new(change)), DiscardedCommand::AdoptAvailable(id)] {
-            require(&mut client, ExtendedCommand::Discarded(command)).await?;
+            require(&mut client, Command::Discarded(command)).await?;
         }
     }
     client.public.stage.mark_idle(&client.name);
@@ -332,8 +328,8 @@ pub(super) async fn adopt(mut client: SimClient, changes: Vec<DiscardedChange>) 
 }
 
 /// A refusal is a violation.
-async fn require(client: &mut SimClient, command: ExtendedCommand) -> Option<ExtendedOutcome> {
-    let result = client.send_extended(command.clone()).await?;
+async fn require(client: &mut SimClient, command: Command) -> Option<Outcome> {
+    let result = client.submit(command.clone()).await?;
     if let Err(refusal) = &result {
         client.public.auditor.record_violation(format!("{command:?} was rejected: {refusal}"));
     }

@@ -388,10 +388,7 @@ impl NodeStartup {
             seed,
         };
         let gossip = Gossip::start(Arc::clone(&transport), &switch, options, &membership);
-        if settings.level_max > Level::FIRST {
-            // Earlier versions do not advertise a feature level.
-            gossip.set(levels::LEVEL_GOSSIP_KEY, settings.level_max.to_string());
-        }
+        gossip.set(levels::LEVEL_GOSSIP_KEY, settings.level_max.to_string());
         let options = FeedOptions { seed, interval: FEED_INTERVAL, ..FeedOptions::default() };
         let feed = Feed::start(Arc::clone(&transport), &switch, self.open_feed()?, gossip.clone(), options);
         spread.connect_feed(feed.clone());
@@ -430,17 +427,12 @@ impl NodeStartup {
         let (front, outbox, workers) = ground.open_group(GroupId(node.0), true).await?;
         let _first = seen.outbox.set(outbox);
         rpc_server::serve(&switch, local);
-        if self.settings.level_max > Level::FIRST {
-            timekeeper::serve_time(&switch, Arc::clone(&self.clock));
-        }
+        timekeeper::serve_time(&switch, Arc::clone(&self.clock));
         if self.compares_clocks() {
-            let (others, announced) = (Arc::clone(&ground), gossip.clone());
-            tokio::spawn(timekeeper::run_clock_sync_with_levels(
-                keeper,
-                transport,
-                move || live_peers(&others.membership, node),
-                move |peer| levels::announced_by_node(&announced, peer),
-            ));
+            let others = Arc::clone(&ground);
+            tokio::spawn(timekeeper::run_clock_sync(keeper, transport, move || {
+                live_peers(&others.membership, node)
+            }));
         }
         tokio::spawn(follow_leader_hints(gossip, home_client));
         if let Some(scenario) = &self.self_repair {
@@ -461,22 +453,21 @@ impl NodeStartup {
         Err(failure)
     }
 
-    /// Connects the node to the network and announces its restart counter. Earlier versions do not announce
-    /// one.
+    /// Connects the node to the network and announces its restart counter.
     fn join_network(&self, switch: &Arc<Dispatcher>) -> Arc<MemoryTransport> {
-        let Settings { node, seed, level_max, sabotage, .. } = self.settings;
+        let Settings { node, seed, sabotage, .. } = self.settings;
         let (network, switch) = (&self.surroundings.network, Arc::clone(switch));
         let belonging = &self.disks.belonging;
         let start = belonging.record_start(seed);
-        if level_max == Level::FIRST || sabotage.starts_uncompared {
+        if sabotage.starts_uncompared {
             return network.join_at(node, switch, self.at);
         }
         network.join_with_starts(node, switch, self.at, start, PeerStarts::new(belonging.peer_starts()))
     }
 
-    /// Returns whether the node compares clocks with its peers. Earlier versions do not.
+    /// Returns whether the node compares clocks with its peers.
     fn compares_clocks(&self) -> bool {
-        self.settings.level_max > Level::FIRST && !self.settings.sabotage.clock_uncompared
+        !self.settings.sabotage.clock_uncompared
     }
 
     fn open_store(&self) -> Result<Store, String> {
@@ -553,9 +544,9 @@ impl GroupManager {
             "[cluster.repair]\nenabled = true\ndead_after = '1s'\n[cluster.replication]\nreplicas = {}\n",
             self.settings.replicas
         );
-        let (settings, extended) = marquee_config::Settings::parse_extended(&configuration, "node.toml")
+        let settings = marquee_config::Settings::parse(&configuration, "node.toml")
             .map_err(|error| error.to_string())?;
-        self.context.replace_settings(settings, extended);
+        self.context.replace_settings(settings);
         Ok(())
     }
 

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use marquee_node::levels;
-use marquee_replication::Level;
 use parking_lot::Mutex;
 
 use super::trace::note;
@@ -27,16 +26,12 @@ impl World {
 
     /// Waits until every node's group has its leader and replicas, and the latest feature level.
     pub(super) fn wait_until_ready(&mut self) -> Option<()> {
-        self.wait_until_ready_at(levels::LATEST)
-    }
-
-    pub(super) fn wait_until_ready_at(&mut self, level: Level) -> Option<()> {
         self.wait_until("the cluster is ready", |world| {
             // A new node leads its group before the directory lists it.
             world.leaders().len() as u64 >= world.plan.nodes
                 && world.directory_view().is_some_and(|view| view.groups().len() as u64 >= world.plan.nodes)
                 && world.why_unsettled().is_none()
-                && world.leaders().values().all(|leader| leader.replica.group().level() == level)
+                && world.leaders().values().all(|leader| leader.replica.group().level() == levels::LATEST)
         })
     }
 

@@ -15,7 +15,7 @@ use marquee_node::replica::{Failure, Replica};
 use marquee_replication::testing::SeededRng;
 use marquee_replication::testing::{PowerSupply, SimulatedDisk, corrupt_pages};
 use marquee_replication::transport::{MemoryNetwork, NetworkConditions};
-use marquee_replication::{DivergenceStatus, GroupId, InjectedBugs, Level, NodeId};
+use marquee_replication::{DivergenceStatus, GroupId, InjectedBugs, NodeId};
 use parking_lot::Mutex;
 
 use super::admin::{AdminClient, OperatorAction, START_MS, StatusBoard};
@@ -248,8 +248,6 @@ pub(crate) struct World {
     crashes: u64,
     /// The time since which every group has had a leader and its assigned replicas.
     pub(super) settled_at_ms: Option<u64>,
-    /// The feature level of the nodes before their upgrade, if the plan [has one](Plan::begins_earlier).
-    pub(super) earlier_level: Level,
     /// See [`Settings::has_offices`].
     pub(super) has_offices: bool,
     /// Whether the nodes run the self-repair controller without the rest of its scenario.
@@ -298,7 +296,6 @@ impl World {
             visitors: 0,
             crashes: 0,
             settled_at_ms: None,
-            earlier_level: Level::FIRST,
             has_offices: false,
             runs_controller: false,
             commerce: None,
@@ -563,7 +560,7 @@ impl World {
             sync_interval: self.plan.sync_interval,
             log_entries_kept: self.plan.log_entries_kept,
             sabotage: InjectedBugs { leaves_out_at: mutant.map(|mutant| mutant.at), ..self.options.sabotage },
-            level_max: self.plan.level_max(node, site.starts).max(self.earlier_level),
+            level_max: self.plan.level_max(node, site.starts),
             ledger,
             has_offices: self.has_offices,
             has_commerce: self.commerce.is_some(),

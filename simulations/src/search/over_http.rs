@@ -26,6 +26,7 @@ use marquee_node::catalog::entity::{
 use marquee_node::machine::{ChangePublisher as _, PublicChange};
 use marquee_node::node::Node;
 use marquee_replication::GroupId;
+use marquee_state::machine::PublicExtensions;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -202,7 +203,7 @@ fn inject_catalog(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
         stamp += 1;
         changes.push((stamp, PublicChange::Catalog(change)));
         if changes.len() == CHANGES_PER_BATCH || is_last {
-            spread.committed(REMOTE_GROUP, std::mem::take(&mut changes));
+            spread.committed(REMOTE_GROUP, std::mem::take(&mut changes), &PublicExtensions::default());
         }
     };
     for shown in catalog.venues() {

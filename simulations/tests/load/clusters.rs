@@ -83,8 +83,6 @@ scripts! {
     thirty_box_offices_behind_routers_stay_up: "thirty-box-offices",
     buyers_reach_every_commerce_outcome: "commerce" => crate::commerce::OUTCOMES,
     repeated_imports_create_nothing_twice: "imports" => ["refunded imports", "undone imports"],
-    purchases_keep_their_money_through_the_upgrade_to_transactions: "conversion" =>
-        ["changes to converted purchases"],
     lost_exchanges_are_rebooked_after_a_restore: "lost-exchanges" =>
         ["1 rebooked upgrades", "1 rebooked downgrades", "1 rebooked exchanges of lost orders"],
     no_document_number_is_reused_after_a_restore: "restore" =>

@@ -8,8 +8,8 @@ fn shared(text: &str) -> SharedSettings {
 }
 
 fn resolve(values: &SharedSettings, node: &str) -> Result<Settings, InvalidSetting> {
-    let (node, extended) = Settings::parse_extended(node, "x.toml").unwrap();
-    Ok(values.resolve(&node, &extended, Path::new("/copy"))?.0)
+    let node = Settings::parse(node, "x.toml").unwrap();
+    values.resolve(&node, Path::new("/copy"))
 }
 
 #[test]

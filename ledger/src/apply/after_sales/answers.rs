@@ -2,27 +2,23 @@
 
 use crate::answers::{AnswerChange, AnswerChanges, AnswerCorrection, MAX_ANSWER_CHANGES};
 use crate::apply::privacy::erased_tables::Erased;
-use crate::apply::{ExtendedCommandResult, LedgerEntry};
+use crate::apply::{CommandResult, LedgerEntry};
 use crate::checkout::{OrderDetails, check_answer, check_answer_keys};
 use crate::command::Outcome;
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::office::rows::OfficeRows;
 use crate::order::Order;
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn correct_answers(
-        &mut self,
-        correction: &AnswerCorrection,
-    ) -> ExtendedCommandResult {
+    pub(in crate::apply) fn correct_answers(&mut self, correction: &AnswerCorrection) -> CommandResult {
         let mut order = self.load_order(correction.order)?;
         if !order.is_booked_or_awaits_transfer() {
             return Err(Refusal::NotBooked.into());
         }
         // No erasure would reach the answers of an order without a buyer.
         if !order.buyer.is_identified() || self.is_erasure_requested(&order)? {
-            return Ok(Err(ExtendedRefusal::NoBuyer));
+            return Err(Refusal::NoBuyer.into());
         }
         let current = &self.inventory(order.performance)?.offer.terms.rules().questions;
         let questions = order.correctable_questions(current);
@@ -40,7 +36,7 @@ impl LedgerEntry<'_> {
             }
         }
         if changed.is_empty() {
-            return Ok(Ok(ExtendedOutcome::Base(Outcome::Done)));
+            return Ok(Outcome::Done);
         }
         let mut changes = self.load_answer_changes(&order)?;
         if changes.len() >= MAX_ANSWER_CHANGES {
@@ -54,7 +50,7 @@ impl LedgerEntry<'_> {
         order.details = OrderDetails { answers, billing_address }.boxed();
         self.note_erased(Erased::Buyer);
         self.save_order(&mut order)?;
-        Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
+        Ok(Outcome::Done)
     }
 
     /// Adds the corrections that only another history of the order has.

@@ -8,7 +8,6 @@ use crate::attendees::{Attendees, NameChange, NamingRefusal};
 use crate::change::Change;
 use crate::command::Outcome;
 use crate::error::FatalError;
-use crate::extended::ExtendedRefusal;
 use crate::ids::OrderId;
 use crate::levels;
 use crate::office::rows::OfficeRows;
@@ -154,6 +153,6 @@ pub(in crate::apply) fn check_name_count(names: &[String], tickets: usize) -> Re
 
 impl From<NamingRefusal> for ApplyError {
     fn from(refusal: NamingRefusal) -> Self {
-        Self::Extended(ExtendedRefusal::Naming(refusal))
+        Self::Refused(Refusal::Naming(refusal))
     }
 }

@@ -142,7 +142,7 @@ impl LedgerEntry<'_> {
                     && old.check_cancellation_deadline(self.at.now_ms).is_err();
                 Ok(is_overdue.then_some(CHANGED_REASON))
             }
-            Err(ApplyError::Refused(_) | ApplyError::Extended(_)) => Ok(Some(CHANGED_REASON)),
+            Err(ApplyError::Refused(_)) => Ok(Some(CHANGED_REASON)),
             Err(ApplyError::Broken(error)) => Err(error),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::documents::{DAY_MS, changes_recipient};
 use crate::apply::after_sales::history::Cause;
-use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::commerce::{self, Purchase, PurchaseChange, Seller, Tender};
 use crate::documents::{
@@ -11,7 +11,6 @@ use crate::documents::{
     OrderDocuments, WaitingInvoice, read_document, read_order_documents,
 };
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::history::{Actor, OrderAction};
 use crate::ids::{OfficeId, OrderId};
 use crate::office::rows::OfficeRows;
@@ -24,7 +23,7 @@ use crate::tables;
 const DEFAULT_PAYMENT_DAYS: u16 = 14;
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn request_invoice(&mut self, request: &InvoiceRequest) -> ExtendedCommandResult {
+    pub(in crate::apply) fn request_invoice(&mut self, request: &InvoiceRequest) -> CommandResult {
         let mut order = self.load_order_to_bill(&request.document)?;
         let may_wait = request.mode == IssueMode::Automatic && request.document.billing_address.is_empty();
         let missing = match read_order_documents(&*self.tables.offices, order.id)? {
@@ -38,9 +37,9 @@ impl LedgerEntry<'_> {
         };
         if missing.is_empty() {
             self.steps.convert_billed_purchase(self, &mut order)?;
-            return Ok(Ok(ExtendedOutcome::Base(Outcome::Done)));
+            return Ok(Outcome::Done);
         }
-        Ok(Err(ExtendedRefusal::IncompleteInvoice(missing)))
+        Err(Refusal::IncompleteInvoice(missing).into())
     }
 
     /// Gives the journal the converted amounts that the order's new document has.

@@ -4,9 +4,8 @@ use crate::accounting::periods::{
     GuestPeriod, PERIOD_PERFORMANCES_MAX, PeriodStarts, period_key, read_periods, read_series,
 };
 use crate::accounting::{AccountingPeriod, PeriodClosing, SellerClosing, read_row, read_rows};
-use crate::apply::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{OfficeId, OrganizationId};
 use crate::refusal::Refusal;
 
@@ -19,11 +18,11 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    pub(in crate::apply) fn close_seller_period(&mut self, closing: &SellerClosing) -> ExtendedCommandResult {
+    pub(in crate::apply) fn close_seller_period(&mut self, closing: &SellerClosing) -> CommandResult {
         let scope = OfficeId::for_venue(closing.period.venue.partition()).0;
         let period = self.next_period(scope, &closing.period, closing.guest)?;
         if closing.starts.len() > PERIOD_PERFORMANCES_MAX {
-            return Ok(Err(ExtendedRefusal::PeriodTooLong));
+            return Err(Refusal::PeriodTooLong.into());
         }
         // All checks passed; no rejection past this point.
         let mut key = period_key(0, period.last_entry);
@@ -36,7 +35,7 @@ impl LedgerEntry<'_> {
             self.tables.offices.put_record(scope, key, &period)?;
         }
         self.tables.offices.put_record(scope, key, &PeriodStarts(closing.starts.clone()))?;
-        Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
+        Ok(Outcome::Done)
     }
 
     /// Returns the period that follows the seller's last one and ends as requested.

@@ -1,15 +1,15 @@
 //! Recording and reversing money that concerns no order.
 
-use crate::apply::{ExtendedCommandResult, LedgerEntry};
+use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::commerce::{StatementCommand, StatementEntry, StatementRefusal};
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{OfficeId, OrganizationId};
 use crate::office::rows::OfficeRows;
+use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn apply_statement(&mut self, command: &StatementCommand) -> ExtendedCommandResult {
+    pub(in crate::apply) fn apply_statement(&mut self, command: &StatementCommand) -> CommandResult {
         let scope = OfficeId::for_venue(command.venue).0;
         let host = self.statement_host(command)?;
         let key = StatementEntry::key(command.seller, host, &command.reference);
@@ -17,7 +17,7 @@ impl LedgerEntry<'_> {
         let entry =
             match command.check(self.at.now_ms).and_then(|()| next_version(command, host, stored.as_ref())) {
                 Ok(entry) => entry,
-                Err(refusal) => return Ok(Err(ExtendedRefusal::Statement(refusal))),
+                Err(refusal) => return Err(Refusal::Statement(refusal).into()),
             };
         // All checks passed; no rejection past this point.
         if stored.as_ref() != Some(&entry) {
@@ -27,7 +27,7 @@ impl LedgerEntry<'_> {
             }
             self.tables.offices.put_record(scope, key, &entry)?;
         }
-        Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
+        Ok(Outcome::Done)
     }
 
     /// Returns the [`StatementEntry::host`] of the command's entry.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::order_checks::{CheckedOrder, ProposedOrder};
 use super::orders::{check_account, check_buyer};
 use crate::apply::after_sales::attendees::check_name_count;
-use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::basket::{
     BasketHold, BasketOrder, BasketRefusal, JoinedHold, MAX_HOLD_MS, MAX_HOLDS, MAX_TICKETS, PlacedBasket,
     price_holds,
@@ -14,7 +14,6 @@ use crate::checkout::check_answer_keys;
 use crate::command::{Holder, Outcome, Secret};
 use crate::commerce::{OrderAccount, Payment, Purchase};
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::hold::Hold;
 use crate::ids::{HoldId, OfficeId};
 use crate::money::Money;
@@ -29,7 +28,7 @@ impl LedgerEntry<'_> {
         &mut self,
         listed: &[(HoldId, Secret)],
         extend: bool,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         let mut holds = self.load_basket(listed)?;
         if holds[0].1.is_reservation() {
             return Err(BasketRefusal::PaidSeparately(holds[0].0).into());
@@ -53,10 +52,10 @@ impl LedgerEntry<'_> {
             self.set_expiry(*id, hold, until_ms);
         }
         self.mark_basket(&mut holds)?;
-        Ok(Ok(ExtendedOutcome::Base(Outcome::Extended { expires_at_ms: until_ms.max(earliest_ms) })))
+        Ok(Outcome::Extended { expires_at_ms: until_ms.max(earliest_ms) })
     }
 
-    pub(in crate::apply) fn order_holds(&mut self, request: &BasketOrder) -> ExtendedCommandResult {
+    pub(in crate::apply) fn order_holds(&mut self, request: &BasketOrder) -> CommandResult {
         let BasketOrder { holds: _, buyer, payment, campaign, cards: _, expected_rest: _, extension } =
             request;
         let listed: Vec<_> = request.holds.iter().map(|entry| (entry.hold, entry.secret)).collect();
@@ -130,7 +129,7 @@ impl LedgerEntry<'_> {
         for (id, names) in ids.iter().zip(names) {
             self.name_new_order(*id, names)?;
         }
-        Ok(Ok(ExtendedOutcome::BasketOrdered(PlacedBasket { first_order, orders: ids, status, total })))
+        Ok(Outcome::BasketOrdered(PlacedBasket { first_order, orders: ids, status, total }))
     }
 
     /// Makes holds count as one open hold, and saves them. Each call creates a new basket, so that repeated calls cannot
@@ -311,7 +310,7 @@ impl LedgerEntry<'_> {
 
 impl From<BasketRefusal> for ApplyError {
     fn from(refusal: BasketRefusal) -> Self {
-        Self::Extended(ExtendedRefusal::Basket(refusal))
+        Self::Refused(Refusal::Basket(refusal))
     }
 }
 
@@ -326,9 +325,9 @@ fn names_for<'r>(entry: &'r BasketHold, all: &'r [BasketHold], sets: &[PackageHo
 
 /// Names the hold in a refusal that a single order can get too.
 fn name_hold(hold: HoldId, error: ApplyError) -> ApplyError {
-    if let ApplyError::Refused(refusal) = error {
-        BasketRefusal::Hold { hold, refusal }.into()
-    } else {
-        error
+    match error {
+        // Existing logs have hashed this refusal without its hold.
+        ApplyError::Refused(Refusal::Naming(_)) | ApplyError::Broken(_) => error,
+        ApplyError::Refused(refusal) => BasketRefusal::Hold { hold, refusal: Box::new(refusal) }.into(),
     }
 }

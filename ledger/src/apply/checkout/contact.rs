@@ -10,7 +10,6 @@ use crate::contact::{ContactDetails, ContactInput, InvalidContact};
 use crate::contact_records::{ContactCorrection, CustomerRecord, LinkedRecords, MAX_CORRECTED_RECORDS};
 use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
-use crate::extended::ExtendedRefusal;
 use crate::ids::{CustomerId, HoldId, OrderId, PerformanceId};
 use crate::office::phone_orders::PaymentLink;
 use crate::office::rows::OfficeRows;
@@ -247,6 +246,6 @@ impl LedgerEntry<'_> {
 
 impl From<InvalidContact> for ApplyError {
     fn from(invalid: InvalidContact) -> Self {
-        Self::Extended(ExtendedRefusal::Contact(invalid))
+        Self::Refused(Refusal::Contact(invalid))
     }
 }

@@ -3,12 +3,11 @@
 use redb::ReadableTable;
 
 use crate::apply::holds::seat_selection::{price_seat, select_seats};
-use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{AreaRequest, BestAvailable, Outcome, SeatOrArea, Selection};
 use crate::compiled_layout::CompiledRow;
 use crate::comps::CompRequest;
 use crate::error::FatalError;
-use crate::extended::ExtendedOutcome;
 use crate::guest_list::{Guest, GuestAddition, GuestPlacement, MAX_GUEST_TICKETS, MAX_GUESTS, is_same_guest};
 use crate::ids::OrderId;
 use crate::inventory::Inventory;
@@ -20,7 +19,7 @@ use crate::tables::{self, PairKey, order_key, split_pair};
 const DEFAULT_CONCESSION: u8 = 0;
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn add_guests(&mut self, addition: &GuestAddition) -> ExtendedCommandResult {
+    pub(in crate::apply) fn add_guests(&mut self, addition: &GuestAddition) -> CommandResult {
         let GuestAddition { performance, placement, guests, checked_until: _, reason, by } = addition;
         let listed = self.recently_listed_guests(addition)?;
         let is_new = |guest: &&Guest| !listed.iter().any(|known| is_same_guest(known, &guest.person));
@@ -41,7 +40,7 @@ impl LedgerEntry<'_> {
                 orders.push(order);
             }
         }
-        Ok(Ok(ExtendedOutcome::GuestsAdded(orders)))
+        Ok(Outcome::GuestsAdded(orders))
     }
 
     /// Returns the guests that were added after the caller had read the list.

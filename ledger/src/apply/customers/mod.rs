@@ -15,9 +15,9 @@ use crate::customers::{
     EMAIL_CODE_ATTEMPTS, EMAIL_CODE_MS, MAX_LISTED_RECORDS, MAX_MERGED, PendingEmail, RecordPerson,
 };
 use crate::error::FatalError;
-use crate::extended::ExtendedRefusal;
 use crate::ids::{CustomerId, OrderId, OrganizationId};
 use crate::imported_orders::MAX_TEXT_BYTES;
+use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
     pub(super) fn apply_customer_command(
@@ -232,6 +232,6 @@ fn check_text(text: &str) -> Result<(), CustomerRefusal> {
 
 impl From<CustomerRefusal> for ApplyError {
     fn from(refusal: CustomerRefusal) -> Self {
-        Self::Extended(ExtendedRefusal::Customer(refusal))
+        Self::Refused(Refusal::Customer(refusal))
     }
 }

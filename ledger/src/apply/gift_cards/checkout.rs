@@ -1,12 +1,11 @@
 //! The steps that cards add to an online checkout.
 
-use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use crate::cards::CardSplit;
 use crate::checkout::OrderDetails;
 use crate::command::{Outcome, PaymentChoice};
 use crate::error::FatalError;
-use crate::extended::ExtendedOutcome;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::HoldId;
 use crate::levels;
@@ -34,7 +33,7 @@ impl LedgerEntry<'_> {
         let split = self
             .card_rows()
             .split_holds(&request.cards, holds, terms, minimum, self.steps)?
-            .map_err(ApplyError::Extended)?;
+            .map_err(ApplyError::Refused)?;
         if request.expected_rest.is_some_and(|expected| expected != split.rest) {
             let rest = Money { amount: split.rest, currency: terms[0].currency };
             return Err(PricingRefusal::TotalChanged(rest).into());
@@ -48,7 +47,7 @@ impl LedgerEntry<'_> {
         request: &BasketOrder,
         id: HoldId,
         mut priced: Hold,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         let terms = [self.inventory(priced.performance)?.offer.terms.clone()];
         let shown_total = priced.total();
         let secret = priced.secret;
@@ -63,9 +62,9 @@ impl LedgerEntry<'_> {
         }
         let outcome = self.order_hold(&placement, id, secret, Some(&HoldCards { split, priced }))?;
         let Outcome::Ordered { order, status, total } = outcome else {
-            return Ok(Ok(ExtendedOutcome::Base(outcome)));
+            return Ok(outcome);
         };
-        Ok(Ok(ExtendedOutcome::BasketOrdered(PlacedBasket::single(order, status, total))))
+        Ok(Outcome::BasketOrdered(PlacedBasket::single(order, status, total)))
     }
 
     /// Like [`make_order`](Self::make_order), but the payment is only for the amount that `cards` leave.

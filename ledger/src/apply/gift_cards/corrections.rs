@@ -1,15 +1,15 @@
 //! Correcting [cards](crate::cards), paying them out, extending them, and writing off the expired ones.
 
 use super::management::{CardCause, refuse};
-use crate::apply::{ExtendedCommandResult, LedgerEntry};
+use crate::apply::{CommandResult, LedgerEntry};
 use crate::card_products::CARD_VALUE_MAX;
 use crate::cards::{
     BalanceCorrection, Card, CardCommand, CardComparison, CardEvent, CardOrigin, CardPayout, CardRefusal,
     CardState, CardStatus, ImportedCard, MAX_CARDS_PER_IMPORT, MAX_CARDS_PER_WRITE_OFF, MAX_VISITS,
 };
+use crate::command::Outcome;
 use crate::commerce::{ChargeKind, Movement, Tender, TransactionCause};
 use crate::error::FatalError;
-use crate::extended::ExtendedOutcome;
 use crate::ids::CardId;
 use crate::money::Money;
 
@@ -19,7 +19,7 @@ impl LedgerEntry<'_> {
         state: CardState,
         correction: &BalanceCorrection,
         cause: CardCause<'_>,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         if let Err(reason) = check_correction(&state, correction) {
             return refuse(0, reason);
         }
@@ -47,7 +47,7 @@ impl LedgerEntry<'_> {
         state: CardState,
         payout: &CardPayout,
         cause: CardCause<'_>,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         if let Err(reason) = check_payout(&state, payout) {
             return refuse(0, reason);
         }
@@ -67,7 +67,7 @@ impl LedgerEntry<'_> {
         state: CardState,
         expires_at_ms: u64,
         cause: CardCause<'_>,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         if state.status == CardStatus::Canceled {
             return refuse(0, CardRefusal::Unusable(state.status));
         }
@@ -85,7 +85,7 @@ impl LedgerEntry<'_> {
         command: &CardCommand,
         rows: &[ImportedCard],
         cause: CardCause<'_>,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         if rows.len() > MAX_CARDS_PER_IMPORT {
             return refuse(0, CardRefusal::TooMany);
         }
@@ -105,7 +105,7 @@ impl LedgerEntry<'_> {
                 updated.push(false);
             }
         }
-        Ok(Ok(ExtendedOutcome::CardsImported(updated)))
+        Ok(Outcome::CardsImported(updated))
     }
 
     pub(in crate::apply) fn write_off_expired_cards(
@@ -113,7 +113,7 @@ impl LedgerEntry<'_> {
         command: &CardCommand,
         ids: &[CardId],
         cause: CardCause<'_>,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         if ids.len() > MAX_CARDS_PER_WRITE_OFF {
             return refuse(0, CardRefusal::TooMany);
         }
@@ -124,7 +124,7 @@ impl LedgerEntry<'_> {
                 self.write_off_card(state.card, cause)?;
             }
         }
-        Ok(Ok(ExtendedOutcome::CardsWrittenOff(balances)))
+        Ok(Outcome::CardsWrittenOff(balances))
     }
 
     fn reimport_card(

@@ -1,20 +1,21 @@
 //! Storing [cards](crate::cards), and the changes that staff make to them.
 
 use crate::accounting::TaxClass;
-use crate::apply::{ExtendedCommandResult, LedgerEntry};
+use crate::apply::{CommandResult, LedgerEntry};
 use crate::cards::{
     Card, CardAction, CardCode, CardCommand, CardCredential, CardEntry, CardEvent, CardOfCode, CardOrigin,
     CardRefusal, CardRows, CardState, CardTerms, ImportedCard, MAX_CARDS_PER_IMPORT, MAX_REASON_CHARS,
     history_key,
 };
+use crate::command::Outcome;
 use crate::command::Secret;
 use crate::commerce::{
     Amount, Charge, ChargeKind, Initiator, Movement, Seller, Tender, Transaction, TransactionCause,
 };
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{CardId, OfficeId, OrderId};
 use crate::office::rows::OfficeRows;
+use crate::refusal::Refusal;
 use crate::tables::{self, PairKey};
 
 /// The origin of a change to a card.
@@ -37,7 +38,7 @@ impl<'a> LedgerEntry<'a> {
         }
     }
 
-    pub(in crate::apply) fn apply_card_command(&mut self, command: &CardCommand) -> ExtendedCommandResult {
+    pub(in crate::apply) fn apply_card_command(&mut self, command: &CardCommand) -> CommandResult {
         if command.reason.chars().count() > MAX_REASON_CHARS {
             return refuse(0, CardRefusal::Invalid);
         }
@@ -76,9 +77,9 @@ impl<'a> LedgerEntry<'a> {
         Ok(state.filter(|state| id.partition() == command.venue && state.card.seller == Some(command.seller)))
     }
 
-    pub(in crate::apply) fn card_outcome(&self, id: CardId) -> ExtendedCommandResult {
+    pub(in crate::apply) fn card_outcome(&self, id: CardId) -> CommandResult {
         let state = self.card_rows().get(id)?.ok_or_else(|| missing(id))?;
-        Ok(Ok(ExtendedOutcome::Card(Box::new(state))))
+        Ok(Outcome::Card(Box::new(state)))
     }
 
     /// Returns whether the venue has or had a card with this code.
@@ -201,12 +202,7 @@ impl<'a> LedgerEntry<'a> {
         self.change_card(&mut card, CardEvent::Expired, -balance, cause)
     }
 
-    fn edit_card(
-        &mut self,
-        state: CardState,
-        action: &CardAction,
-        cause: CardCause<'_>,
-    ) -> ExtendedCommandResult {
+    fn edit_card(&mut self, state: CardState, action: &CardAction, cause: CardCause<'_>) -> CommandResult {
         let id = state.card.id;
         match action {
             CardAction::Correct(_id, correction) => return self.correct_card(state, correction, cause),
@@ -236,7 +232,7 @@ impl<'a> LedgerEntry<'a> {
         command: &CardCommand,
         cards: &[ImportedCard],
         cause: CardCause<'_>,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         if cards.len() > MAX_CARDS_PER_IMPORT {
             return refuse(0, CardRefusal::TooMany);
         }
@@ -260,7 +256,7 @@ impl<'a> LedgerEntry<'a> {
                 self.change_card(&mut card, CardEvent::Issued, terms.amount, cause)?;
             }
         }
-        Ok(Ok(ExtendedOutcome::CardsImported(added)))
+        Ok(Outcome::CardsImported(added))
     }
 
     fn draft_card(&mut self, command: &CardCommand, terms: &CardTerms, secret: Secret) -> Card {
@@ -324,6 +320,6 @@ const fn office_of(card: &Card) -> u128 {
     OfficeId::for_venue(card.id.partition()).0
 }
 
-pub(in crate::apply) fn refuse(index: u16, reason: CardRefusal) -> ExtendedCommandResult {
-    Ok(Err(ExtendedRefusal::Card { index, reason }))
+pub(in crate::apply) fn refuse(index: u16, reason: CardRefusal) -> CommandResult {
+    Err(Refusal::Card { index, reason }.into())
 }

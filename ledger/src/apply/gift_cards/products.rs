@@ -2,12 +2,11 @@
 
 use crate::apply::holds::lifecycle::ValidatedHold;
 use crate::apply::privacy::erased_tables::Erased;
-use crate::apply::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::card_products::{CardHoldRequest, CardProduct, HeldCardMessage, MESSAGE_CHARS_MAX};
 use crate::command::{AreaRequest, HoldRequest, Outcome, Selection};
 use crate::compiled_layout::AREA_CAPACITY_MAX;
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::hold::Hold;
 use crate::ids::{HoldId, PerformanceId};
 use crate::layout::{Area, Layout};
@@ -21,14 +20,14 @@ impl LedgerEntry<'_> {
         &mut self,
         id: PerformanceId,
         product: &CardProduct,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         let terms = product.terms(id);
         let known = self.memory.inventory(&self.tables, id, self.at.index)?;
         let is_compatible = known.is_none_or(|known| {
             known.offer.card_product.as_deref().is_some_and(|previous| product.can_replace(previous))
         });
         if product.check().is_err() || !is_compatible || !terms.is_undated() {
-            return Ok(Err(ExtendedRefusal::InvalidCardProduct));
+            return Err(Refusal::InvalidCardProduct.into());
         }
         // All checks passed. The layout and terms are valid and never change, so neither step rejects them.
         self.define_layout(terms.hall, terms.layout_version, &card_layout())?;
@@ -37,7 +36,7 @@ impl LedgerEntry<'_> {
         offer.card_product = Some(Box::new(product.clone()));
         self.save_performance(id, &offer)?;
         self.inventory_mut(id)?.set_performance(offer);
-        Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
+        Ok(Outcome::Done)
     }
 
     pub(in crate::apply) fn hold_cards(&mut self, request: &CardHoldRequest) -> CommandResult {

@@ -369,9 +369,7 @@ impl LedgerEntry<'_> {
                     cursors.insert(entry.party.queue_item(0), QueueCursor(place + 1));
                 }
                 // The party exceeds the ticket limit, or its seats cannot be priced.
-                Err(ApplyError::Refused(_) | ApplyError::Extended(_)) => {
-                    self.remove_party(performance, &entry)?
-                }
+                Err(ApplyError::Refused(_)) => self.remove_party(performance, &entry)?,
                 Err(ApplyError::Broken(error)) => return Err(error),
             }
             heads.extend(self.next_of_party(performance, &entry.party, place + 1)?);

@@ -7,13 +7,13 @@ use crate::apply::checkout::orders::{new_order, set_booked};
 use crate::apply::commit::SeatRelease;
 use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
-use crate::apply::{ExtendedCommandResult, LedgerEntry};
+use crate::apply::{CommandResult, LedgerEntry};
 use crate::campaigns::{Campaign, CampaignOrder};
 use crate::change::SeatStatus;
+use crate::command::Outcome;
 use crate::command::{PaymentChoice, PricedSeat, SeatOrArea};
 use crate::commerce::{self, PurchaseChange, Transaction};
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::history::{Actor, OrderAction};
 use crate::ids::{AccountId, HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
 use crate::imported_orders::records::{
@@ -40,10 +40,10 @@ use crate::tables::{self, PerformanceRecord, order_key};
 
 impl LedgerEntry<'_> {
     /// The sale period, a pause of sales, the waiting room, the waitlist and the ticket limit do not apply.
-    pub(in crate::apply) fn import_orders(&mut self, batch: &ImportBatch) -> ExtendedCommandResult {
+    pub(in crate::apply) fn import_orders(&mut self, batch: &ImportBatch) -> CommandResult {
         let (key, scope) = (batch.import, seller_scope(batch.import.venue, batch.import.seller));
         if !batch.is_within_limits() {
-            return Ok(Err(ExtendedRefusal::Import(ImportRefusal::TooLarge)));
+            return Err(Refusal::Import(ImportRefusal::TooLarge).into());
         }
         if batch.orders.iter().any(|order| order.performance.partition() != key.venue) {
             return Err(Refusal::UnknownPerformance.into());
@@ -61,7 +61,7 @@ impl LedgerEntry<'_> {
             emails: 0,
         });
         if record.status != ImportStatus::Imported {
-            return Ok(Err(ExtendedRefusal::Import(ImportRefusal::Undone)));
+            return Err(Refusal::Import(ImportRefusal::Undone).into());
         }
         // All checks passed; no rejection past this point.
         let (mut verdicts, earlier_orders) = (Vec::with_capacity(batch.orders.len()), record.orders);
@@ -76,13 +76,13 @@ impl LedgerEntry<'_> {
         if record.tickets + record.canceled_tickets > 0 {
             self.tables.offices.put_record(scope, key.id.0, &record)?;
         }
-        Ok(Ok(ExtendedOutcome::OrdersImported(verdicts)))
+        Ok(Outcome::OrdersImported(verdicts))
     }
 
-    pub(in crate::apply) fn undo_import(&mut self, key: ImportKey, by: AccountId) -> ExtendedCommandResult {
+    pub(in crate::apply) fn undo_import(&mut self, key: ImportKey, by: AccountId) -> CommandResult {
         let (scope, orders) = (seller_scope(key.venue, key.seller), key.orders_scope());
         let Some(mut record) = self.tables.offices.one::<ImportRecord>(scope, key.id.0)? else {
-            return Ok(Err(ExtendedRefusal::Import(ImportRefusal::UnknownImport)));
+            return Err(Refusal::Import(ImportRefusal::UnknownImport).into());
         };
         // All checks passed; no rejection past this point.
         let mut tickets = 0;
@@ -102,7 +102,7 @@ impl LedgerEntry<'_> {
         let is_complete = self.tables.offices.some::<UndoableOrder>(orders, 0, 1)?.is_empty();
         record.status = if is_complete { ImportStatus::Undone } else { ImportStatus::Undoing };
         self.tables.offices.put_record(scope, key.id.0, &record)?;
-        Ok(Ok(ExtendedOutcome::ImportUndone(Box::new(record))))
+        Ok(Outcome::ImportUndone(Box::new(record)))
     }
 
     /// Stores an order's origin, and indexes its reference and barcodes. A barcode that is in use keeps its ticket,

@@ -2,9 +2,9 @@
 
 use redb::ReadableTable;
 
-use crate::apply::{CommandResult, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{CommandResult, LedgerEntry};
+use crate::command::Outcome;
 use crate::error::FatalError;
-use crate::extended::ExtendedOutcome;
 use crate::migration::{Cutover, MigrationPhase, MigrationState, MoveDecision};
 use crate::refusal::Refusal;
 
@@ -14,7 +14,7 @@ impl LedgerEntry<'_> {
         venue: u32,
         epoch: u64,
         proposed: MoveDecision,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         if proposed == MoveDecision::Cancel && self.migration_state(venue).stage == MigrationPhase::Owned {
             // The coordinator has not started yet. If this step succeeds, so do the checks below.
             self.start_migration_attempt(venue, epoch)?;
@@ -25,7 +25,7 @@ impl LedgerEntry<'_> {
         }
         let stored = self.stored_move_decision(venue)?;
         if let Some(decision) = stored.filter(|decision| *decision != MoveDecision::Pending) {
-            return Ok(Ok(ExtendedOutcome::MoveDecided(decision)));
+            return Ok(Outcome::MoveDecided(decision));
         }
         let is_allowed = match proposed {
             MoveDecision::Pending | MoveDecision::Cancel => state.is_selling() || stored.is_some(),
@@ -36,7 +36,7 @@ impl LedgerEntry<'_> {
         }
         // All checks passed; no rejection past this point.
         self.write_migration_row(venue, &proposed.to_row(state))?;
-        Ok(Ok(ExtendedOutcome::MoveDecided(proposed)))
+        Ok(Outcome::MoveDecided(proposed))
     }
 
     /// Resumes a frozen venue as a takeover from the destination, which may have sold tickets since the handover.

@@ -13,7 +13,6 @@ use crate::command::{Outcome, SeatOrArea};
 use crate::commerce::Purchase;
 use crate::error::FatalError;
 use crate::exchange::ExchangeRefusal;
-use crate::extended::ExtendedRefusal;
 use crate::ids::OrderId;
 use crate::migration::OrderImport;
 use crate::money::PostingAccount;
@@ -21,6 +20,7 @@ use crate::office::rows::{OfficeRows, ReportedOrder};
 use crate::order::{Order, Ticket, TicketStatus};
 use crate::order_rows::OrderRows;
 use crate::purchase::{MAX_BASKET_ORDERS, MAX_ORDERS};
+use crate::refusal::Refusal;
 use crate::tables;
 
 impl LedgerEntry<'_> {
@@ -109,11 +109,7 @@ impl LedgerEntry<'_> {
                 result => result?,
             }
         }
-        if clashing.is_empty() {
-            Ok(Outcome::Done)
-        } else {
-            Err(ExtendedRefusal::OrdersClash(clashing).into())
-        }
+        if clashing.is_empty() { Ok(Outcome::Done) } else { Err(Refusal::OrdersClash(clashing).into()) }
     }
 
     fn adopt_later_version(

@@ -2,9 +2,8 @@
 
 use super::{invalid_refusal, not_found_refusal};
 use crate::apply::privacy::erased_tables::Erased;
-use crate::apply::{CommandResult, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{AccountId, OfficeId};
 use crate::office::member::{
     ClerkPermissions, HashedCredential, INVITATION_LIFETIME_MS, MAX_KEYS_PER_MEMBER, MEMBERS_MAX, Member,
@@ -53,9 +52,9 @@ impl LedgerEntry<'_> {
         command: &MemberCommand,
         creator: AccountId,
         team_version: u64,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         if !matches!(command, MemberCommand::Enrol { .. }) {
-            return Ok(Err(ExtendedRefusal::UnexpectedCreator));
+            return Err(Refusal::UnexpectedCreator.into());
         }
         let outcome = self.apply_office_command(office, &OfficeCommand::Member(command.clone()))?;
         if let Outcome::Office(enrolled) = &outcome
@@ -67,7 +66,7 @@ impl LedgerEntry<'_> {
                 &MemberCreator { account: creator, team_version },
             )?;
         }
-        Ok(Ok(ExtendedOutcome::Base(outcome)))
+        Ok(outcome)
     }
 
     fn enroll_member(

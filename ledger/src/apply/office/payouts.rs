@@ -155,7 +155,7 @@ impl LedgerEntry<'_> {
         match self.plan(order, PurchaseChange::PayOut { refund, cash_increment }, &cause) {
             Ok(plan) => self.commit(order, plan, SeatRelease::All, &cause).map(drop),
             // Nothing is owed.
-            Err(ApplyError::Refused(_) | ApplyError::Extended(_)) => Ok(()),
+            Err(ApplyError::Refused(_)) => Ok(()),
             Err(ApplyError::Broken(error)) => Err(error),
         }
     }

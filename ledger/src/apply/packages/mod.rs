@@ -11,9 +11,9 @@ pub(super) use self::sales::CheckedPackage;
 use std::collections::BTreeSet;
 
 use super::{ApplyError, LedgerEntry};
+use crate::apply::CommandResult;
 use crate::command::Outcome;
 use crate::error::FatalError;
-use crate::extended::ExtendedOutcome;
 use crate::ids::{OrderId, OrganizationId, PackageId, PerformanceId, RenewalId};
 use crate::levels;
 use crate::office::rows::{OfficeRows, group_scope};
@@ -44,15 +44,12 @@ impl PackageChanges {
 }
 
 impl LedgerEntry<'_> {
-    pub(super) fn apply_package_command(
-        &mut self,
-        command: &PackageCommand,
-    ) -> Result<ExtendedOutcome, ApplyError> {
+    pub(super) fn apply_package_command(&mut self, command: &PackageCommand) -> CommandResult {
         let id = command.package;
-        let counted = |count: u32| ExtendedOutcome::Base(Outcome::Treated { count });
+        let counted = |count: u32| Outcome::Treated { count };
         match &command.action {
             PackageAction::Hold(request) => {
-                return self.hold_package(id, request).map(ExtendedOutcome::PackageHeld);
+                return self.hold_package(id, request).map(Outcome::PackageHeld);
             }
             PackageAction::Import { subscribers, seed } => {
                 return self.import_subscribers(id, subscribers, *seed).map(counted);
@@ -64,7 +61,7 @@ impl LedgerEntry<'_> {
             }
             PackageAction::Save { seller, definition } => {
                 self.define_package(id, *seller, definition)?;
-                return Ok(ExtendedOutcome::PackageSaved(id));
+                return Ok(Outcome::PackageSaved(id));
             }
             PackageAction::Delete => {
                 // Deleting the package must not reset the seller's allowance of imported e-mail addresses.
@@ -81,13 +78,13 @@ impl LedgerEntry<'_> {
             PackageAction::Release(renewal) => self.release_renewal(id, *renewal)?,
             PackageAction::Erase(renewal) => self.erase_renewal(id, *renewal)?,
             PackageAction::TakeAddedDate(request) => {
-                return self.take_added_date(id, request).map(ExtendedOutcome::Base);
+                return self.take_added_date(id, request);
             }
             PackageAction::ReleaseAddedDate { performance, subscription } => {
                 self.release_added_date(id, *performance, *subscription)?;
             }
         }
-        Ok(ExtendedOutcome::Base(Outcome::Done))
+        Ok(Outcome::Done)
     }
 
     pub(super) fn finish_package_changes(&mut self) -> Result<(), FatalError> {
@@ -261,6 +258,6 @@ impl LedgerEntry<'_> {
 
 impl From<PackageRefusal> for ApplyError {
     fn from(refusal: PackageRefusal) -> Self {
-        Self::Extended(refusal.into())
+        Self::Refused(refusal.into())
     }
 }

@@ -9,7 +9,6 @@ use crate::change::SeatStatus;
 use crate::command::{PricedSeat, SeatOrArea, Selection};
 use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
-use crate::extended::ExtendedRefusal;
 use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
 use crate::inventory::NO_OWNER;
 use crate::office::counter_pricing::PricedSale;
@@ -60,7 +59,7 @@ impl LedgerEntry<'_> {
             package.check_on_sale(self.at.now_ms)?;
         }
         if selections.len() > MAX_SERIES_DATES {
-            return Err(ExtendedRefusal::Basket(BasketRefusal::HoldCount).into());
+            return Err(Refusal::Basket(BasketRefusal::HoldCount).into());
         }
         if package.is_series() && selections.len() != 1 {
             return Err(PackageRefusal::Incomplete.into());

@@ -7,7 +7,6 @@ use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice, PricedSeat, Se
 use crate::error::FatalError;
 use crate::exchange::source::ExchangeTerms;
 use crate::exchange::{ExchangeRefusal, Replacement};
-use crate::extended::ExtendedRefusal;
 use crate::history::Actor;
 use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::layout::SeatIndex;
@@ -131,7 +130,9 @@ impl LedgerEntry<'_> {
         let mut purchases = Vec::new();
         for change in moves {
             let performance = change.performance;
-            let refuse = |reason| ApplyError::from(SeatMoveRefusal::Exchange { performance, reason });
+            let refuse = |reason| {
+                ApplyError::from(SeatMoveRefusal::Exchange { performance, reason: Box::new(reason) })
+            };
             let (order, ..) = match self.price_move(change, by) {
                 Err(ApplyError::Refused(reason)) => return Err(refuse(reason)),
                 priced => priced?,
@@ -277,6 +278,6 @@ impl LedgerEntry<'_> {
 
 impl From<SeatMoveRefusal> for ApplyError {
     fn from(refusal: SeatMoveRefusal) -> Self {
-        Self::Extended(ExtendedRefusal::SeatMove(refusal))
+        Self::Refused(Refusal::SeatMove(refusal))
     }
 }

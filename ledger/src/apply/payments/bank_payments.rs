@@ -5,13 +5,12 @@ use super::payment_results::{CARD_REASON, CaptureTiming, SeatAvailability, order
 use crate::apply::after_sales::history::Cause;
 use crate::apply::books::documents::DAY_MS;
 use crate::apply::commit::SeatRelease;
-use crate::apply::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::bank_transfer::{BankPayment, PaymentEvent, PaymentEventKind, PaymentEvents};
 use crate::change::OrderNotice;
 use crate::command::Outcome;
 use crate::commerce::{PaymentReversal, Plan, PurchaseChange, Tender, TransactionCause};
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::history::{Actor, MAX_REMARKS};
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, PaymentStatus, RefundId};
@@ -31,12 +30,12 @@ pub(in crate::apply) enum PaymentSource {
 }
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn reverse_payment(&mut self, reversal: &PaymentReversal) -> ExtendedCommandResult {
+    pub(in crate::apply) fn reverse_payment(&mut self, reversal: &PaymentReversal) -> CommandResult {
         let mut order = self.payer_of(self.load_order(reversal.order)?)?;
         let max = self.load_purchase(&order)?.reversible_payment(&order, self.steps);
         let amount = reversal.amount.unwrap_or(max);
         if !(1..=max).contains(&amount) {
-            return Ok(Err(ExtendedRefusal::InvalidReversal(max)));
+            return Err(Refusal::InvalidReversal(max).into());
         }
         self.check_history_length(&order, MAX_REMARKS)?;
         let cause = Cause { reason: &reversal.reason, actor: Actor::Account(reversal.by) };
@@ -46,14 +45,14 @@ impl LedgerEntry<'_> {
         self.commit(&mut order, plan, SeatRelease::All, &cause)?;
         self.report_payment_event(&order, PaymentEventKind::Reversed, amount, OrderNotice::PaymentDue)?;
         self.save_order(&mut order)?;
-        Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
+        Ok(Outcome::Done)
     }
 
-    pub(in crate::apply) fn record_dated_payment(&mut self, payment: &BankPayment) -> ExtendedCommandResult {
+    pub(in crate::apply) fn record_dated_payment(&mut self, payment: &BankPayment) -> CommandResult {
         let order = self.load_order(payment.order)?;
         let earliest_ms = order.placed_at_ms.saturating_sub(VALUE_DATE_BEFORE_ORDER_MAX_MS);
         if !(earliest_ms..=self.at.now_ms).contains(&payment.value_at_ms) {
-            return Ok(Err(ExtendedRefusal::InvalidValueDate));
+            return Err(Refusal::InvalidValueDate.into());
         }
         let cause = Cause { reason: &payment.reason, actor: Actor::Account(payment.by) };
         let outcome = self.record_bank_payment(
@@ -62,7 +61,7 @@ impl LedgerEntry<'_> {
             PaymentSource::Bank(Some(payment.value_at_ms)),
             &cause,
         )?;
-        Ok(Ok(ExtendedOutcome::Base(outcome)))
+        Ok(outcome)
     }
 
     pub(in crate::apply) fn record_bank_payment(

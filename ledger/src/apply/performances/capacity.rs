@@ -4,7 +4,6 @@ use crate::apply::{CommandResult, LedgerEntry};
 use crate::capacity::{CapacityChange, CapacityRefusal};
 use crate::change::SellerEvent;
 use crate::command::Outcome;
-use crate::extended::ExtendedRefusal;
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
@@ -15,9 +14,9 @@ impl LedgerEntry<'_> {
             return Err(Refusal::UnknownPerformance.into());
         }
         if terms.layout_version != change.layout_version {
-            return Err(ExtendedRefusal::Capacity(CapacityRefusal::UnknownArea).into());
+            return Err(Refusal::Capacity(CapacityRefusal::UnknownArea).into());
         }
-        let counts = change.apply_to(inventory.area_counts()).map_err(ExtendedRefusal::Capacity)?;
+        let counts = change.apply_to(inventory.area_counts()).map_err(Refusal::Capacity)?;
         if counts == inventory.area_counts() {
             return Ok(Outcome::Done);
         }

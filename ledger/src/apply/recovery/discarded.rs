@@ -11,14 +11,13 @@ use crate::apply::commit::SeatRelease;
 use crate::apply::holds::ticket_limits::counted_tickets;
 use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
-use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::{Change, OrderNotice, OutboxTask, TicketNotice};
 use crate::command::{CancellingParty, Outcome, PricedSeat, SeatOrArea};
 use crate::discarded::{
     ChangeId, DiscardedChange, DiscardedCommand, DiscardedOrder, DiscardedRefusal, PARTNERS_MAX, merge_scans,
 };
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::hold::Hold;
 use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::levels;
@@ -42,7 +41,7 @@ struct Adoption<'c> {
 }
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn apply_discarded(&mut self, command: &DiscardedCommand) -> ExtendedCommandResult {
+    pub(in crate::apply) fn apply_discarded(&mut self, command: &DiscardedCommand) -> CommandResult {
         let scope = group_scope(command.venue());
         match command {
             DiscardedCommand::Record(change) => {
@@ -55,7 +54,7 @@ impl LedgerEntry<'_> {
             DiscardedCommand::AdoptWith(id, partners) => return self.adopt_discarded(*id, partners, false),
             DiscardedCommand::Close(id) => self.close_discarded(*id)?,
         }
-        Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
+        Ok(Outcome::Done)
     }
 
     fn read_discarded(&self, id: ChangeId) -> Result<Option<DiscardedChange>, FatalError> {
@@ -117,7 +116,7 @@ impl LedgerEntry<'_> {
         id: ChangeId,
         partners: &[ChangeId],
         refunds_clashes: bool,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         let change = self.read_discarded(id)?.filter(|change| !change.orders.is_empty());
         let changes = self.add_partners(change.ok_or(Refusal::UnknownOrder)?, partners)?;
         let mut adoptions = Vec::new();
@@ -133,7 +132,7 @@ impl LedgerEntry<'_> {
         if replaces_orders
             && let Some(refusal) = self.find_adoption_obstacle(&mut check, &mut adoptions, refunds_clashes)?
         {
-            return Ok(Err(ExtendedRefusal::Discarded(refusal)));
+            return Err(Refusal::Discarded(refusal).into());
         }
         // All checks passed; no rejection past this point.
         if replaces_orders {

@@ -15,7 +15,7 @@ use marquee_ledger::order::OrderStatus::{Booked, Cancelled};
 use marquee_ledger::order::{GatewayRefundState, RefundId};
 use marquee_ledger::promo_codes::{PromoAction, PromoCode, PromoCommand};
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{AccountId, Command, ExtendedCommand, Order, OrderId, VenueId};
+use marquee_ledger::{AccountId, Command, Order, OrderId, VenueId};
 
 use super::{DAY_MS, Shop, basket, by_transfer, performance, seat_request, terms};
 use crate::documents::document_request;
@@ -167,7 +167,7 @@ fn only_a_whole_basket_is_adopted_after_a_takeover() {
     take_over(&source.0, &mut owner.0);
     let placed = source.buy();
     let record = source.0.read(|reader| reader.purchase_state(placed.first_order)).unwrap().unwrap().purchase;
-    let adoption = |ids: &[OrderId]| ExtendedCommand::AdoptPurchase {
+    let adoption = |ids: &[OrderId]| Command::AdoptPurchase {
         venue: VENUE,
         orders: ids
             .iter()
@@ -177,9 +177,9 @@ fn only_a_whole_basket_is_adopted_after_a_takeover() {
         rows: Vec::new(),
     };
     for count in [1, 2] {
-        owner.apply_extended(&adoption(&placed.orders[..count])).unwrap_err();
+        owner.submit(&adoption(&placed.orders[..count])).unwrap_err();
     }
-    owner.apply_extended(&adoption(&placed.orders)).unwrap();
+    owner.submit(&adoption(&placed.orders)).unwrap();
     assert_eq!(owner.cancel(placed.orders[2]), 3_000);
 }
 
@@ -193,7 +193,7 @@ fn a_basket_that_a_restore_discarded_is_adopted() {
     let changes = lost.0.read(|last| restored.0.read(|now| last.changes_missing_from(now, performance(0))));
     let record = DiscardedCommand::Record(Box::new(changes.unwrap().remove(0)));
     for command in [record, DiscardedCommand::Adopt(placed.first_order.into())] {
-        restored.apply_extended(&ExtendedCommand::Discarded(command)).unwrap();
+        restored.submit(&Command::Discarded(command)).unwrap();
     }
     assert_eq!(restored.statuses(&placed), [Booked, Cancelled, Booked]);
     assert_eq!(restored.returned(placed.first_order), 2_000);
@@ -219,7 +219,7 @@ fn a_lost_refund_cancels_the_member_that_it_was_for() {
     };
     let recovery =
         RecoveryCommand::Refunds { order, intent: format!("pi-{order}"), refunds: vec![refund], history };
-    restored.apply_extended(&ExtendedCommand::Recovery(Box::new(recovery))).unwrap();
+    restored.submit(&Command::Recovery(Box::new(recovery))).unwrap();
     assert_eq!(restored.statuses(&placed), [Booked, Booked, Cancelled]);
     assert_eq!(restored.returned(order), 3_000);
 }

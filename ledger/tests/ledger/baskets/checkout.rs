@@ -8,7 +8,7 @@ use marquee_ledger::order::OrderStatus::{AwaitingPayment, Booked, Declined, Unfu
 use marquee_ledger::order::PaymentStatus;
 use marquee_ledger::pricing::{PricingRefusal, QuantityLimits, Question};
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{Command, ExtendedCommand, ExtendedRefusal, HoldId, Options, OrganizationId, Refusal};
+use marquee_ledger::{Command, HoldId, Options, OrganizationId, Refusal};
 
 use super::{DAY_MS, MINUTE_MS, Shop, basket, by_transfer, performance, seat_request, terms};
 use crate::fixture::{self, START_MS, VENUE};
@@ -19,8 +19,8 @@ fn standing(index: usize, quantity: u16) -> HoldRequest {
     HoldRequest { selection, ..seat_request(index, 0) }
 }
 
-fn refused(hold: HoldId, refusal: Refusal) -> ExtendedRefusal {
-    ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal })
+fn refused(hold: HoldId, refusal: Refusal) -> Refusal {
+    Refusal::Basket(BasketRefusal::Hold { hold, refusal: Box::new(refusal) })
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn one_charge_pays_the_quoted_total_with_one_order_fee_and_one_operator_fee() {
     request.payment.checkout =
         Some(Box::new(Checkout { expected_total: Some(6_300), ..Checkout::default() }));
     let refusal = shop.place(request.clone()).unwrap_err();
-    assert!(matches!(refusal, ExtendedRefusal::Base(Refusal::Pricing(PricingRefusal::TotalChanged(_)))));
+    assert!(matches!(refusal, Refusal::Pricing(PricingRefusal::TotalChanged(_))));
     request.payment.checkout =
         Some(Box::new(Checkout { expected_total: Some(6_600), ..Checkout::default() }));
     let account = "acct".to_owned();
@@ -67,7 +67,7 @@ fn joined_holds_share_their_expiry_for_half_an_hour_and_count_as_one() {
         holds.push(shop.hold(seat_request(index, 0)).unwrap());
         assert_eq!(shop.join(&holds, false), Ok(START_MS + minutes * MINUTE_MS));
     }
-    assert_eq!(shop.join(&holds, true), Err(ExtendedRefusal::Base(Refusal::NotExtendable)));
+    assert_eq!(shop.join(&holds, true), Err(Refusal::NotExtendable));
     shop.0.reopen();
     shop.hold(seat_request(0, 1)).unwrap();
     assert_eq!(shop.hold(seat_request(0, 2)), Err(Refusal::TooManyHolds { max: 2 }));
@@ -79,12 +79,7 @@ fn joined_holds_share_their_expiry_for_half_an_hour_and_count_as_one() {
 fn an_invalid_basket_orders_nothing() {
     let mut shop = Shop::new();
     let events = vec![(terms(0).event, OrganizationId(1)), (terms(3).event, OrganizationId(2))];
-    shop.apply_extended(&ExtendedCommand::RecordSellers {
-        venue: VENUE,
-        venue_owner: OrganizationId(1),
-        events,
-    })
-    .unwrap();
+    shop.submit(&Command::RecordSellers { venue: VENUE, venue_owner: OrganizationId(1), events }).unwrap();
     let holds = [0, 1, 2, 3].map(|index| shop.hold(standing(index, 67)).unwrap());
     let elsewhere = HoldId::from_parts(1, VENUE + 1, 1);
     for (listed, refusal) in [
@@ -95,7 +90,7 @@ fn an_invalid_basket_orders_nothing() {
         (vec![holds[0], holds[3]], BasketRefusal::PaidSeparately(holds[3])),
         (vec![holds[0], elsewhere], BasketRefusal::PaidSeparately(elsewhere)),
     ] {
-        assert_eq!(shop.place(basket(&listed)), Err(ExtendedRefusal::Basket(refusal)));
+        assert_eq!(shop.place(basket(&listed)), Err(Refusal::Basket(refusal)));
     }
     assert!(shop.charges().is_empty());
 }
@@ -187,11 +182,7 @@ fn a_capture_after_a_decline_books_the_last_stock_unless_a_hold_was_ordered_agai
             shop.amend(index, Terms { ticket_limit: 1, rules: Some(rules.into()), ..terms(index) });
             let mut limits = QuantityLimits::default();
             limits.set_tier("Early", Some(1));
-            shop.apply_extended(&ExtendedCommand::LimitQuantities {
-                performance: performance(index),
-                limits,
-            })
-            .unwrap();
+            shop.submit(&Command::LimitQuantities { performance: performance(index), limits }).unwrap();
         }
         let holds = shop.fill(0);
         let declined = shop.place(basket(&holds)).unwrap();

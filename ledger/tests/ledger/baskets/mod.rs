@@ -23,8 +23,7 @@ use marquee_ledger::pricing::{FeeScope, PayLater, SalesRules};
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::{
-    AccountId, Command, EventId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, HoldId,
-    Options, Order, OrderId, Outcome, PerformanceId, Refusal, levels,
+    AccountId, Command, EventId, HoldId, Options, Order, OrderId, Outcome, PerformanceId, Refusal, levels,
 };
 
 use crate::fixture::{self, HALL, TestLedger, VENUE};
@@ -102,8 +101,8 @@ impl Shop {
     }
 
     #[track_caller]
-    pub(crate) fn apply_extended(&mut self, command: &ExtendedCommand) -> ExtendedResult {
-        let result = self.0.apply_extended(None, command);
+    pub(crate) fn submit(&mut self, command: &Command) -> Result<Outcome, Refusal> {
+        let result = self.0.submit(None, command);
         self.0.audit();
         result
     }
@@ -115,18 +114,16 @@ impl Shop {
     }
 
     /// Returns the basket's expiry time.
-    pub(crate) fn join(&mut self, holds: &[HoldId], extend: bool) -> Result<u64, ExtendedRefusal> {
+    pub(crate) fn join(&mut self, holds: &[HoldId], extend: bool) -> Result<u64, Refusal> {
         let holds = holds.iter().map(|hold| (*hold, fixture::secret_for("ann"))).collect();
-        let outcome = self.apply_extended(&ExtendedCommand::JoinHolds { holds, extend })?;
-        let ExtendedOutcome::Base(Outcome::Extended { expires_at_ms }) = outcome else {
-            panic!("{outcome:?}")
-        };
+        let outcome = self.submit(&Command::JoinHolds { holds, extend })?;
+        let Outcome::Extended { expires_at_ms } = outcome else { panic!("{outcome:?}") };
         Ok(expires_at_ms)
     }
 
-    pub(crate) fn place(&mut self, request: BasketOrder) -> Result<PlacedBasket, ExtendedRefusal> {
-        let outcome = self.apply_extended(&ExtendedCommand::OrderHolds(Box::new(request)))?;
-        let ExtendedOutcome::BasketOrdered(placed) = outcome else { panic!("{outcome:?}") };
+    pub(crate) fn place(&mut self, request: BasketOrder) -> Result<PlacedBasket, Refusal> {
+        let outcome = self.submit(&Command::OrderHolds(Box::new(request)))?;
+        let Outcome::BasketOrdered(placed) = outcome else { panic!("{outcome:?}") };
         Ok(placed)
     }
 

@@ -8,7 +8,7 @@ use marquee_ledger::documents::{InvoiceRequest, InvoiceSettings, IssueMode};
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::order::RefundId;
 use marquee_ledger::pricing::FeeScope;
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, Order, OrderId, levels};
+use marquee_ledger::{AccountId, Command, Order, OrderId, Refusal, levels};
 
 use super::{Shop, basket, by_transfer, performance, seat_request, terms};
 use crate::documents::document_request;
@@ -17,9 +17,9 @@ use crate::office::basket_till::{BasketTill, tickets};
 use crate::order_lines::sale::sale;
 
 impl Shop {
-    fn reverse_payment(&mut self, order: OrderId) -> Result<(), ExtendedRefusal> {
+    fn reverse_payment(&mut self, order: OrderId) -> Result<(), Refusal> {
         let reversal = PaymentReversal::new(order, None, String::new(), AccountId(9));
-        self.apply_extended(&ExtendedCommand::ReversePayment(Box::new(reversal))).map(drop)
+        self.submit(&Command::ReversePayment(Box::new(reversal))).map(drop)
     }
 
     /// Issues or corrects an invoice. Returns its amount due, whether it has a date of payment, and its other payer.
@@ -27,7 +27,7 @@ impl Shop {
         let mut document = document_request(1, order, address);
         document.tickets.truncate(1);
         let request = InvoiceRequest::new(IssueMode::Reissue, document, InvoiceSettings::default());
-        self.apply_extended(&ExtendedCommand::Invoice(Box::new(request))).unwrap();
+        self.submit(&Command::Invoice(Box::new(request))).unwrap();
         let invoice = self.0.read(|reader| reader.order_documents(order)).unwrap().pop().unwrap();
         let details = self.0.read(|reader| reader.document_details(invoice.number)).unwrap().unwrap();
         (invoice.payment.amount_due, details.paid_at.is_some(), details.payer)
@@ -87,7 +87,7 @@ fn an_earlier_basket_keeps_its_one_debt_and_reverses_all_but_refunded_money() {
     shop.record_transfer(orders[1], None);
     shop.reverse_payment(orders[0]).unwrap();
     assert_eq!(shop.order(orders[0]).open_amount(), 1_000);
-    assert_eq!(shop.reverse_payment(orders[0]), Err(ExtendedRefusal::InvalidReversal(0)));
+    assert_eq!(shop.reverse_payment(orders[0]), Err(Refusal::InvalidReversal(0)));
 
     shop.0.level = levels::WHOLE_PURCHASES;
     // The ticket of 20.00 settles the open 10.00 first. The order fee stays.

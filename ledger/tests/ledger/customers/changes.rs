@@ -10,7 +10,7 @@ use marquee_ledger::customers::{
 use marquee_ledger::office::till::RequestedSeats;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{PackageAction, Subscriber};
-use marquee_ledger::{AccountId, CustomerId, ExtendedCommand, ExtendedRefusal, OrderId};
+use marquee_ledger::{AccountId, Command, CustomerId, OrderId, Refusal};
 
 use super::{ann, buyer, new_shop, note, reservation, sale, with_contact, with_pick};
 use crate::baskets::Shop;
@@ -20,7 +20,7 @@ use crate::packages::{DEADLINE_MS, NEXT};
 
 const NEW_EMAIL: &str = "new@example.org";
 const LINK: Secret = Secret(77);
-const NO_PENDING_EMAIL: ExtendedRefusal = ExtendedRefusal::Customer(CustomerRefusal::NoPendingEmail);
+const NO_PENDING_EMAIL: Refusal = Refusal::Customer(CustomerRefusal::NoPendingEmail);
 
 fn request_email(shop: &mut Shop, id: CustomerId, orders: &[OrderId]) {
     let request = EmailRequest::new(NEW_EMAIL.to_owned(), "en".to_owned(), LINK, "123456".to_owned());
@@ -51,7 +51,7 @@ fn a_new_name_reaches_the_own_records_and_keeps_codes_and_links() {
         (before.secret, before.tickets, before.postings)
     );
     assert_eq!(shop.renewals()[0].secret, renewal.secret);
-    let invalid = ExtendedRefusal::Customer(CustomerRefusal::InvalidText);
+    let invalid = Refusal::Customer(CustomerRefusal::InvalidText);
     assert_eq!(shop.change_customer(id, CustomerAction::Rename(" ".to_owned())), Err(invalid));
 }
 
@@ -112,7 +112,7 @@ fn a_customer_follows_an_account_only_from_a_confirmed_and_unshared_email_addres
         let mut change = AccountEmailChange::new(VENUE, account, ann().email, NEW_EMAIL.to_owned());
         change.was_confirmed = was_confirmed;
         change.records = [own, series].map(CustomerRecord::Order).into();
-        shop.apply_extended(&ExtendedCommand::ChangeAccountEmail(Box::new(change))).unwrap();
+        shop.submit(&Command::ChangeAccountEmail(Box::new(change))).unwrap();
         let follows = was_confirmed && !is_shared;
         let emails = [
             shop.order(own).buyer.email,
@@ -141,12 +141,12 @@ fn a_merge_changes_no_buyer_and_the_old_ids_lead_to_the_survivor() {
     );
     assert_eq!(Vec::from_iter(survivor.emails()), ["ann@example.org", "work@example.org"]);
     assert_eq!(orders.map(|order| shop.order(order).buyer), people);
-    let same = ExtendedRefusal::Customer(CustomerRefusal::SameCustomer);
+    let same = Refusal::Customer(CustomerRefusal::SameCustomer);
     assert_eq!(shop.change_customer(second, merge(third)), Err(same));
 
     shop.erase_customer(&survivor);
     assert_eq!(orders.map(|order| shop.order(order).buyer), [(); 3].map(|()| Buyer::default()));
-    let unknown = ExtendedRefusal::Customer(CustomerRefusal::Unknown);
+    let unknown = Refusal::Customer(CustomerRefusal::Unknown);
     assert_eq!(shop.change_customer(third, CustomerAction::Link), Err(unknown));
 }
 
@@ -184,13 +184,13 @@ fn an_erasure_frees_kept_and_reserved_seats_and_removes_the_names_on_tickets() {
     shop.renew_until(DEADLINE_MS);
     shop.reserve_by(&with_pick(reservation(1, "", ""), customer.id));
     let names = NameChange::new(VENUE, vec![(order.ticket(0), "#guest#".to_owned())], true);
-    shop.apply_extended(&ExtendedCommand::NameTickets(Box::new(names))).unwrap();
+    shop.submit(&Command::NameTickets(Box::new(names))).unwrap();
     assert_eq!([0, 3].map(|date| shop.seat_letters(date)), ["bh...", "k...."]);
 
     // The archive repeats the same command.
-    let erasure = ExtendedCommand::Customer(Box::new(CustomerCommand::erasure(&customer, 0)));
+    let erasure = Command::Customer(Box::new(CustomerCommand::erasure(&customer, 0)));
     for command in [erasure.erasure_to_repeat().unwrap(), erasure] {
-        shop.apply_extended(&command).unwrap();
+        shop.submit(&command).unwrap();
         assert_eq!([0, 3].map(|date| shop.seat_letters(date)), ["b....", "....."]);
         assert_eq!(shop.rows_with(["#guest#", "Aisle"]), [0, 0]);
     }

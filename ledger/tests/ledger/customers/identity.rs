@@ -7,7 +7,7 @@ use marquee_ledger::customers::{CustomerAction, CustomerCommand, CustomerRef, Cu
 use marquee_ledger::office::till::RequestedSeats;
 use marquee_ledger::office::till_basket::BasketItem;
 use marquee_ledger::order::{Buyer, OrderStatus};
-use marquee_ledger::{AccountId, Command, ExtendedRefusal, levels};
+use marquee_ledger::{AccountId, Command, Refusal, levels};
 use redb::{ReadableTable, TableDefinition};
 
 use super::{
@@ -97,8 +97,8 @@ fn a_guest_seller_has_its_own_customers() {
     let order = shop.sell_to(0, 0, ann(), note("Host"));
     let hosts = shop.customer_of(order);
     let guest_sale = sale(GUEST_SHOW, RequestedSeats::Free(seat(0)), ann());
-    let other_seller = ExtendedRefusal::Customer(CustomerRefusal::OtherSeller);
-    assert_eq!(shop.apply_extended(&with_pick(guest_sale.clone(), hosts.id)).unwrap_err(), other_seller);
+    let other_seller = Refusal::Customer(CustomerRefusal::OtherSeller);
+    assert_eq!(shop.submit(&with_pick(guest_sale.clone(), hosts.id)).unwrap_err(), other_seller);
     shop.apply(guest_sale).unwrap();
     let guests = CustomerRecord::Order(shop.newest_order(GUEST_SHOW));
     assert_eq!(shop.customer_in(guests), None);

@@ -10,7 +10,7 @@ use marquee_ledger::imported_orders::{ImportBatch, ImportId, ImportKey, Imported
 use marquee_ledger::office::till::RequestedSeats;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{PackageAction, Subscriber};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, OrderId, Outcome};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome};
 
 use super::{buyer, new_shop, reservation, sale, with_contact, with_pick};
 use crate::baskets::{Shop, performance};
@@ -151,7 +151,7 @@ fn take_path(shop: &mut Shop, path: Path, person: usize, subscriptions: &[OrderI
         Path::Pick => {
             let first = shop.sell_to(0, number, named(person), details(person));
             let again = sale(1, RequestedSeats::Free(seat(number)), Buyer::default());
-            shop.apply_extended(&with_pick(again, shop.customer_of(first).id)).unwrap();
+            shop.submit(&with_pick(again, shop.customer_of(first).id)).unwrap();
             shop.newest_order(1)
         }
         Path::Reservation | Path::Link => {
@@ -161,7 +161,7 @@ fn take_path(shop: &mut Shop, path: Path, person: usize, subscriptions: &[OrderI
             if path == Path::Reservation {
                 shop.apply(sale(0, RequestedSeats::Reserved(hold), Buyer::default())).unwrap();
             } else {
-                shop.apply_extended(&link_command(hold, "relative", 60)).unwrap();
+                shop.submit(&link_command(hold, "relative", 60)).unwrap();
                 let secret = fixture::secret_for("relative");
                 let request =
                     OrderRequest { hold, secret, buyer: relative, payment: fixture::sandbox_payment() };
@@ -218,7 +218,7 @@ fn import_order(shop: &mut Shop, date: usize, person: usize) {
     let key = ImportKey::new(VENUE, SELLER, ImportId::from_parts(1, VENUE, 1));
     let mut batch = ImportBatch::new(key, AccountId(9), "Old system".to_owned());
     batch.orders = vec![order];
-    shop.apply_extended(&ExtendedCommand::ImportOrders(Box::new(batch))).unwrap();
+    shop.submit(&Command::ImportOrders(Box::new(batch))).unwrap();
 }
 
 fn end(shop: &mut Shop, path: Path, ending: Ending, customers: &[Customer], case: &str) {

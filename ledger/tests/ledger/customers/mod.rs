@@ -17,8 +17,7 @@ use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade, T
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{
-    Command, CustomerId, EventId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, OrderId,
-    OrganizationId, Outcome, TableVisitor, levels,
+    Command, CustomerId, EventId, HoldId, OrderId, OrganizationId, Outcome, Refusal, TableVisitor, levels,
 };
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, Value};
 
@@ -41,8 +40,7 @@ fn new_shop() -> Shop {
     let mut events: Vec<_> = (3..9).map(|event| (EventId::from_parts(3, VENUE, event), SELLER)).collect();
     events.push((terms.event, GUEST_SELLER));
     shop.apply(Command::OpenPerformance { performance: performance(GUEST_SHOW), terms }).unwrap();
-    shop.apply_extended(&ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: SELLER, events })
-        .unwrap();
+    shop.submit(&Command::RecordSellers { venue: VENUE, venue_owner: SELLER, events }).unwrap();
     shop.apply(ring(open)).unwrap();
     shop
 }
@@ -84,12 +82,12 @@ fn reservation(number: u32, name: &str, phone: &str) -> Command {
     Command::Office(till_id().office(), Box::new(OfficeCommand::Desk(reserve)))
 }
 
-fn with_contact(command: Command, contact: ContactInput) -> ExtendedCommand {
-    ExtendedCommand::WithContact { command: Box::new(command), contact }
+fn with_contact(command: Command, contact: ContactInput) -> Command {
+    Command::WithContact { command: Box::new(command), contact }
 }
 
-fn with_pick(command: Command, customer: CustomerId) -> ExtendedCommand {
-    ExtendedCommand::WithCustomer { command: Box::new(command), customer, contact: ContactInput::default() }
+fn with_pick(command: Command, customer: CustomerId) -> Command {
+    Command::WithCustomer { command: Box::new(command), customer, contact: ContactInput::default() }
 }
 
 impl Shop {
@@ -99,8 +97,7 @@ impl Shop {
     }
 
     fn sell_to(&mut self, date: usize, number: u32, buyer: Buyer, contact: ContactInput) -> OrderId {
-        self.apply_extended(&with_contact(sale(date, RequestedSeats::Free(seat(number)), buyer), contact))
-            .unwrap();
+        self.submit(&with_contact(sale(date, RequestedSeats::Free(seat(number)), buyer), contact)).unwrap();
         self.newest_order(date)
     }
 
@@ -108,7 +105,7 @@ impl Shop {
     fn sell_items_to(&mut self, items: Vec<BasketItem>, buyer: Buyer, contact: ContactInput) -> OrderId {
         let sale = BasketSale { items, buyer, contact, ..BasketSale::default() };
         let request = TillBasket::new(till_id(), BasketTrade::Sale(sale), CASH, Secret(7), "Kim".to_owned());
-        self.apply_extended(&ExtendedCommand::TradeAtTill(Box::new(request))).unwrap();
+        self.submit(&Command::TradeAtTill(Box::new(request))).unwrap();
         self.newest_order(0)
     }
 
@@ -117,9 +114,9 @@ impl Shop {
         self.sell_items_to(vec![series], buyer, contact)
     }
 
-    fn reserve_by(&mut self, command: &ExtendedCommand) -> HoldId {
-        let outcome = self.apply_extended(command).unwrap();
-        let ExtendedOutcome::Base(Outcome::Office(made)) = &outcome else { panic!("{outcome:?}") };
+    fn reserve_by(&mut self, command: &Command) -> HoldId {
+        let outcome = self.submit(command).unwrap();
+        let Outcome::Office(made) = &outcome else { panic!("{outcome:?}") };
         let OfficeOutcome::Reserved(hold) = **made else { panic!("{outcome:?}") };
         hold
     }
@@ -149,9 +146,9 @@ impl Shop {
         self.0.read(|reader| reader.customers(VENUE, None, usize::MAX)).unwrap()
     }
 
-    fn submit_customer(&mut self, command: CustomerCommand) -> Result<CustomerOutcome, ExtendedRefusal> {
-        let outcome = self.apply_extended(&ExtendedCommand::Customer(Box::new(command)))?;
-        let ExtendedOutcome::Customer(outcome) = outcome else { panic!("{outcome:?}") };
+    fn submit_customer(&mut self, command: CustomerCommand) -> Result<CustomerOutcome, Refusal> {
+        let outcome = self.submit(&Command::Customer(Box::new(command)))?;
+        let Outcome::Customer(outcome) = outcome else { panic!("{outcome:?}") };
         Ok(outcome)
     }
 
@@ -159,7 +156,7 @@ impl Shop {
         &mut self,
         id: CustomerId,
         action: CustomerAction,
-    ) -> Result<CustomerOutcome, ExtendedRefusal> {
+    ) -> Result<CustomerOutcome, Refusal> {
         self.submit_customer(CustomerCommand::new(SELLER, CustomerRef::Id(id), action))
     }
 

@@ -1,6 +1,6 @@
 //! Customers that a takeover or a restore lost.
 
-use marquee_ledger::ExtendedCommand;
+use marquee_ledger::Command;
 use marquee_ledger::contact::ContactInput;
 use marquee_ledger::customers::{CustomerAction, CustomerChange};
 use marquee_ledger::discarded::DiscardedCommand;
@@ -40,12 +40,12 @@ fn a_lost_sale_does_not_undo_an_erasure() {
         let (fork, current) = Fork::new(path, &mut lost.0);
         let mut current = Shop(current);
         let again = sale(1, RequestedSeats::Free(seat(0)), Buyer::default());
-        lost.apply_extended(&with_pick(again, customer.id)).unwrap();
+        lost.submit(&with_pick(again, customer.id)).unwrap();
         if is_recorded_first {
             let changes =
                 lost.0.read(|last| current.0.read(|now| last.changes_missing_from(now, performance(1))));
             let record = DiscardedCommand::Record(Box::new(changes.unwrap().remove(0)));
-            current.apply_extended(&ExtendedCommand::Discarded(record)).unwrap();
+            current.submit(&Command::Discarded(record)).unwrap();
             assert_eq!(current.rows_with(["#ann#"]), [2]);
         }
         current.erase_customer(&customer);

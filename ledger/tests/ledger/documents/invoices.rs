@@ -3,7 +3,7 @@
 use marquee_ledger::commerce::Tender;
 use marquee_ledger::documents::{InvoiceRequest, InvoiceSettings, IssueMode, MissingContent, TaxDescription};
 use marquee_ledger::sales_totals::UtcOffsets;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, ExtendedResult};
+use marquee_ledger::{Command, Outcome, Refusal};
 
 use super::*;
 
@@ -23,8 +23,8 @@ fn eu_request(mode: IssueMode, order: OrderId, address: &str, tax_number: &str) 
     request
 }
 
-fn submit(ledger: &mut TestLedger, request: InvoiceRequest) -> ExtendedResult {
-    ledger.apply_extended(None, &ExtendedCommand::Invoice(Box::new(request)))
+fn submit(ledger: &mut TestLedger, request: InvoiceRequest) -> Result<Outcome, Refusal> {
+    ledger.submit(None, &Command::Invoice(Box::new(request)))
 }
 
 fn missing(ledger: &TestLedger, order: OrderId) -> Option<Vec<MissingContent>> {
@@ -93,10 +93,7 @@ fn a_zero_rate_needs_its_exemption_and_a_name_its_street_address() {
     let (mut ledger, order) = buy_with_fee(Percent(0));
     assert_eq!(
         submit(&mut ledger, eu_request(IssueMode::Requested, order, "Acme", "DE1")),
-        Err(ExtendedRefusal::IncompleteInvoice(vec![
-            MissingContent::BillingAddress,
-            MissingContent::TaxExemption
-        ]))
+        Err(Refusal::IncompleteInvoice(vec![MissingContent::BillingAddress, MissingContent::TaxExemption]))
     );
     let (mut request, mut exempt) =
         (eu_request(IssueMode::Requested, order, ADDRESS, "DE1"), TaxDescription::default());

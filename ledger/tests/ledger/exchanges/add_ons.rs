@@ -1,6 +1,6 @@
 //! Refunding, moving and ending add-ons, and the payment that a refund draws on. Two parking spaces cost 2.00.
 
-use marquee_ledger::ExtendedCommand;
+use marquee_ledger::Command;
 use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::pricing::{FeeScope, LineRefund};
 
@@ -25,7 +25,7 @@ fn a_refunded_add_on_returns_to_stock_and_to_the_payment_that_paid_for_it() {
     let order = theater.exchange(request(first, PERFORMANCE, &[10, 11]));
     for (lines, is_accepted) in [(vec![], false), (vec![2, 3], false), (vec![2], true), (vec![2], false)] {
         let command = RefundCommand::Lines { order, lines, amount: None, reason: String::new(), by: SUPPORT };
-        let result = theater.0.apply_extended(None, &ExtendedCommand::Refund(Box::new(command)));
+        let result = theater.0.submit(None, &Command::Refund(Box::new(command)));
         assert_eq!(result.is_ok(), is_accepted, "{result:?}");
     }
     theater.0.audit();

@@ -3,18 +3,18 @@
 use marquee_ledger::attendees::{NameChange, NamingRefusal};
 use marquee_ledger::command::{BuyerChange, Secret};
 use marquee_ledger::erasure::{Erasure, ErasureScope};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, OrderId, levels};
+use marquee_ledger::{AccountId, Command, OrderId, Refusal, levels};
 
 use super::discarded::histories;
 use super::{LATER, Theater, request, request_one};
 use crate::fixture::{PERFORMANCE, VENUE};
 
 impl Theater {
-    fn rename(&mut self, order: OrderId, names: &[&str]) -> Result<(), ExtendedRefusal> {
+    fn rename(&mut self, order: OrderId, names: &[&str]) -> Result<(), Refusal> {
         let names = (0..).zip(names).map(|(index, name)| (order.ticket(index), (*name).to_owned()));
         let change = NameChange::new(VENUE, names.collect(), true);
         self.0.now_ms += 1;
-        self.0.apply_extended(None, &ExtendedCommand::NameTickets(Box::new(change))).map(drop)
+        self.0.submit(None, &Command::NameTickets(Box::new(change))).map(drop)
     }
 
     fn names(&self, order: OrderId) -> Vec<String> {
@@ -34,7 +34,7 @@ fn an_exchange_takes_the_name_that_its_ticket_has_when_it_is_paid() {
     theater.capture(new);
     assert_eq!(theater.names(new), ["Kai"]);
 
-    assert_eq!(theater.rename(old, &["Lea", "Max"]), Err(ExtendedRefusal::Naming(NamingRefusal::NotValid)));
+    assert_eq!(theater.rename(old, &["Lea", "Max"]), Err(Refusal::Naming(NamingRefusal::NotValid)));
     assert_eq!(theater.names(old), ["Ida", "Kai"]);
     theater.rename(old, &["Ida", ""]).unwrap();
     assert_eq!(theater.names(old), ["Ida"]);

@@ -10,9 +10,7 @@ use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, GatewayRefundState, Re
 use marquee_ledger::placement::{OrderPlacement, OrderSeats};
 use marquee_ledger::pricing::{PayLater, SalesRules};
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{
-    AccountId, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OrderId, Outcome, levels,
-};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{LATER, Theater, exchange_rules, request, terms_with};
 use crate::fixture::{self, PERFORMANCE};
@@ -35,14 +33,14 @@ impl Theater {
         let changes =
             lost.0.read(|last| self.0.read(|restored| last.changes_missing_from(restored, PERFORMANCE)));
         for change in changes.unwrap() {
-            let command = ExtendedCommand::Discarded(DiscardedCommand::Record(Box::new(change)));
-            self.0.apply_extended(None, &command).unwrap();
+            let command = Command::Discarded(DiscardedCommand::Record(Box::new(change)));
+            self.0.submit(None, &command).unwrap();
         }
     }
 
-    pub(super) fn adopt_change(&mut self, first_order: OrderId) -> Result<(), ExtendedRefusal> {
-        let command = ExtendedCommand::Discarded(DiscardedCommand::Adopt(first_order.into()));
-        let result = self.0.apply_extended(None, &command);
+    pub(super) fn adopt_change(&mut self, first_order: OrderId) -> Result<(), Refusal> {
+        let command = Command::Discarded(DiscardedCommand::Adopt(first_order.into()));
+        let result = self.0.submit(None, &command);
         self.0.audit();
         result.map(drop)
     }
@@ -59,10 +57,7 @@ fn an_exchange_is_adopted_once_its_seats_are_free() {
     let new = lost.exchange(request(known, PERFORMANCE, &[10, 11]));
     restored.record_changes_of(&lost);
     let rival = restored.buy(&[10]);
-    assert_eq!(
-        restored.adopt_change(known),
-        Err(ExtendedRefusal::Discarded(DiscardedRefusal::SeatUnavailable))
-    );
+    assert_eq!(restored.adopt_change(known), Err(Refusal::Discarded(DiscardedRefusal::SeatUnavailable)));
     assert_eq!(restored.open_differences(), [Difference::Order, Difference::Payment]);
     restored.cancel(rival, &[], CancellingParty::Seller);
     restored.adopt_change(known).unwrap();
@@ -78,10 +73,7 @@ fn a_purchase_that_was_refunded_since_the_restore_is_not_adopted() {
     lost.exchange(request(known, LATER, &[0, 1]));
     restored.record_changes_of(&lost);
     restored.cancel(known, &[0], CancellingParty::Seller);
-    assert_eq!(
-        restored.adopt_change(known),
-        Err(ExtendedRefusal::Discarded(DiscardedRefusal::ChangedSinceRestore))
-    );
+    assert_eq!(restored.adopt_change(known), Err(Refusal::Discarded(DiscardedRefusal::ChangedSinceRestore)));
 }
 
 #[test]
@@ -124,8 +116,8 @@ fn an_order_extension_is_adopted_and_erased() {
     let mut placement = OrderPlacement::new(seats, fixture::guest_buyer("bob"), fixture::sandbox_payment());
     let email = placement.buyer.email.clone();
     placement.extension.taken_by = Some(email.clone());
-    let placed = lost.0.apply_extended(None, &ExtendedCommand::Order(Box::new(placement)));
-    let Ok(ExtendedOutcome::Base(Outcome::Ordered { order, .. })) = placed else { panic!("{placed:?}") };
+    let placed = lost.0.submit(None, &Command::Order(Box::new(placement)));
+    let Ok(Outcome::Ordered { order, .. }) = placed else { panic!("{placed:?}") };
     lost.capture(order);
     restored.record_changes_of(&lost);
     restored.adopt_change(order).unwrap();
@@ -146,7 +138,7 @@ fn contact_details_are_adopted_unless_their_buyer_was_erased() {
         let records = vec![CustomerRecord::Order(known)];
         let correction =
             ContactCorrection::new(known.partition(), records, lost.order(known).buyer.email, input);
-        lost.0.apply_extended(None, &ExtendedCommand::CorrectContact(Box::new(correction))).unwrap();
+        lost.0.submit(None, &Command::CorrectContact(Box::new(correction))).unwrap();
         let new = lost.exchange(request(known, LATER, &[0, 1]));
         restored.record_changes_of(&lost);
         if is_erased {
@@ -195,13 +187,10 @@ fn purchases_that_took_each_others_seats_are_adopted_together() {
     let new_first = lost.exchange(request(interim, PERFORMANCE, &[2, 3]));
     restored.record_changes_of(&lost);
     for order in [first, second] {
-        assert_eq!(
-            restored.adopt_change(order),
-            Err(ExtendedRefusal::Discarded(DiscardedRefusal::SeatUnavailable))
-        );
+        assert_eq!(restored.adopt_change(order), Err(Refusal::Discarded(DiscardedRefusal::SeatUnavailable)));
     }
     let command = DiscardedCommand::AdoptWith(first.into(), vec![first.into(), second.into()]);
-    restored.0.apply_extended(None, &ExtendedCommand::Discarded(command)).unwrap();
+    restored.0.submit(None, &Command::Discarded(command)).unwrap();
     restored.0.audit();
     assert_eq!(restored.valid([first, second, new_first, new_second]), [0, 0, 2, 2]);
     assert!(restored.open_differences().is_empty());
@@ -211,7 +200,7 @@ fn purchases_that_took_each_others_seats_are_adopted_together() {
 fn an_unreadable_log_is_an_open_difference() {
     let (_lost, mut restored, known) = histories();
     let command = DiscardedCommand::Record(Box::new(DiscardedChange::unreadable_log(known.partition())));
-    restored.0.apply_extended(None, &ExtendedCommand::Discarded(command)).unwrap();
+    restored.0.submit(None, &Command::Discarded(command)).unwrap();
     assert_eq!(restored.open_differences(), [Difference::UnreadableLog]);
 }
 
@@ -258,7 +247,7 @@ fn a_partner_gives_up_the_seats_of_its_restored_hold() {
     let order = lost.buy(&[10]);
     restored.record_changes_of(&lost);
     let command = DiscardedCommand::AdoptWith(order.into(), vec![partner.into()]);
-    restored.0.apply_extended(None, &ExtendedCommand::Discarded(command)).unwrap();
+    restored.0.submit(None, &Command::Discarded(command)).unwrap();
     restored.0.audit();
     assert_eq!(restored.valid([partner, pending, order]), [0, 0, 1]);
 }

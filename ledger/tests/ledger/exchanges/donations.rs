@@ -1,6 +1,6 @@
 //! A donation of 300.00 in exchanges and cancellations, and in the figures of its performance.
 
-use marquee_ledger::ExtendedCommand;
+use marquee_ledger::Command;
 use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::pricing::Donation;
@@ -72,7 +72,7 @@ fn staff_refund_a_donation_on_its_order_after_an_exchange() {
     for amount in [Some(5_000), None] {
         let command =
             RefundCommand::Lines { order, lines: vec![1], amount, reason: String::new(), by: SUPPORT };
-        theater.0.apply_extended(None, &ExtendedCommand::Refund(Box::new(command))).unwrap();
+        theater.0.submit(None, &Command::Refund(Box::new(command))).unwrap();
         theater.0.audit();
     }
     assert_eq!(theater.donations(), [(order, GIFT), (order, -5_000), (order, -25_000)]);

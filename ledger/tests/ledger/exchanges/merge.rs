@@ -3,7 +3,7 @@
 use marquee_ledger::command::{AreaRequest, CancellingParty, HoldRequest, Selection};
 use marquee_ledger::migration::{MergeStep, MigrationAction, OrderImport, SeatClaim};
 use marquee_ledger::order::{OrderStatus, RefundId};
-use marquee_ledger::{Command, ExtendedCommand, OrderId, Outcome, Refusal, levels};
+use marquee_ledger::{Command, OrderId, Outcome, Refusal, levels};
 
 use super::Theater;
 use super::races::scan;
@@ -47,9 +47,9 @@ fn claim(office: &Theater, order: OrderId) -> MergeStep {
 
 /// Applies a step twice, as a retry would, and returns whether it was accepted.
 fn merge(owner: &mut Theater, step: MergeStep) -> bool {
-    let command = ExtendedCommand::Merge { venue: VENUE, step: Box::new(step) };
-    let result = owner.0.apply_extended(None, &command);
-    assert_eq!(owner.0.apply_extended(None, &command), result);
+    let command = Command::Merge { venue: VENUE, step: Box::new(step) };
+    let result = owner.0.submit(None, &command);
+    assert_eq!(owner.0.submit(None, &command), result);
     owner.0.audit();
     result.is_ok()
 }

@@ -12,7 +12,7 @@ use marquee_ledger::migration::{ConflictOutcome, ConflictVerdict, MigrationActio
 use marquee_ledger::order::GatewayRefundState::{DisputeWon, Disputed};
 use marquee_ledger::order::RefundId;
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{Command, ExtendedCommand, ExtendedRefusal, Money, Order, OrderId, Refusal, levels};
+use marquee_ledger::{Command, Money, Order, OrderId, Refusal, levels};
 
 use super::{LATER, Theater, request};
 use crate::fixture::{self, PERFORMANCE, TestLedger, VENUE};
@@ -81,14 +81,12 @@ fn taken_over(level: marquee_schema::Level) -> (Theater, Theater, OrderId) {
     (source, owner, known)
 }
 
-fn adopt(source: &Theater, owner: &mut Theater, ids: &[OrderId]) -> Result<(), ExtendedRefusal> {
+fn adopt(source: &Theater, owner: &mut Theater, ids: &[OrderId]) -> Result<(), Refusal> {
     let orders = ids.iter().map(|id| *import(source.order(*id))).collect();
     let state = source.0.read(|reader| reader.purchase_state(ids[0])).unwrap().unwrap();
     let record = state.is_stored.then(|| Box::new(state.purchase));
-    let result = owner.0.apply_extended(
-        None,
-        &ExtendedCommand::AdoptPurchase { venue: VENUE, orders, record, rows: Vec::new() },
-    );
+    let result =
+        owner.0.submit(None, &Command::AdoptPurchase { venue: VENUE, orders, record, rows: Vec::new() });
     owner.0.audit();
     result.map(drop)
 }
@@ -100,7 +98,7 @@ fn after_a_takeover_exchanges_are_kept_with_their_whole_purchase() {
         let (mut source, mut owner, known) = taken_over(levels::ROLLBACK_PAUSES);
         let second = source.exchange(request(known, PERFORMANCE, &[1]));
         let third = source.exchange(request(second, performance, &[seat]));
-        let incomplete = ExtendedRefusal::Base(ExchangeRefusal::NotImportable.into());
+        let incomplete = ExchangeRefusal::NotImportable.into();
         assert_eq!(adopt(&source, &mut owner, &[second, third]), Err(incomplete));
         for _attempt in 0..2 {
             adopt(&source, &mut owner, &[known, second, third]).unwrap();
@@ -116,14 +114,14 @@ fn an_exchange_is_not_kept_if_its_seat_is_sold_or_its_old_ticket_was_refunded() 
     let (mut source, mut owner, known) = taken_over(levels::ROLLBACK_PAUSES);
     let new = source.exchange(request(known, PERFORMANCE, &[1]));
     let rival = owner.buy(&[1]);
-    let taken = ExtendedRefusal::Base(Refusal::SeatsTaken { seats: vec![1] });
+    let taken = Refusal::SeatsTaken { seats: vec![1] };
     assert_eq!(adopt(&source, &mut owner, &[known, new]), Err(taken));
     assert_eq!(owner.valid([known]), [1]);
 
     for order in [rival, known] {
         owner.cancel(order, &[], CancellingParty::Seller);
     }
-    let changed = ExtendedRefusal::Base(ExchangeRefusal::TicketsChanged.into());
+    let changed = ExchangeRefusal::TicketsChanged.into();
     assert_eq!(adopt(&source, &mut owner, &[known, new]), Err(changed));
 }
 
@@ -163,9 +161,8 @@ fn an_adopted_purchase_is_journaled_once_unless_its_record_is_inconsistent() {
     let mut record = Box::new(purchase(&source));
     record.payments[0].held += 1;
     let orders = vec![*import(source.order(known)), *import(source.order(new))];
-    let command =
-        ExtendedCommand::AdoptPurchase { venue: VENUE, orders, record: Some(record), rows: Vec::new() };
-    assert_eq!(owner.0.apply_extended(None, &command), Err(ExtendedRefusal::Base(Refusal::AmountMismatch)));
+    let command = Command::AdoptPurchase { venue: VENUE, orders, record: Some(record), rows: Vec::new() };
+    assert_eq!(owner.0.submit(None, &command), Err(Refusal::AmountMismatch));
     for _attempt in 0..2 {
         adopt(&source, &mut owner, &[known, new]).unwrap();
         assert_eq!(journal_totals(&owner), (3_000, 3_000));
@@ -198,8 +195,8 @@ fn sent_refund(lost: &Theater, payer: OrderId) -> (GatewayRefund, PurchaseHistor
     found.unwrap()
 }
 
-fn recover(theater: &mut Theater, command: RecoveryCommand) -> Result<(), ExtendedRefusal> {
-    let result = theater.0.apply_extended(None, &ExtendedCommand::Recovery(Box::new(command)));
+fn recover(theater: &mut Theater, command: RecoveryCommand) -> Result<(), Refusal> {
+    let result = theater.0.submit(None, &Command::Recovery(Box::new(command)));
     theater.0.audit();
     result.map(drop)
 }

@@ -7,7 +7,7 @@ use marquee_ledger::order::GatewayRefundState::{DisputeLost, DisputeWon, Dispute
 use marquee_ledger::order::RefundId;
 use marquee_ledger::pricing::FeeScope;
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{ExtendedCommand, Money};
+use marquee_ledger::{Command, Money};
 
 use super::prices::fee;
 use super::refunds::open_amounts;
@@ -183,7 +183,7 @@ fn rebook(lost: &Theater, restored: &mut Theater, order: OrderId) {
     };
     roll_back_and_reopen(restored);
     let command = RecoveryCommand::for_exchange(payment, exchange.replacement, exchange.reductions);
-    restored.0.apply_extended(None, &ExtendedCommand::Recovery(Box::new(command))).unwrap();
+    restored.0.submit(None, &Command::Recovery(Box::new(command))).unwrap();
     restored.0.audit();
 }
 

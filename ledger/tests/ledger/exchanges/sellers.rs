@@ -2,7 +2,7 @@
 
 use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{AccountId, Command, EventId, ExtendedCommand, OrganizationId, PerformanceId, levels};
+use marquee_ledger::{AccountId, Command, EventId, OrganizationId, PerformanceId, levels};
 
 use super::{Theater, request};
 use crate::fixture::{self, TestLedger, VENUE};
@@ -12,9 +12,8 @@ const HOST: OrganizationId = OrganizationId::from_owner(AccountId(1));
 const GUEST: OrganizationId = OrganizationId::from_owner(AccountId(2));
 
 fn record(ledger: &mut TestLedger, event: EventId, owner: OrganizationId) {
-    let command =
-        ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: HOST, events: vec![(event, owner)] };
-    ledger.apply_extended(None, &command).unwrap();
+    let command = Command::RecordSellers { venue: VENUE, venue_owner: HOST, events: vec![(event, owner)] };
+    ledger.submit(None, &command).unwrap();
 }
 
 /// Returns the seller and the host.

@@ -6,7 +6,7 @@ use marquee_ledger::comps::CompRequest;
 use marquee_ledger::pricing::{
     AddOn, GroupDiscount, Percent, PricingRefusal, QuantityLimits, Reduction, Tier, TierEnd,
 };
-use marquee_ledger::{ExtendedCommand, Request};
+use marquee_ledger::{Command, Request};
 
 use super::*;
 
@@ -55,7 +55,7 @@ impl Theater {
         limits.set_tier("Blind", quantity);
         limits.set_tier("Early", quantity);
         limits.set_add_on(PARKING, quantity);
-        self.0.apply_extended(None, &ExtendedCommand::LimitQuantities { performance, limits }).unwrap();
+        self.0.submit(None, &Command::LimitQuantities { performance, limits }).unwrap();
         self.0.audit();
     }
 

@@ -12,7 +12,7 @@ use marquee_ledger::office::till::{
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::pricing::{Donation, FeeScope, Percent, Tax, TaxRounding};
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{ExtendedCommand, Level};
+use marquee_ledger::{Command, Level};
 
 use super::*;
 use crate::imported_orders::books;
@@ -490,12 +490,12 @@ fn a_till_pays_a_failed_card_refund_once_unless_the_gateway_may_have_paid_it() {
         theater.cancel(order, &[], CancellingParty::Seller);
         let till = PERFORMANCE.office().till(1);
         let payout = TillSettlement::new(till, order, -1_000, CASH, "Kim".to_owned(), ClerkPermissions::ALL);
-        let payout = ExtendedCommand::SettleAtTill(Box::new(payout));
-        assert!(theater.0.apply_extended(None, &payout).is_err(), "the refund is still pending");
+        let payout = Command::SettleAtTill(Box::new(payout));
+        assert!(theater.0.submit(None, &payout).is_err(), "the refund is still pending");
         let refund = marquee_ledger::order::RefundId(0);
         theater.apply(Command::SettleRefund { order, refund, result: Err(message.to_owned()) }).unwrap();
         for is_accepted in [is_payable, false] {
-            assert_eq!(theater.0.apply_extended(None, &payout).is_ok(), is_accepted);
+            assert_eq!(theater.0.submit(None, &payout).is_ok(), is_accepted);
         }
         theater.0.audit();
     }
@@ -514,7 +514,7 @@ fn a_return_never_pays_out_the_credit_for_a_reopened_invoice() {
     exchange.back.as_mut().unwrap().tickets = Some(vec![order.ticket(0)]);
     let upgrade = theater.ring(Operation::Exchange(exchange)).unwrap().1;
     let reversal = PaymentReversal::new(order, None, String::new(), by);
-    theater.0.apply_extended(None, &ExtendedCommand::ReversePayment(Box::new(reversal))).unwrap();
+    theater.0.submit(None, &Command::ReversePayment(Box::new(reversal))).unwrap();
     let result = theater.ring(Operation::Trade(trade(None, upgrade, CASH)));
     assert!(matches!(result, Err(Refusal::Invalid(_))), "{result:?}");
 }
@@ -526,8 +526,8 @@ fn a_line_of_an_invoice_that_was_written_off_cannot_be_refunded() {
     let order = theater.sell(&[0], Tender::Invoice { to: "School".to_owned() });
     let refund =
         RefundCommand::Lines { order, lines: vec![0], amount: Some(100), reason: String::new(), by: SUPPORT };
-    let refund = ExtendedCommand::Refund(Box::new(refund));
-    theater.0.apply_extended(None, &refund).unwrap();
+    let refund = Command::Refund(Box::new(refund));
+    theater.0.submit(None, &refund).unwrap();
     let write_off = DebtSettlement {
         order,
         action: DebtAction::WriteOffInvoice,
@@ -535,5 +535,5 @@ fn a_line_of_an_invoice_that_was_written_off_cannot_be_refunded() {
         by: AccountId(5),
     };
     theater.apply(Command::SettleDebt(write_off)).unwrap();
-    assert!(theater.0.apply_extended(None, &refund).is_err());
+    assert!(theater.0.submit(None, &refund).is_err());
 }

@@ -11,7 +11,7 @@ use marquee_ledger::command::CancellingParty;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::rules::Prohibition;
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedOutcome, ExtendedResult, OrderId, levels};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{SELLER, Shop, refused, worth};
 use crate::fixture::VENUE;
@@ -96,10 +96,7 @@ fn a_corrected_file_updates_only_unused_cards_and_survives_going_live() {
     let CardComparison::Differs(difference) = shop.compare(&rows[1]) else { panic!("no difference") };
     assert_eq!(difference.fields, [CardField::Balance, CardField::Pin]);
     for updated in [vec![true, true, false, false], vec![false; 4]] {
-        assert_eq!(
-            shop.staff(CardAction::Reimport(rows.clone())),
-            Ok(ExtendedOutcome::CardsImported(updated))
-        );
+        assert_eq!(shop.staff(CardAction::Reimport(rows.clone())), Ok(Outcome::CardsImported(updated)));
     }
     assert_eq!(cards.map(|card| shop.card(card).available), [0, 1_250, 4_000, 4_500]);
     assert_eq!(shop.booked(Account::PaidElsewhere), 10_750);
@@ -144,7 +141,7 @@ fn erasing_a_buyer_clears_the_reasons_that_concern_them() {
         let mut command =
             CardCommand::new(VENUE, SELLER, CardAction::SetBlocked(card, is_blocked), AccountId(5));
         reason.clone_into(&mut command.reason);
-        shop.submit(&ExtendedCommand::Card(Box::new(command))).unwrap();
+        shop.submit(&Command::Card(Box::new(command))).unwrap();
     }
     shop.apply(Command::Anonymise { orders: vec![sale, spent], account: None, erasure: None }).unwrap();
     let reasons = [sold, issued].map(|card| {
@@ -179,11 +176,11 @@ impl Shop {
         self.0.read(|reader| reader.compare_card(VENUE, SELLER, row)).unwrap()
     }
 
-    fn correct(&mut self, card: CardId, previous: i64, balance: i64) -> ExtendedResult {
+    fn correct(&mut self, card: CardId, previous: i64, balance: i64) -> Result<Outcome, Refusal> {
         self.staff(CardAction::Correct(card, BalanceCorrection::new(previous, balance)))
     }
 
-    fn pay_out(&mut self, card: CardId, previous: i64, amount: i64) -> ExtendedResult {
+    fn pay_out(&mut self, card: CardId, previous: i64, amount: i64) -> Result<Outcome, Refusal> {
         self.staff(CardAction::PayOut(card, CardPayout::new(previous, amount)))
     }
 

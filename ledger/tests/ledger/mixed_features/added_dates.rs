@@ -8,7 +8,7 @@ use marquee_ledger::command::{CancellingParty, SeatOrArea};
 use marquee_ledger::office::till::DeskCommand;
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::packages::{AddedDateStatus, PackageAction};
-use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, HoldId, OrderId, Outcome};
+use marquee_ledger::{Command, HoldId, OrderId, Outcome};
 
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
@@ -187,7 +187,7 @@ impl Model {
             || (known.added == AddedSeat::None && self.letter(known.seat) == '.');
         let taken = self.shop.take_added_date(known.placed.first_order, self.rng.u8(..3) == 0);
         assert_eq!(taken.is_ok(), self.is_added && known.lacks_date() && has_seat, "{taken:?} {known:?}");
-        let ExtendedOutcome::Base(outcome) = taken.ok()? else { panic!("an unexpected outcome") };
+        let outcome = taken.ok()?;
         let known = &mut self.subscribers[index];
         known.is_released = false;
         if let Outcome::Ordered { order, total, .. } = outcome {
@@ -203,7 +203,7 @@ impl Model {
 
     fn pay_reservation(&mut self) -> Option<()> {
         let (index, hold) = self.pick_reservation()?;
-        self.shop.apply_extended(&link_command(hold, "ann", 60)).unwrap();
+        self.shop.submit(&link_command(hold, "ann", 60)).unwrap();
         let placed = self.shop.place(basket(&[hold])).unwrap();
         assert_eq!(placed.total.amount, ADDED_SHARE);
         self.shop.capture(&placed);
@@ -248,7 +248,7 @@ impl Model {
         let index = self.pick(Subscriber::is_active)?;
         let known = &mut self.subscribers[index];
         let refund = remaining(known.placed.first_order);
-        self.shop.apply_extended(&ExtendedCommand::Refund(Box::new(refund))).unwrap();
+        self.shop.submit(&Command::Refund(Box::new(refund))).unwrap();
         known.is_ended = true;
         self.reached.extend((known.added == AddedSeat::Kept).then_some("EndedWhileKept"));
         if known.added == AddedSeat::Kept || (self.is_added && matches!(known.added, AddedSeat::Reserved(_)))

@@ -7,7 +7,7 @@ use marquee_ledger::answers::AnswerCorrection;
 use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::pricing::Question;
-use marquee_ledger::{Command, ExtendedCommand, OrderId};
+use marquee_ledger::{Command, OrderId};
 
 use super::online::ORGANIZER;
 use super::transactions::final_level;
@@ -77,16 +77,16 @@ fn run_sequence(seed: u64) -> usize {
     let orders = expected.keys().copied().collect();
     world.ledger.apply_command(Command::Anonymise { orders, account: None, erasure }).unwrap();
     for (id, (_answer, corrections)) in &expected {
-        assert!(world.ledger.apply_extended(None, &correction(*id, "Fish")).is_err());
+        assert!(world.ledger.submit(None, &correction(*id, "Fish")).is_err());
         world.check_answer(*id, "", &vec![""; *corrections]);
     }
     expected.values().map(|(_answer, corrections)| corrections).sum()
 }
 
-fn correction(order: OrderId, answer: &str) -> ExtendedCommand {
+fn correction(order: OrderId, answer: &str) -> Command {
     let answers = vec![("diet".to_owned(), answer.to_owned())];
     let correction = AnswerCorrection::new(order, answers, "By phone".to_owned(), ORGANIZER);
-    ExtendedCommand::CorrectAnswers(Box::new(correction))
+    Command::CorrectAnswers(Box::new(correction))
 }
 
 impl World {

@@ -10,7 +10,7 @@ use marquee_ledger::office::till::{DeskCommand, RequestedSeats};
 use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, ExtendedResult, HoldId, Outcome};
+use marquee_ledger::{Command, HoldId, Outcome, Refusal};
 
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
@@ -99,7 +99,7 @@ fn a_link_excludes_cards_and_a_series_among_other_tickets() {
     let mut shop = open_shop();
     for item in [BasketItem::Card(GIFT_CARD, Some(2_500), None), series(0)] {
         let items = [tickets(&[1], 0), vec![item]].concat();
-        assert!(shop.apply_extended(&at_till(link_trade(items, 60), None)).is_err());
+        assert!(shop.submit(&at_till(link_trade(items, 60), None)).is_err());
         assert_eq!(shop.seat_letters(1), ".....");
     }
 }
@@ -164,8 +164,8 @@ fn till_request(trade: BasketTrade, expected: Option<i64>) -> TillBasket {
     request
 }
 
-fn at_till(trade: BasketTrade, expected: Option<i64>) -> ExtendedCommand {
-    ExtendedCommand::TradeAtTill(Box::new(till_request(trade, expected)))
+fn at_till(trade: BasketTrade, expected: Option<i64>) -> Command {
+    Command::TradeAtTill(Box::new(till_request(trade, expected)))
 }
 
 /// Sends Ann a link, and returns its holds.
@@ -175,8 +175,8 @@ fn reserved_holds(
     minutes: u32,
     total: Option<i64>,
 ) -> Option<Vec<HoldId>> {
-    let outcome = shop.apply_extended(&at_till(link_trade(items, minutes), total)).ok()?;
-    let ExtendedOutcome::Base(Outcome::Office(outcome)) = outcome else { panic!("{outcome:?}") };
+    let outcome = shop.submit(&at_till(link_trade(items, minutes), total)).ok()?;
+    let Outcome::Office(outcome) = outcome else { panic!("{outcome:?}") };
     let OfficeOutcome::Reserved(first) = *outcome else { panic!("{outcome:?}") };
     Some(shop.0.read(|reader| reader.phone_order(first)).unwrap().unwrap().link.holds)
 }
@@ -194,9 +194,8 @@ impl Model {
         let items = if is_series { vec![series(seat)] } else { tickets(&dates, seat) };
         let mut quote = till_request(BasketTrade::Sale(sale(items.clone())), None);
         quote.is_quote = true;
-        let quoted = self.shop.apply_extended(&ExtendedCommand::TradeAtTill(Box::new(quote)));
-        let total =
-            if let Ok(ExtendedOutcome::TillQuote(quote)) = quoted { Some(quote.amount) } else { None };
+        let quoted = self.shop.submit(&Command::TradeAtTill(Box::new(quote)));
+        let total = if let Ok(Outcome::TillQuote(quote)) = quoted { Some(quote.amount) } else { None };
         let minutes = self.rng.u32(1..40);
         let holds = reserved_holds(&mut self.shop, items, minutes, total);
         assert_eq!(holds.is_some(), dates.iter().all(|date| self.letter(*date, seat) == '.'));
@@ -272,7 +271,7 @@ impl Model {
     fn resend(&mut self) -> Option<()> {
         let link = self.rng.choice(self.links.iter_mut())?;
         let minutes = self.rng.u32(1..40);
-        let sent = self.shop.apply_extended(&link_command(*self.rng.choice(&link.holds)?, "bob", minutes));
+        let sent = self.shop.submit(&link_command(*self.rng.choice(&link.holds)?, "bob", minutes));
         assert_eq!(sent.is_ok(), link.state == State::Open, "{sent:?} {link:?}");
         sent.ok()?;
         link.recipient = "bob";
@@ -286,8 +285,8 @@ impl Model {
             BasketItem::Tickets(performance(*date), RequestedSeats::Reserved(*hold), None)
         };
         let items: Vec<BasketItem> = link.dates.iter().zip(&link.holds).map(reserved).collect();
-        let mut sell = |items: &[BasketItem], total| -> ExtendedResult {
-            self.shop.apply_extended(&at_till(BasketTrade::Sale(sale(items.to_vec())), total))
+        let mut sell = |items: &[BasketItem], total| -> Result<Outcome, Refusal> {
+            self.shop.submit(&at_till(BasketTrade::Sale(sale(items.to_vec())), total))
         };
         assert!(sell(&items[1..], None).is_err());
         let sold = sell(&items, Some(link.total));

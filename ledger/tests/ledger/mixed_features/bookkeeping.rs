@@ -7,7 +7,7 @@ use marquee_ledger::documents::{
     Document, DocumentCommand, DocumentHeading, DocumentItem, DocumentKind, DocumentNumber, DocumentRequest,
     InvoiceRequest, InvoiceSettings, IssueMode, TicketLabel,
 };
-use marquee_ledger::{Command, ExtendedCommand, OrderId, OrganizationId};
+use marquee_ledger::{Command, OrderId, OrganizationId};
 
 use super::books::journal_rows;
 use super::checkout::VENUE_ID;
@@ -56,7 +56,7 @@ impl World {
                 InvoiceRequest::new(mode, request, InvoiceSettings::default()),
                 documents(&self.ledger, order).len(),
             );
-            self.submit(ExtendedCommand::Invoice(Box::new(request))).ok()?;
+            self.submit(Command::Invoice(Box::new(request))).ok()?;
             if documents(&self.ledger, order).len() > before {
                 self.check_billed_amounts(order);
                 self.reached.extend((mode == IssueMode::Reissue && before > 0).then_some("InvoiceReissued"));
@@ -77,7 +77,7 @@ impl World {
         if self.has_transactions() {
             let guest = self.chance(40).then_some(GUEST);
             let closing = self.ledger.read(|reader| reader.prepare_closing(closing, guest)).unwrap();
-            self.submit(ExtendedCommand::CloseSellerPeriod(Box::new(closing))).ok()?;
+            self.submit(Command::CloseSellerPeriod(Box::new(closing))).ok()?;
             if guest.is_some() {
                 self.shop.guest_periods.extend(
                     self.ledger.read(|reader| reader.seller_periods(VENUE, guest, u64::MAX, 1)).unwrap(),

@@ -4,7 +4,7 @@ use marquee_ledger::hold::Hold;
 use marquee_ledger::pricing::{CodeUse, LineKind, Percent, Reduction};
 use marquee_ledger::promo_codes::{CodeEdit, CodeUsage, PromoAction, PromoCode, PromoCommand};
 use marquee_ledger::read::Reader;
-use marquee_ledger::{Command, Currency, ExtendedCommand, Order, OrderId, record};
+use marquee_ledger::{Command, Currency, Order, OrderId, record};
 use redb::{ReadableTable, TableDefinition};
 
 use super::checkout::VENUE_ID;
@@ -41,8 +41,7 @@ impl World {
     pub(super) fn edit_code(&mut self) -> Option<()> {
         let code =
             PromoCode { code: "FEW".to_owned(), ..code_with_uses(USES_MAX + self.shop.added_uses + 1) };
-        self.submit(ExtendedCommand::EditCode(Box::new(CodeEdit::new(VENUE, self.terms.event, code, false))))
-            .ok()?;
+        self.submit(Command::EditCode(Box::new(CodeEdit::new(VENUE, self.terms.event, code, false)))).ok()?;
         self.shop.added_uses += 1;
         self.reached.insert("CodeEdited");
         Some(())

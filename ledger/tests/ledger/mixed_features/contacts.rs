@@ -6,7 +6,7 @@ use marquee_ledger::contact::ContactInput;
 use marquee_ledger::contact_records::{ContactCorrection, CustomerRecord};
 use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{Command, ExtendedCommand, Order, OrderId, levels};
+use marquee_ledger::{Command, Order, OrderId, levels};
 
 use super::staff::SELLER;
 use super::world::World;
@@ -38,10 +38,7 @@ fn random_sequences_keep_contact_details_until_their_erasure() {
 fn run_sequence(seed: u64) -> usize {
     let mut world = World::new(seed, [levels::CUSTOMERS, levels::CONTACT_DETAILS][seed as usize % 2], true);
     let events = vec![(world.terms.event, SELLER)];
-    world
-        .ledger
-        .apply_extended(None, &ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: SELLER, events })
-        .unwrap();
+    world.ledger.submit(None, &Command::RecordSellers { venue: VENUE, venue_owner: SELLER, events }).unwrap();
     let mut expected = Expected::new();
     world.seize_allotment();
     for step in 0..40 {
@@ -74,7 +71,7 @@ impl World {
         let correction =
             ContactCorrection::new(order.id.partition(), records, order.buyer.email.clone(), input);
         let is_allowed = fields[0] != Some("Two\nlines") && order.buyer != Buyer::default();
-        assert_eq!(self.submit(ExtendedCommand::CorrectContact(Box::new(correction))).is_ok(), is_allowed);
+        assert_eq!(self.submit(Command::CorrectContact(Box::new(correction))).is_ok(), is_allowed);
         if is_allowed {
             let first = self.purchases[index].first_order;
             // The corrected chains of one person share a customer.

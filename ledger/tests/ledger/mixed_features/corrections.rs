@@ -6,7 +6,7 @@ use marquee_ledger::exchange::ExchangeRequest;
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::pricing::LineKind;
-use marquee_ledger::{Command, ExtendedCommand, OrderId};
+use marquee_ledger::{Command, OrderId};
 
 use super::books::OrderBooks;
 use super::counter::BRANCH_TILL;
@@ -72,7 +72,7 @@ impl World {
         let owed = self.owed();
         let command =
             RefundCommand::Lines { order, lines, amount, reason: String::new(), by: Some(ORGANIZER) };
-        let outcome = self.submit(ExtendedCommand::Refund(Box::new(command))).ok()?;
+        let outcome = self.submit(Command::Refund(Box::new(command))).ok()?;
         self.check_quote(preview.unwrap().quote.amount, &outcome, owed);
         let has_ended = before[line].is_sold && !self.is_line_sold(order, line);
         self.reached.insert(if has_ended { "ExtraEnded" } else { "LineLowered" });
@@ -104,7 +104,7 @@ impl World {
         let before = self.books.orders[&id].clone();
         let reversal = PaymentReversal::new(id, Some(amount), String::new(), ORGANIZER);
         let is_recorded = (1..=transferred_in).contains(&amount);
-        if self.submit(ExtendedCommand::ReversePayment(Box::new(reversal))).is_err() {
+        if self.submit(Command::ReversePayment(Box::new(reversal))).is_err() {
             let is_spent = transferred_out > 0
                 || collected < 0
                 || before.balances.forfeited > 0
@@ -140,7 +140,7 @@ impl World {
         let id = self.counters.tills[till].id;
         let settlement =
             TillSettlement::new(id, order, amount, tender, "Ada".to_owned(), ClerkPermissions::ALL);
-        self.submit(ExtendedCommand::SettleAtTill(Box::new(settlement))).ok()?;
+        self.submit(Command::SettleAtTill(Box::new(settlement))).ok()?;
         self.check(amount == possible && till != BRANCH_TILL, Invariant::RefusalChangesNothing, index);
         self.purchases[index].collected += amount;
         let contents = &mut self.counters.tills[till];

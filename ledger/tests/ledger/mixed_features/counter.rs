@@ -15,9 +15,7 @@ use marquee_ledger::office::till::{
 };
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::pricing::OrderLine;
-use marquee_ledger::{
-    AllotmentId, Command, Currency, ExtendedCommand, OfficeId, OrderId, Outcome, TillId, levels,
-};
+use marquee_ledger::{AllotmentId, Command, Currency, OfficeId, OrderId, Outcome, TillId, levels};
 
 use super::coverage::Seeds;
 use super::oracle::{Identifier, Invariant};
@@ -264,7 +262,7 @@ impl World {
         let consignment = self.ledger.read(|reader| reader.consignment(branch, allotment)).unwrap().unwrap();
         let next = first + entries.len() as u32;
         let sales = RecoveredSales::new(branch, "Kiosk", &consignment, first, entries);
-        let result = self.submit(ExtendedCommand::RecoverBranchSales(Box::new(sales)));
+        let result = self.submit(Command::RecoverBranchSales(Box::new(sales)));
         assert_eq!(result, Ok(OfficeOutcome::Reported(next).into()), "{}", self.trace());
         self.counters.reported = self.counters.reported.max(next);
         self.counters.is_reclaimed = self.counters.is_seized;
@@ -493,8 +491,7 @@ impl World {
         let Counters { branch, allotment, .. } = self.counters;
         let held = self.ledger.read(|reader| reader.consignment(branch, allotment)).unwrap().unwrap();
         let open = self.ledger.read(|reader| reader.open_card_sales(branch, &held)).unwrap();
-        self.submit(ExtendedCommand::ReportOpenCards { branch, allotment, open, decided: held.orders })
-            .unwrap();
+        self.submit(Command::ReportOpenCards { branch, allotment, open, decided: held.orders }).unwrap();
     }
 
     fn new_scan(&mut self, purchase: usize, ticket: usize) -> Scan {

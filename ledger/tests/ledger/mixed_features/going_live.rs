@@ -2,7 +2,7 @@
 
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::sandbox::{RemovalStep, SandboxSales};
-use marquee_ledger::{Command, ExtendedCommand, Level, Order, OrderId};
+use marquee_ledger::{Command, Level, Order, OrderId};
 
 use super::coverage::Seeds;
 use super::transactions::{run_sequence, run_sequence_with};
@@ -19,7 +19,7 @@ fn plan(ledger: &TestLedger) -> (Vec<RemovalStep>, SandboxSales) {
 
 fn remove(ledger: &mut TestLedger, steps_max: usize) {
     for step in plan(ledger).0.into_iter().take(steps_max) {
-        ledger.apply_extended(None, &ExtendedCommand::RemoveSandboxSales(step)).unwrap();
+        ledger.submit(None, &Command::RemoveSandboxSales(step)).unwrap();
     }
 }
 

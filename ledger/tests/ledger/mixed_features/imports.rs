@@ -10,7 +10,7 @@ use marquee_ledger::exchange::Replacement;
 use marquee_ledger::imported_orders::{ImportedOrder, ImportedTicket, RowVerdict};
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::pricing::Pricing;
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, OrderId, TicketId};
+use marquee_ledger::{Command, OrderId, Outcome, TicketId};
 
 use super::coverage::Seeds;
 use super::online::ORGANIZER;
@@ -105,12 +105,10 @@ impl World {
             self.purchases[index].consent = None;
         }
         self.purchases[index].is_import_undone = true;
-        let result = self.apply_extended(
-            Intent::Ordinary,
-            ExtendedCommand::UndoImport { import: import_key(index), by: ORGANIZER },
-        );
+        let result = self
+            .submit_as(Intent::Ordinary, Command::UndoImport { import: import_key(index), by: ORGANIZER });
         let after = &self.purchases[index];
-        let is_right = matches!(&result, Ok(ExtendedOutcome::ImportUndone(record)) if record.kept_orders == u64::from(is_touched))
+        let is_right = matches!(&result, Ok(Outcome::ImportUndone(record)) if record.kept_orders == u64::from(is_touched))
             && self.owed() == owed
             && self.ticket_by_barcode(index, purchase.seats[0]).is_some() == is_touched
             && if is_touched {
@@ -147,10 +145,9 @@ impl World {
     fn import(&mut self, index: usize, exported: ImportedOrder, expected: Vec<RowVerdict>) {
         let (batch, expected, owed) = (batch(index, vec![exported]), vec![expected], self.owed());
         let preview = self.ledger.read(|reader| reader.preview_import(&batch.orders)).unwrap();
-        let result = self.apply_extended(Intent::Ordinary, ExtendedCommand::ImportOrders(batch));
-        let is_right = preview == expected
-            && result == Ok(ExtendedOutcome::OrdersImported(preview))
-            && self.owed() == owed;
+        let result = self.submit_as(Intent::Ordinary, Command::ImportOrders(batch));
+        let is_right =
+            preview == expected && result == Ok(Outcome::OrdersImported(preview)) && self.owed() == owed;
         self.require(is_right, Invariant::ImportFollowsExport, &(result, expected));
     }
 

@@ -2,7 +2,7 @@
 //! level 15.
 
 use marquee_ledger::lost_payments::{PaymentRecovery, PurchaseHistory, RecoveryCommand};
-use marquee_ledger::{ExtendedCommand, Money, Order, OrderId};
+use marquee_ledger::{Command, Money, Order, OrderId};
 
 use super::gateway::{GatewayItem, ItemKind, Stage};
 use super::policy::Agreed;
@@ -142,6 +142,6 @@ impl World {
     }
 
     fn recover(&mut self, command: RecoveryCommand) -> Option<()> {
-        self.submit(ExtendedCommand::Recovery(Box::new(command))).ok().map(drop)
+        self.submit(Command::Recovery(Box::new(command))).ok().map(drop)
     }
 }

@@ -10,7 +10,7 @@ use marquee_ledger::exchange::Replacement;
 use marquee_ledger::lost_payments::{GatewayRefund, PurchaseHistory, RecoveryCommand};
 use marquee_ledger::order::{GatewayRefundState, RefundStatus, TicketStatus};
 use marquee_ledger::pricing::OrderLine;
-use marquee_ledger::{Command, ExtendedCommand, Order, OrderId};
+use marquee_ledger::{Command, Order, OrderId};
 
 use super::books::OrderBooks;
 use super::cancellations::Cancellations;
@@ -159,8 +159,8 @@ impl World {
         }
     }
 
-    pub(super) fn lost_refunds_in_extended(&self, command: &ExtendedCommand) -> LostRefunds {
-        if let ExtendedCommand::Recovery(command) = command
+    pub(super) fn lost_refunds_in_recovery(&self, command: &Command) -> LostRefunds {
+        if let Command::Recovery(command) = command
             && let RecoveryCommand::Refunds { order, refunds, history, .. } = &**command
         {
             let booked = |id| self.books.orders.get(&id).filter(|books| books.was_booked());

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use marquee_ledger::basket::PlacedBasket;
 use marquee_ledger::command::OrderRequest;
 use marquee_ledger::packages::{PackageAction, PackageRefusal, Renewal, RenewalStatus};
-use marquee_ledger::{Command, ExtendedCommand, HoldId, Level, OrderId, Refusal, levels};
+use marquee_ledger::{Command, HoldId, Level, OrderId, Refusal, levels};
 
 use super::coverage::Seeds;
 use super::transactions::final_level;
@@ -335,7 +335,7 @@ impl Model {
         let set = &mut self.sets[index];
         let first = set.placed.as_ref()?.first_order;
         let order = self.rng.choice(&set.lines)?.order?;
-        self.shop.apply_extended(&ExtendedCommand::Refund(Box::new(remaining(order)))).unwrap();
+        self.shop.submit(&Command::Refund(Box::new(remaining(order)))).unwrap();
         set.refunded += set.lines.iter().filter(|line| line.has_seat).map(|line| line.share).sum::<i64>();
         set.set_seats(false);
         for known in &mut self.subscribers {

@@ -10,7 +10,7 @@ use marquee_ledger::exchange::Replacement;
 use marquee_ledger::history::Actor;
 use marquee_ledger::order::{GatewayRefundState, RefundStatus, TicketStatus};
 use marquee_ledger::pricing::{LineKind, LineRefund};
-use marquee_ledger::{Command, ExtendedCommand, Order, OrderId};
+use marquee_ledger::{Command, Order, OrderId};
 
 use super::abandoned_exchanges::AbandonedRefunds;
 use super::books::{Books, LineBooks, OpenBalances, OrderBooks};
@@ -140,8 +140,8 @@ impl Intent {
         }
     }
 
-    pub(super) fn of_extended(command: &ExtendedCommand) -> Self {
-        if let ExtendedCommand::Refund(command) = command {
+    pub(super) fn of_refund_or_recovery(command: &Command) -> Self {
+        if let Command::Refund(command) = command {
             match **command {
                 RefundCommand::Cancel { refund, .. } => Self::CancelsWithRefund(refund),
                 RefundCommand::Reduce { order, ref tickets, amount, .. } => {
@@ -154,9 +154,9 @@ impl Intent {
                     panic!("only the model of baskets cancels whole purchases")
                 }
             }
-        } else if matches!(command, ExtendedCommand::Recovery(_)) {
+        } else if matches!(command, Command::Recovery(_)) {
             Self::Recovers
-        } else if matches!(command, ExtendedCommand::Discarded(_)) {
+        } else if matches!(command, Command::Discarded(_)) {
             Self::Adopts
         } else {
             Self::Ordinary

@@ -16,7 +16,7 @@ use marquee_ledger::read::Reader;
 use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::waitlist::WaitlistCommand;
-use marquee_ledger::{Command, ExtendedCommand, ExtendedRefusal, Money, OrderId};
+use marquee_ledger::{Command, Money, OrderId, Refusal};
 use redb::Savepoint;
 
 use super::books::{Books, OpenBalances, OrderBooks, journal_rows};
@@ -175,7 +175,7 @@ impl World {
             for change in
                 self.ledger.read(|restored| archive.changes_missing_from(restored, performance)).unwrap()
             {
-                self.submit(ExtendedCommand::Discarded(DiscardedCommand::Record(Box::new(change)))).unwrap();
+                self.submit(Command::Discarded(DiscardedCommand::Record(Box::new(change)))).unwrap();
             }
         }
         let (mut refused, mut changes) =
@@ -184,7 +184,7 @@ impl World {
         self.rng.shuffle(&mut changes);
         let last_row = self.books.last_row;
         for change in &changes {
-            let mut result = self.submit(ExtendedCommand::Discarded(DiscardedCommand::Adopt(change.id)));
+            let mut result = self.submit(Command::Discarded(DiscardedCommand::Adopt(change.id)));
             if result.is_err() {
                 self.require(
                     self.lacks_seat(&discarded, &change.orders),
@@ -192,13 +192,12 @@ impl World {
                     &result,
                 );
                 let partners = changes.iter().map(|partner| partner.id).collect();
-                result =
-                    self.submit(ExtendedCommand::Discarded(DiscardedCommand::AdoptWith(change.id, partners)));
+                result = self.submit(Command::Discarded(DiscardedCommand::AdoptWith(change.id, partners)));
                 self.reached.extend(result.is_ok().then_some("AdoptedWithPartner"));
             }
             if let Err(refusal) = result {
                 let all: Vec<_> = changes.iter().flat_map(|change| change.orders.clone()).collect();
-                let is_taken = refusal == ExtendedRefusal::Discarded(DiscardedRefusal::SeatUnavailable)
+                let is_taken = refusal == Refusal::Discarded(DiscardedRefusal::SeatUnavailable)
                     && self.lacks_seat(&discarded, &all);
                 self.require(is_taken, Invariant::AdoptionRestoresPurchase, &refusal);
                 refused.extend_from_slice(&change.orders);

@@ -7,7 +7,7 @@ use marquee_ledger::commerce::{
 };
 use marquee_ledger::debts::DebtAction;
 use marquee_ledger::order::GatewayRefundState;
-use marquee_ledger::{Command, ExtendedCommand, Money, OrderId, OrganizationId, Outcome, TicketId};
+use marquee_ledger::{Command, Money, OrderId, OrganizationId, Outcome, TicketId};
 
 use super::online::ORGANIZER;
 use super::oracle::Invariant;
@@ -62,7 +62,7 @@ impl World {
         } else {
             let reversal =
                 StatementCommand::reverse(VENUE, SELLER, Initiator::System, reference.clone(), START_MS);
-            (ExtendedCommand::Statement(Box::new(reversal)), 0, "StatementReversed")
+            (Command::Statement(Box::new(reversal)), 0, "StatementReversed")
         };
         self.submit(command).ok()?;
         self.books.statements.insert(reference, amount);
@@ -117,18 +117,18 @@ impl World {
         );
     }
 
-    fn payout(&self, reference: &str, amount: i64) -> ExtendedCommand {
+    fn payout(&self, reference: &str, amount: i64) -> Command {
         let item = |kind, amount| StatementItem::new(kind, Money { amount, currency: self.terms.currency });
         let items = vec![item(StatementItemKind::GatewayFee, 30), item(StatementItemKind::Payout, amount)];
         let command =
             StatementCommand::record(VENUE, SELLER, Initiator::System, reference.to_owned(), START_MS, items);
-        ExtendedCommand::Statement(Box::new(command))
+        Command::Statement(Box::new(command))
     }
 }
 
 /// The value date may lie in a closed period.
-pub(super) fn bank_payment(order: OrderId, amount: i64) -> ExtendedCommand {
-    ExtendedCommand::RecordPayment(Box::new(BankPayment::new(
+pub(super) fn bank_payment(order: OrderId, amount: i64) -> Command {
+    Command::RecordPayment(Box::new(BankPayment::new(
         order,
         Some(amount),
         START_MS,
@@ -137,7 +137,7 @@ pub(super) fn bank_payment(order: OrderId, amount: i64) -> ExtendedCommand {
     )))
 }
 
-fn cancel(ticket: TicketId, refund: i64) -> ExtendedCommand {
+fn cancel(ticket: TicketId, refund: i64) -> Command {
     let cancellation = Cancellation {
         order: ticket.order(),
         tickets: vec![ticket],
@@ -146,16 +146,10 @@ fn cancel(ticket: TicketId, refund: i64) -> ExtendedCommand {
         by: Some(ORGANIZER),
         frees_used_seats: false,
     };
-    ExtendedCommand::Refund(Box::new(RefundCommand::Cancel { cancellation, refund }))
+    Command::Refund(Box::new(RefundCommand::Cancel { cancellation, refund }))
 }
 
-fn reduce(ticket: TicketId, amount: Option<i64>) -> ExtendedCommand {
+fn reduce(ticket: TicketId, amount: Option<i64>) -> Command {
     let (order, tickets, by) = (ticket.order(), vec![ticket], Some(ORGANIZER));
-    ExtendedCommand::Refund(Box::new(RefundCommand::Reduce {
-        order,
-        tickets,
-        amount,
-        reason: String::new(),
-        by,
-    }))
+    Command::Refund(Box::new(RefundCommand::Reduce { order, tickets, amount, reason: String::new(), by }))
 }

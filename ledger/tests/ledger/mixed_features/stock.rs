@@ -3,7 +3,7 @@
 use marquee_ledger::command::{Holder, PricedSeat};
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::pricing::{LineKind, OrderLine, Pricing, QuantityLimits};
-use marquee_ledger::{ExtendedCommand, Hold, record};
+use marquee_ledger::{Command, Hold, record};
 use redb::{ReadableTable, TableDefinition};
 
 use super::checkout::TIER_DISCOUNT;
@@ -67,7 +67,7 @@ fn run_sequence(seed: u64) -> World {
     world.seize_allotment();
     limits.set_tier("Tier", Some(QUANTITY));
     limits.set_add_on("park", Some(QUANTITY));
-    world.submit(ExtendedCommand::LimitQuantities { performance: PERFORMANCE, limits }).unwrap();
+    world.submit(Command::LimitQuantities { performance: PERFORMANCE, limits }).unwrap();
     world.shop.has_limited_tier = true;
     let recovery = if seed % 4 == 1 { RECOVERY_ACTIONS } else { &[] };
     let mut before = Recount::default();

@@ -11,7 +11,7 @@ use marquee_ledger::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{Operation, RequestedSeats, Sale, Tender, TillTransaction};
 use marquee_ledger::order::{Buyer, PaymentStatus};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, Order, OrderId};
+use marquee_ledger::{AccountId, Command, Order, OrderId, Refusal};
 
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
@@ -168,7 +168,7 @@ impl Model {
             clerk,
             ClerkPermissions::ALL,
         );
-        let result = self.till.0.apply_extended(&ExtendedCommand::SettleAtTill(Box::new(settlement)));
+        let result = self.till.0.submit(&Command::SettleAtTill(Box::new(settlement)));
         assert_eq!(result.is_ok(), amount > 0, "{result:?}");
         invoice.receivable -= amount;
         invoice.held += amount;
@@ -192,10 +192,10 @@ impl Model {
 
         let entered = self.rng.choice([None, None, Some(400), Some(max + 1)])?;
         let reversal = PaymentReversal::new(order, entered, String::new(), STAFF);
-        let result = self.till.0.apply_extended(&ExtendedCommand::ReversePayment(Box::new(reversal)));
+        let result = self.till.0.submit(&Command::ReversePayment(Box::new(reversal)));
         let mut amount = entered.unwrap_or(max);
         if !(1..=max).contains(&amount) {
-            assert_eq!(result, Err(ExtendedRefusal::InvalidReversal(max)), "{:?}", self.invoices);
+            assert_eq!(result, Err(Refusal::InvalidReversal(max)), "{:?}", self.invoices);
             return None;
         }
         result.unwrap();

@@ -16,10 +16,7 @@ use marquee_ledger::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
 use marquee_ledger::pricing::{LineKind, LineRefund, OrderLine};
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{
-    BookingNumber, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Level, OrderId, Outcome,
-    Refusal, levels, lost_payments,
-};
+use marquee_ledger::{BookingNumber, Command, Level, OrderId, Outcome, Refusal, levels, lost_payments};
 
 use super::bookkeeping::Records;
 use super::books::Books;
@@ -419,39 +416,17 @@ impl World {
             return self.ledger.apply_command(command);
         }
         let campaign = Box::new(Campaign::new(["newsletter", "", "spring", "", "banner"]).unwrap());
-        match self
-            .ledger
-            .apply_extended(None, &ExtendedCommand::WithCampaign { command: Box::new(command), campaign })
-        {
-            Ok(ExtendedOutcome::Base(outcome)) => Ok(outcome),
-            Err(ExtendedRefusal::Base(refusal)) => Err(refusal),
-            other => panic!("{other:?}"),
-        }
+        self.ledger.submit(None, &Command::WithCampaign { command: Box::new(command), campaign })
     }
 
-    /// Like [`try_apply`](Self::try_apply), for an extended command.
-    pub(super) fn submit(&mut self, command: ExtendedCommand) -> Result<Outcome, ExtendedRefusal> {
-        self.submit_as(Intent::of_extended(&command), command)
+    /// Like [`try_apply`](Self::try_apply), with the intent that the command implies.
+    pub(super) fn submit(&mut self, command: Command) -> Result<Outcome, Refusal> {
+        self.submit_as(Intent::of_refund_or_recovery(&command), command)
     }
 
-    pub(super) fn submit_as(
-        &mut self,
-        intent: Intent,
-        command: ExtendedCommand,
-    ) -> Result<Outcome, ExtendedRefusal> {
-        let ExtendedOutcome::Base(outcome) = self.apply_extended(intent, command)? else {
-            panic!("{}", self.trace())
-        };
-        Ok(outcome)
-    }
-
-    pub(super) fn apply_extended(
-        &mut self,
-        intent: Intent,
-        command: ExtendedCommand,
-    ) -> Result<ExtendedOutcome, ExtendedRefusal> {
-        let result = self.ledger.apply_extended(None, &command);
-        self.recovery.submitted = self.lost_refunds_in_extended(&command);
+    pub(super) fn submit_as(&mut self, intent: Intent, command: Command) -> Result<Outcome, Refusal> {
+        let result = self.ledger.submit(None, &command);
+        self.recovery.submitted = self.lost_refunds_in_recovery(&command);
         let intent = if result.is_ok() { intent } else { Intent::Refused };
         self.log.push(Box::new((command, result.clone())));
         self.check_changes(!self.recovery.are_sales_paused && !self.is_cancelled, intent);

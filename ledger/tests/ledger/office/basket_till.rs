@@ -16,10 +16,7 @@ use marquee_ledger::office::till::{
 use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{PackageAction, PackageCommand, PackageDefinition, PackageKind, PackagePrice};
-use marquee_ledger::{
-    Command, EventId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OrderId, PackageId, PerformanceId,
-    Refusal, TillId, levels,
-};
+use marquee_ledger::{Command, EventId, OrderId, Outcome, PackageId, PerformanceId, Refusal, TillId, levels};
 
 use crate::baskets::{Shop, performance, terms};
 use crate::fixture::VENUE;
@@ -94,12 +91,10 @@ impl BasketTill {
             ),
         ] {
             let product = Box::new(CardProduct::new("Card".to_owned(), currency, kind));
-            till.0.apply_extended(&ExtendedCommand::OfferCards { performance, product }).unwrap();
+            till.0.submit(&Command::OfferCards { performance, product }).unwrap();
             events.push((EventId::for_card_product(performance), SELLER));
         }
-        till.0
-            .apply_extended(&ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: SELLER, events })
-            .unwrap();
+        till.0.submit(&Command::RecordSellers { venue: VENUE, venue_owner: SELLER, events }).unwrap();
         till.change_package(PackageAction::Save { seller: SELLER, definition: series_definition() });
         till.ring(Operation::OpenWithRounding(currency, 1_000, CASH_INCREMENT)).unwrap();
         till
@@ -112,9 +107,7 @@ impl BasketTill {
     }
 
     pub(crate) fn change_package(&mut self, action: PackageAction) {
-        self.0
-            .apply_extended(&ExtendedCommand::Package(Box::new(PackageCommand::new(SERIES, action))))
-            .unwrap();
+        self.0.submit(&Command::Package(Box::new(PackageCommand::new(SERIES, action)))).unwrap();
     }
 
     pub(crate) fn sell(
@@ -122,14 +115,14 @@ impl BasketTill {
         items: Vec<BasketItem>,
         cards: &[&str],
         tender: Tender,
-    ) -> Result<Slip, ExtendedRefusal> {
+    ) -> Result<Slip, Refusal> {
         let sale =
             BasketSale { items, cards: cards.iter().copied().map(code).collect(), ..BasketSale::default() };
         self.trade(BasketTrade::Sale(sale), tender)
     }
 
     /// Activates the preprinted cards `GIFT`, with 25.00, and `PASS`.
-    pub(crate) fn sell_cards(&mut self, tender: Tender) -> Result<Slip, ExtendedRefusal> {
+    pub(crate) fn sell_cards(&mut self, tender: Tender) -> Result<Slip, Refusal> {
         let gift = BasketItem::Card(GIFT_CARD, Some(2_500), Some(code("GIFT")));
         self.sell(vec![gift, BasketItem::Card(PASS, None, Some(code("PASS")))], &[], tender)
     }
@@ -142,7 +135,7 @@ impl BasketTill {
         number: u32,
         cards: &[&str],
         tender: Tender,
-    ) -> Result<Slip, ExtendedRefusal> {
+    ) -> Result<Slip, Refusal> {
         let sale = Sale {
             performance: performance(index),
             places: RequestedSeats::Free(seat(number)),
@@ -156,11 +149,11 @@ impl BasketTill {
             return self.trade(BasketTrade::Exchange(Box::new(sale), whole(order), cards), tender);
         }
         let trade = TillTransaction { sale: Some(sale), back: Some(whole(order)), tender, expected: None };
-        self.ring(Operation::Exchange(Box::new(trade))).map_err(ExtendedRefusal::Base)?;
+        self.ring(Operation::Exchange(Box::new(trade)))?;
         Ok(self.check_slip(self.state().receipts))
     }
 
-    pub(crate) fn void(&mut self, sale: &Slip) -> Result<Slip, ExtendedRefusal> {
+    pub(crate) fn void(&mut self, sale: &Slip) -> Result<Slip, Refusal> {
         let void = BasketTrade::Void {
             receipt: sale.receipt,
             reason: "Mistake".to_owned(),
@@ -169,15 +162,15 @@ impl BasketTill {
         self.trade(void, CASH)
     }
 
-    pub(crate) fn trade(&mut self, trade: BasketTrade, tender: Tender) -> Result<Slip, ExtendedRefusal> {
+    pub(crate) fn trade(&mut self, trade: BasketTrade, tender: Tender) -> Result<Slip, Refusal> {
         let before = self.state();
         let mut request = TillBasket::new(till_id(), trade, tender, Secret(7), "Kim".to_owned());
         request.is_quote = true;
-        let quote = self.0.0.apply_extended(None, &ExtendedCommand::TradeAtTill(Box::new(request.clone())));
+        let quote = self.0.0.submit(None, &Command::TradeAtTill(Box::new(request.clone())));
         assert_eq!(self.state(), before);
         request.is_quote = false;
-        self.0.apply_extended(&ExtendedCommand::TradeAtTill(Box::new(request)))?;
-        let Ok(ExtendedOutcome::TillQuote(quote)) = quote else { panic!("{quote:?}") };
+        self.0.submit(&Command::TradeAtTill(Box::new(request)))?;
+        let Ok(Outcome::TillQuote(quote)) = quote else { panic!("{quote:?}") };
         let slip = self.check_slip(before.receipts + 1);
         assert_eq!((quote.amount, quote.cards), (slip.amount, slip.by_cards));
         Ok(slip)

@@ -12,7 +12,7 @@ use marquee_ledger::packages::{PackageAction, PackageKind, PackageRefusal, Renew
 use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_ledger::promo_codes::{PromoAction, PromoCode, PromoCommand, PromoRefusal};
 use marquee_ledger::rules::Prohibition;
-use marquee_ledger::{Command, ExtendedRefusal, Refusal, VenueId};
+use marquee_ledger::{Command, Refusal, VenueId};
 
 use super::basket_till::{BasketTill, CASH, SERIES, seat, series_definition, tickets, till_id, whole};
 use crate::baskets::{performance, terms};
@@ -23,7 +23,7 @@ use crate::gift_cards::SELLER;
 fn a_basket_has_one_fee_and_one_rounding_and_its_dates_return_separately() {
     let mut till = BasketTill::open();
     let short = till.sell(tickets(&[0, 1, 2], 0), &[], Tender::Cash { given: Some(6_600) });
-    assert_eq!(short, Err(ExtendedRefusal::Base(Refusal::Office(OfficeRefusal::OtherAmount { due: 6_600 }))));
+    assert_eq!(short, Err(Refusal::Office(OfficeRefusal::OtherAmount { due: 6_600 })));
     let sale = till.sell(tickets(&[0, 1, 2], 0), &[], CASH).unwrap();
     assert_eq!((sale.amount, till.session().rounding), (6_600, 15));
 
@@ -32,7 +32,7 @@ fn a_basket_has_one_fee_and_one_rounding_and_its_dates_return_separately() {
     assert_eq!(till.0.order(sale.orders[0]).status, OrderStatus::Booked);
     assert_eq!(till.void(&sale).unwrap().amount, -4_600);
     assert_eq!((till.session().cash, till.session().rounding), (0, 0));
-    assert_eq!(till.void(&sale), Err(ExtendedRefusal::Base(Refusal::NotBooked)));
+    assert_eq!(till.void(&sale), Err(Refusal::NotBooked));
 }
 
 #[test]
@@ -40,8 +40,8 @@ fn a_rejected_basket_sells_nothing() {
     let mut till = BasketTill::open();
     till.sell(tickets(&[2], 0), &[], CASH).unwrap();
     let taken = till.sell(tickets(&[0, 2], 0), &[], CASH);
-    assert!(matches!(taken, Err(ExtendedRefusal::Base(Refusal::SeatsTaken { .. }))), "{taken:?}");
-    let twice = ExtendedRefusal::Basket(BasketRefusal::SoldSeparately(performance(0)));
+    assert!(matches!(taken, Err(Refusal::SeatsTaken { .. })), "{taken:?}");
+    let twice = Refusal::Basket(BasketRefusal::SoldSeparately(performance(0)));
     assert_eq!(till.sell(tickets(&[0, 0], 0), &[], CASH), Err(twice));
     assert_eq!(till.sell(tickets(&[0], 0), &[], CASH).unwrap().receipt, 3);
 }
@@ -98,7 +98,7 @@ fn a_promo_code_must_apply_to_one_of_the_events() {
         let options = HoldOptions { promo_code: "half".to_owned(), ..HoldOptions::default() };
         BasketItem::Tickets(performance(index), RequestedSeats::Free(seat(0)), options.boxed())
     };
-    let unknown = ExtendedRefusal::Base(Refusal::Promo(PromoRefusal::Unknown));
+    let unknown = Refusal::Promo(PromoRefusal::Unknown);
     assert_eq!(till.sell(vec![with_code(0), with_code(1)], &[], CASH), Err(unknown));
     assert_eq!(till.sell(vec![with_code(0), with_code(2)], &[], CASH).unwrap().amount, 2_600);
 }
@@ -106,7 +106,7 @@ fn a_promo_code_must_apply_to_one_of_the_events() {
 #[test]
 fn preprinted_cards_pay_once_they_are_paid_for_and_get_their_parts_back() {
     let mut till = BasketTill::open();
-    let refused = |reason| Err(ExtendedRefusal::Card { index: 0, reason });
+    let refused = |reason| Err(Refusal::Card { index: 0, reason });
     assert_eq!(till.sell_cards(Tender::Free { reason: String::new() }), refused(CardRefusal::NotApplicable));
     let cards = till.sell_cards(Tender::Card).unwrap();
     assert_eq!(till.sell_cards(CASH), refused(CardRefusal::CodeTaken));
@@ -120,7 +120,7 @@ fn preprinted_cards_pay_once_they_are_paid_for_and_get_their_parts_back() {
     assert_eq!((visits.amount, visits.by_cards, till.card("PASS").visits_left()), (0, 1_700, Some(8)));
     let mixed = till.sell(tickets(&[2], 1), &["GIFT"], CASH).unwrap();
     assert_eq!((mixed.amount, mixed.by_cards), (600, 2_400));
-    assert_eq!(till.void(&cards), Err(ExtendedRefusal::Base(Prohibition::TicketUsed.into())));
+    assert_eq!(till.void(&cards), Err(Prohibition::TicketUsed.into()));
 
     let back = till.take_back(mixed.orders[0]).unwrap();
     assert_eq!((back.amount, back.by_cards), (-600, -2_400));
@@ -138,7 +138,7 @@ fn a_gift_card_pays_for_an_exchange_alone_or_with_any_tender() {
     let mut till = BasketTill::open();
     till.sell_cards(CASH).unwrap();
     let old = till.sell(tickets(&[0], 0), &[], CASH).unwrap().orders[0];
-    let refused = Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::NotApplicable });
+    let refused = Err(Refusal::Card { index: 0, reason: CardRefusal::NotApplicable });
     assert_eq!(till.exchange(old, 2, 0, &["PASS"], CASH), refused);
     assert_eq!(till.exchange(old, 3, 0, &["GIFT"], CASH), refused);
     let alone = till.exchange(old, 2, 0, &["GIFT"], CASH).unwrap();
@@ -174,7 +174,7 @@ fn an_exchange_moves_a_visit_within_the_limit_and_pays_nothing_out() {
     let mut visit = |index, number| till.sell(tickets(&[index], number), &["PASS"], CASH).unwrap().orders[0];
     let full: Vec<_> = (0..5).map(|number| visit(2, number)).collect();
     let other = visit(0, 0);
-    let limit = ExtendedRefusal::Base(Refusal::TicketLimit { limit: 5 });
+    let limit = Refusal::TicketLimit { limit: 5 };
     assert_eq!(till.exchange(other, 2, 5, &[], CASH), Err(limit));
     let free = till.exchange(full[0], 3, 0, &[], CASH).unwrap();
     let dearer = till.exchange(other, 2, 5, &[], CASH).unwrap();
@@ -190,7 +190,7 @@ fn credit_replaces_the_money_of_a_confirmed_payment() {
     let mut till = BasketTill::open();
     let sale = till.sell(tickets(&[0, 2], 0), &[], Tender::Card).unwrap();
     let credit = BasketTrade::Credit(whole(sale.orders[1]));
-    let open = ExtendedRefusal::Base(Refusal::Office(OfficeRefusal::CardsOpen));
+    let open = Refusal::Office(OfficeRefusal::CardsOpen);
     assert_eq!(till.trade(credit.clone(), CASH), Err(open));
     till.approve_all();
     let slip = till.trade(credit, CASH).unwrap();
@@ -215,7 +215,7 @@ fn a_choice_sells_only_as_a_complete_set() {
             dates.iter().map(|index| (performance(*index), seat(0))).collect(),
         )]
     };
-    assert_eq!(till.sell(set(&[0]), &[], CASH), Err(ExtendedRefusal::Package(PackageRefusal::Incomplete)));
+    assert_eq!(till.sell(set(&[0]), &[], CASH), Err(Refusal::Package(PackageRefusal::Incomplete)));
     assert_eq!(till.sell(set(&[0, 2]), &[], CASH).unwrap().amount, 3_300);
 }
 
@@ -236,5 +236,5 @@ fn a_void_reopens_a_renewal_and_other_seats_release_the_kept_ones() {
     let moved = till.sell(renew(5), &[], CASH).unwrap();
     assert_eq!(till.0.order(moved.orders[1]).buyer.email, guest_buyer("ann").email);
     till.sell(tickets(&[0, 2], 4), &[], CASH).unwrap();
-    assert_eq!(till.sell(renew(6), &[], CASH), Err(ExtendedRefusal::Package(PackageRefusal::RenewalClosed)));
+    assert_eq!(till.sell(renew(6), &[], CASH), Err(Refusal::Package(PackageRefusal::RenewalClosed)));
 }

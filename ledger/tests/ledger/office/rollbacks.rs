@@ -3,9 +3,7 @@
 use marquee_ledger::office::OfficeOutcome;
 use marquee_ledger::office::allotment::{RecoveredSales, SalesLogEntry};
 use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{
-    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, OfficeId, Refusal, levels,
-};
+use marquee_ledger::{Command, OfficeId, Outcome, Refusal, levels};
 
 use super::script::{ScriptRunner, continue_script, run_script};
 use crate::fixture::{FirstLevel, VENUE, secret_for};
@@ -87,16 +85,16 @@ fn surviving_log(script: &str) -> Vec<SalesLogEntry> {
         .unwrap()
 }
 
-fn recover(house: &mut ScriptRunner, first: u32, entries: &[SalesLogEntry]) -> ExtendedResult {
+fn recover(house: &mut ScriptRunner, first: u32, entries: &[SalesLogEntry]) -> Result<Outcome, Refusal> {
     let consignment =
         house.away.read(|ledger| ledger.consignment(house.branch, house.allotments[0])).unwrap().unwrap();
     let sales = RecoveredSales::new(house.branch, "Kiosk", &consignment, first, entries.to_vec());
     house.venue.level = levels::BRANCH_RECOVERY;
-    house.venue.apply_extended(None, &ExtendedCommand::RecoverBranchSales(Box::new(sales)))
+    house.venue.submit(None, &Command::RecoverBranchSales(Box::new(sales)))
 }
 
-fn next_entry(number: u32) -> ExtendedOutcome {
-    ExtendedOutcome::Base(OfficeOutcome::Reported(number).into())
+fn next_entry(number: u32) -> Outcome {
+    OfficeOutcome::Reported(number).into()
 }
 
 #[test]
@@ -130,6 +128,6 @@ fn recovered_sale_is_rejected_if_another_sale_has_its_order_id() {
     sale.secret = secret_for("survivor");
     let mut house =
         continue_script(run_script("....", BEFORE_BACKUP), "branch resell 2 \n report 0 => has 2");
-    assert_eq!(recover(&mut house, 0, &log), Err(ExtendedRefusal::Base(Refusal::AlreadyExists)));
+    assert_eq!(recover(&mut house, 0, &log), Err(Refusal::AlreadyExists));
     continue_script(house, "seats => BxBx");
 }

@@ -3,7 +3,7 @@
 use marquee_ledger::answers::{AnswerCorrection, MAX_ANSWER_CHANGES};
 use marquee_ledger::checkout::{Checkout, MAX_ANSWER_CHARS};
 use marquee_ledger::pricing::{PricingRefusal, Question};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, OrderId, Refusal, levels};
+use marquee_ledger::{AccountId, Command, OrderId, Refusal, levels};
 
 use super::sale::sale;
 use super::{amend, expect_hold, place_order, read_order};
@@ -13,9 +13,9 @@ fn pairs(answers: &[(&str, &str)]) -> Vec<(String, String)> {
     answers.iter().map(|&(key, answer)| (key.to_owned(), answer.to_owned())).collect()
 }
 
-fn correct(ledger: &mut TestLedger, order: OrderId, answers: &[(&str, &str)]) -> Result<(), ExtendedRefusal> {
+fn correct(ledger: &mut TestLedger, order: OrderId, answers: &[(&str, &str)]) -> Result<(), Refusal> {
     let correction = AnswerCorrection::new(order, pairs(answers), "By phone".to_owned(), AccountId(1));
-    ledger.apply_extended(None, &ExtendedCommand::CorrectAnswers(Box::new(correction))).map(drop)
+    ledger.submit(None, &Command::CorrectAnswers(Box::new(correction))).map(drop)
 }
 
 /// Books an order for a performance with the required choice `diet` and the optional text `note`.
@@ -31,10 +31,7 @@ fn booked() -> (TestLedger, OrderId) {
     let (answers, billing_address) = (pairs(&[("diet", "Fish")]), "1 Main St".to_owned());
     let checkout = Checkout { answers, billing_address, ..Checkout::default() };
     let order = place_order(&mut ledger, held.hold, checkout).unwrap();
-    assert_eq!(
-        correct(&mut ledger, order.id, &[("note", "Late")]),
-        Err(ExtendedRefusal::Base(Refusal::NotBooked))
-    );
+    assert_eq!(correct(&mut ledger, order.id, &[("note", "Late")]), Err(Refusal::NotBooked));
     ledger.apply_command(fixture::capture_command(order.id, order.total)).unwrap();
     (ledger, order.id)
 }
@@ -44,7 +41,7 @@ fn correction_is_validated_like_a_checkout_and_erased_with_the_buyer() {
     let (mut ledger, id) = booked();
     let (before, long) = (read_order(&ledger, id), "x".repeat(MAX_ANSWER_CHARS + 1));
     for (key, answer) in [("diet", "Meat"), ("diet", " "), ("age", "7"), ("note", long.as_str())] {
-        let refusal = ExtendedRefusal::Base(PricingRefusal::InvalidAnswer(key.to_owned()).into());
+        let refusal = PricingRefusal::InvalidAnswer(key.to_owned()).into();
         let valid = if key == "note" { ("diet", "Vegan") } else { ("note", "Late") };
         assert_eq!(correct(&mut ledger, id, &[valid, (key, answer)]), Err(refusal));
         assert_eq!(read_order(&ledger, id), before);
@@ -63,7 +60,7 @@ fn correction_is_validated_like_a_checkout_and_erased_with_the_buyer() {
     assert_eq!(changes[0].questions, pairs(&[("diet", "DIET")]));
 
     ledger.apply_command(Command::Anonymise { orders: vec![id], account: None, erasure: None }).unwrap();
-    assert_eq!(correct(&mut ledger, id, &[("note", "Late")]), Err(ExtendedRefusal::NoBuyer));
+    assert_eq!(correct(&mut ledger, id, &[("note", "Late")]), Err(Refusal::NoBuyer));
     assert_eq!(read_order(&ledger, id).details, None);
     assert_eq!(ledger.read(|reader| reader.answer_changes(id)).unwrap()[0].reason, "");
     ledger.audit();
@@ -79,8 +76,5 @@ fn answer_to_a_removed_question_can_be_corrected_until_the_history_is_full() {
         correct(&mut ledger, id, &[("diet", number.to_string().as_str())]).unwrap();
     }
     assert_eq!(read_order(&ledger, id).answers()[0].label, "DIET");
-    assert_eq!(
-        correct(&mut ledger, id, &[("diet", "Fish")]),
-        Err(ExtendedRefusal::Base(Refusal::HistoryFull))
-    );
+    assert_eq!(correct(&mut ledger, id, &[("diet", "Fish")]), Err(Refusal::HistoryFull));
 }

@@ -6,10 +6,7 @@ use marquee_ledger::packages::{
     PackageRefusal, RENEWALS_PER_STEP, RenewalTerms,
 };
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{
-    AccountId, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, OrderId, Outcome,
-    Refusal, levels,
-};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{DEADLINE_MS, NEXT, SERIES, definition, renewal_request, request, request_for, terms};
 use crate::baskets::{Shop, basket, performance, seat_request};
@@ -22,11 +19,15 @@ pub(crate) const ADDED_SHARE: i64 = 714;
 
 impl Shop {
     /// Saves the first season with or without the added date.
-    pub(crate) fn set_added_date(&mut self, is_added: bool) -> ExtendedResult {
+    pub(crate) fn set_added_date(&mut self, is_added: bool) -> Result<Outcome, Refusal> {
         self.save_package(SERIES, definition(PackageKind::Series, 0..ADDED + usize::from(is_added), 5_000))
     }
 
-    pub(crate) fn take_added_date(&mut self, subscription: OrderId, is_free: bool) -> ExtendedResult {
+    pub(crate) fn take_added_date(
+        &mut self,
+        subscription: OrderId,
+        is_free: bool,
+    ) -> Result<Outcome, Refusal> {
         let mut request = AddedDateRequest::new(subscription, performance(ADDED), Secret(11));
         request.comp_by = is_free.then_some(AccountId(5));
         self.change_package(SERIES, PackageAction::TakeAddedDate(request))
@@ -74,9 +75,7 @@ fn a_gift_has_the_seats_that_were_free_and_its_own_barcode() {
     let taken = AddedDateStatus::Kept(vec![SeatOrArea::Seat(1)]);
     assert_eq!(shop.series_subscriptions()[0].added_dates, [(performance(ADDED), taken)]);
 
-    let Ok(ExtendedOutcome::Base(Outcome::Ordered { order, .. })) = shop.take_added_date(first, true) else {
-        panic!("not given")
-    };
+    let Ok(Outcome::Ordered { order, .. }) = shop.take_added_date(first, true) else { panic!("not given") };
     let order = shop.order(order);
     assert_eq!((order.total, order.package_name(), order.buyer.name.as_str()), (0, Some("Season"), "ann"));
     assert_eq!(shop.0.read(|reader| reader.series_barcode(&order, 0)).unwrap(), None);
@@ -125,25 +124,21 @@ fn seats_are_kept_in_bounded_steps_while_the_series_is_off_sale() {
     shop.0.level = levels::ADDED_DATES;
     let standing = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 1 }]);
     let hold = PackageAction::Hold(request_for(vec![(0, standing)]));
-    let hold = ExtendedCommand::Package(Box::new(PackageCommand::new(SERIES, hold)));
+    let hold = Command::Package(Box::new(PackageCommand::new(SERIES, hold)));
     // An audit after each of these commands would be slow.
     for _subscriber in 0..RENEWALS_PER_STEP {
-        let Ok(ExtendedOutcome::PackageHeld(held)) = shop.0.apply_extended(None, &hold) else {
-            panic!("not held")
-        };
+        let Ok(Outcome::PackageHeld(held)) = shop.0.submit(None, &hold) else { panic!("not held") };
         let holds: Vec<_> = held.iter().map(|(_performance, held)| held.hold).collect();
-        let order = ExtendedCommand::OrderHolds(Box::new(basket(&holds)));
-        let Ok(ExtendedOutcome::BasketOrdered(placed)) = shop.0.apply_extended(None, &order) else {
-            panic!("not ordered")
-        };
+        let order = Command::OrderHolds(Box::new(basket(&holds)));
+        let Ok(Outcome::BasketOrdered(placed)) = shop.0.submit(None, &order) else { panic!("not ordered") };
         shop.0.apply_command(fixture::capture_command(placed.first_order, 5_000)).unwrap();
     }
     shop.buy_set(SERIES, request(&[0], &[0]));
     shop.set_added_date(true).unwrap();
     assert_eq!(shop.seat_letters(ADDED), ".....");
     let refused = shop.hold_set(SERIES, request(&[0], &[1]));
-    assert!(matches!(refused, Err(ExtendedRefusal::Base(Refusal::NotOnSaleYet { .. }))), "{refused:?}");
+    assert!(matches!(refused, Err(Refusal::NotOnSaleYet { .. })), "{refused:?}");
     let advanced = shop.change_package(SERIES, PackageAction::Advance);
-    assert_eq!(advanced, Ok(ExtendedOutcome::Base(Outcome::Treated { count: 0 })));
+    assert_eq!(advanced, Ok(Outcome::Treated { count: 0 }));
     assert_eq!(shop.seat_letters(ADDED), "k....");
 }

@@ -6,7 +6,7 @@ use marquee_ledger::contact_records::{ContactCorrection, CustomerRecord};
 use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{PackageAction, Subscriber};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, ExtendedResult, OrderId, levels};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{DEADLINE_MS, NEXT, SERIES, renewal_request, request};
 use crate::baskets::Shop;
@@ -20,10 +20,10 @@ fn new_shop() -> Shop {
     shop
 }
 
-fn correct(shop: &mut Shop, record: CustomerRecord, email: &str, phone: &str) -> ExtendedResult {
+fn correct(shop: &mut Shop, record: CustomerRecord, email: &str, phone: &str) -> Result<Outcome, Refusal> {
     let input = ContactInput::new(Some(phone), None, None);
     let correction = ContactCorrection::new(VENUE, vec![record], email.to_owned(), input);
-    shop.apply_extended(&ExtendedCommand::CorrectContact(Box::new(correction)))
+    shop.submit(&Command::CorrectContact(Box::new(correction)))
 }
 
 fn phones(shop: &Shop, orders: &[OrderId]) -> Vec<String> {
@@ -68,10 +68,7 @@ fn a_handover_clears_the_details_and_a_corrected_name_keeps_them() {
         assert_eq!(renewal_phones(&shop), [phone]);
     }
     // A correction that was prepared before the handover.
-    assert_eq!(
-        correct(&mut shop, record, ANN, "2"),
-        Err(ExtendedRefusal::Contact(InvalidContact::NoCustomer))
-    );
+    assert_eq!(correct(&mut shop, record, ANN, "2"), Err(Refusal::Contact(InvalidContact::NoCustomer)));
 }
 
 #[test]

@@ -3,10 +3,7 @@
 use marquee_ledger::commerce::{PaymentReversal, RefundsPayment};
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::office::till_basket::BasketItem;
-use marquee_ledger::{
-    AccountId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, OrderId, Outcome, Refusal,
-    levels,
-};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 use marquee_schema::Level;
 
 use super::remaining_dates::remaining;
@@ -31,14 +28,14 @@ fn debts(shop: &Shop, orders: &[OrderId]) -> Vec<i64> {
     orders.iter().map(|id| shop.order(*id).receivable()).filter(|debt| *debt > 0).collect()
 }
 
-fn reverse(shop: &mut Shop, order: OrderId, amount: Option<i64>) -> ExtendedResult {
+fn reverse(shop: &mut Shop, order: OrderId, amount: Option<i64>) -> Result<Outcome, Refusal> {
     let reversal = PaymentReversal::new(order, amount, String::new(), STAFF);
-    shop.apply_extended(&ExtendedCommand::ReversePayment(Box::new(reversal)))
+    shop.submit(&Command::ReversePayment(Box::new(reversal)))
 }
 
-fn mark_paid(shop: &mut Shop, order: OrderId, amount: Option<i64>) -> ExtendedResult {
+fn mark_paid(shop: &mut Shop, order: OrderId, amount: Option<i64>) -> Result<Outcome, Refusal> {
     let payment = RefundsPayment::new(order, amount, String::new(), STAFF);
-    shop.apply_extended(&ExtendedCommand::MarkRefundsPaid(Box::new(payment)))
+    shop.submit(&Command::MarkRefundsPaid(Box::new(payment)))
 }
 
 #[test]
@@ -80,12 +77,12 @@ fn a_payment_can_be_reversed_after_seat_moves() {
     shop.move_subscriber(shop.successor(orders[0]), &[2]).unwrap();
 
     shop.0.level = levels::WHOLE_PURCHASES;
-    assert_eq!(reverse(&mut shop, orders[0], None), Err(ExtendedRefusal::InvalidReversal(0)));
+    assert_eq!(reverse(&mut shop, orders[0], None), Err(Refusal::InvalidReversal(0)));
     shop.0.level = levels::PACKAGE_INVOICES;
     reverse(&mut shop, orders[1], Some(100)).unwrap();
     reverse(&mut shop, orders[0], None).unwrap();
     assert_eq!(debts(&shop, &orders), [total]);
-    shop.apply_extended(&ExtendedCommand::Refund(Box::new(remaining(orders[0])))).unwrap();
+    shop.submit(&Command::Refund(Box::new(remaining(orders[0])))).unwrap();
     assert!(orders.iter().all(|id| !shop.order(*id).has_open_balance()));
 }
 
@@ -94,15 +91,15 @@ fn all_refunds_of_a_purchase_are_marked_as_paid_once_or_none_is() {
     for items in [series(), tickets(&[0, 2], 0)] {
         let (mut shop, orders, total) = sell_on_invoice(levels::PACKAGE_INVOICES, items);
         shop.record_transfer(orders[0], Some(total));
-        shop.apply_extended(&ExtendedCommand::Refund(Box::new(remaining(orders[0])))).unwrap();
+        shop.submit(&Command::Refund(Box::new(remaining(orders[0])))).unwrap();
         let owed = |shop: &Shop| -> i64 {
             orders.iter().flat_map(|id| shop.order(*id).debts()).map(|debt| debt.amount).sum()
         };
-        let refused = |refusal| Err(ExtendedRefusal::Base(refusal));
+        let refused = |refusal| Err(refusal);
         assert_eq!(mark_paid(&mut shop, orders[1], Some(total - 1)), refused(Refusal::AmountMismatch));
         assert_eq!(owed(&shop), total);
         let paid = mark_paid(&mut shop, orders[1], Some(total));
-        assert_eq!((paid, owed(&shop)), (Ok(ExtendedOutcome::Base(Outcome::Treated { count: 2 })), 0));
+        assert_eq!((paid, owed(&shop)), (Ok(Outcome::Treated { count: 2 }), 0));
         assert_eq!(mark_paid(&mut shop, orders[0], None), refused(Refusal::NoDebt));
     }
 }

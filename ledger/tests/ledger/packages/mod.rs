@@ -20,10 +20,7 @@ use marquee_ledger::packages::{
     RenewalTerms,
 };
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{
-    Command, EventId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, HoldId,
-    OrganizationId, Outcome, PackageId, levels,
-};
+use marquee_ledger::{Command, EventId, HoldId, OrganizationId, Outcome, PackageId, Refusal, levels};
 
 use crate::baskets::{Shop, basket, performance};
 use crate::fixture::{self, HALL, START_MS, TestLedger, VENUE};
@@ -91,17 +88,21 @@ impl Shop {
         shop
     }
 
-    pub(crate) fn change_package(&mut self, id: PackageId, action: PackageAction) -> ExtendedResult {
-        self.apply_extended(&ExtendedCommand::Package(Box::new(PackageCommand::new(id, action))))
+    pub(crate) fn change_package(
+        &mut self,
+        id: PackageId,
+        action: PackageAction,
+    ) -> Result<Outcome, Refusal> {
+        self.submit(&Command::Package(Box::new(PackageCommand::new(id, action))))
     }
 
     pub(crate) fn hold_set(
         &mut self,
         id: PackageId,
         request: PackageHoldRequest,
-    ) -> Result<Vec<HoldId>, ExtendedRefusal> {
+    ) -> Result<Vec<HoldId>, Refusal> {
         let outcome = self.change_package(id, PackageAction::Hold(request))?;
-        let ExtendedOutcome::PackageHeld(holds) = outcome else { panic!("{outcome:?}") };
+        let Outcome::PackageHeld(holds) = outcome else { panic!("{outcome:?}") };
         Ok(holds.into_iter().map(|(_performance, held)| held.hold).collect())
     }
 
@@ -114,8 +115,7 @@ impl Shop {
 
     /// Returns whether another step is due.
     pub(crate) fn advance_renewals(&mut self) -> bool {
-        self.change_package(NEXT, PackageAction::Advance).unwrap()
-            == ExtendedOutcome::Base(Outcome::Treated { count: 1 })
+        self.change_package(NEXT, PackageAction::Advance).unwrap() == Outcome::Treated { count: 1 }
     }
 
     pub(crate) fn renewals(&self) -> Vec<Renewal> {
@@ -146,7 +146,7 @@ impl Shop {
         self.0 = to;
     }
 
-    fn save_package(&mut self, id: PackageId, definition: PackageDefinition) -> ExtendedResult {
+    fn save_package(&mut self, id: PackageId, definition: PackageDefinition) -> Result<Outcome, Refusal> {
         self.change_package(id, PackageAction::Save { seller: OrganizationId(1), definition })
     }
 

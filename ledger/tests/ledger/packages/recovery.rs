@@ -5,7 +5,7 @@ use marquee_ledger::contact::ContactInput;
 use marquee_ledger::contact_records::{ContactCorrection, CustomerRecord};
 use marquee_ledger::packages::{AddedDateStatus, PackageAction, RenewalStatus, Subscriber};
 use marquee_ledger::unmerged::RecordDifference;
-use marquee_ledger::{Command, ExtendedCommand, OrderId, levels};
+use marquee_ledger::{Command, OrderId, levels};
 
 use super::added_dates::ADDED;
 use super::remaining_dates::subscription;
@@ -26,7 +26,7 @@ fn next_season(shop: &Shop) -> [String; 3] {
 fn correct_phone(shop: &mut Shop, record: CustomerRecord, name: &str) {
     let input = ContactInput::new(Some("555"), None, None);
     let correction = ContactCorrection::new(VENUE, vec![record], fixture::guest_buyer(name).email, input);
-    shop.apply_extended(&ExtendedCommand::CorrectContact(Box::new(correction))).unwrap();
+    shop.submit(&Command::CorrectContact(Box::new(correction))).unwrap();
 }
 
 #[test]

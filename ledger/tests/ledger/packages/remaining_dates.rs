@@ -10,10 +10,7 @@ use marquee_ledger::office::till::Tender;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::rules::Prohibition;
 use marquee_ledger::staff_transfer::StaffTransfer;
-use marquee_ledger::{
-    AccountId, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, OrderId, Outcome,
-    Refusal, levels,
-};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{DAY_MS, SERIES, SHARES, request, terms};
 use crate::baskets::{Shop, performance, seat_request};
@@ -39,16 +36,16 @@ pub(super) fn subscription() -> (Shop, Vec<OrderId>) {
 /// Refunds the remaining dates, and returns the refund, which must equal the preview's.
 fn refund(shop: &mut Shop, order: OrderId) -> i64 {
     let preview = shop.0.read(|reader| reader.preview_remaining_refund(order, shop.0.level, shop.0.now_ms));
-    let result = shop.apply_extended(&ExtendedCommand::Refund(Box::new(remaining(order))));
-    let Ok(ExtendedOutcome::Base(Outcome::Refunding { amount, .. })) = result else { panic!("{result:?}") };
+    let result = shop.submit(&Command::Refund(Box::new(remaining(order))));
+    let Ok(Outcome::Refunding { amount, .. }) = result else { panic!("{result:?}") };
     assert_eq!(preview.unwrap().unwrap().total.quote.amount, amount.amount);
     amount.amount
 }
 
-fn transfer(shop: &mut Shop, order: OrderId, indices: &[u8], to: Option<Buyer>) -> ExtendedResult {
+fn transfer(shop: &mut Shop, order: OrderId, indices: &[u8], to: Option<Buyer>) -> Result<Outcome, Refusal> {
     let tickets = indices.iter().map(|index| order.ticket(*index)).collect();
     let transfer = StaffTransfer::new(order, tickets, to, STAFF);
-    shop.apply_extended(&ExtendedCommand::TransferTickets(Box::new(transfer)))
+    shop.submit(&Command::TransferTickets(Box::new(transfer)))
 }
 
 /// Admits the first ticket shortly before the first performance.
@@ -100,8 +97,8 @@ fn a_past_date_stays_valid_but_earns_no_renewal() {
         }
         assert_eq!([0, 1, 2, 3].map(|index| shop.seat_letters(index)), ["bb...", ".....", ".....", "....."]);
         assert!(shop.renewals().is_empty());
-        let again = shop.apply_extended(&ExtendedCommand::Refund(Box::new(remaining(orders[1]))));
-        assert_eq!(again, Err(ExtendedRefusal::Base(Refusal::NotBooked)));
+        let again = shop.submit(&Command::Refund(Box::new(remaining(orders[1]))));
+        assert_eq!(again, Err(Refusal::NotBooked));
     }
 }
 
@@ -161,20 +158,11 @@ fn staff_transfer_all_chosen_tickets_or_none_under_their_own_name() {
         shop.order(order).tickets.iter().map(|ticket| ticket.offered.is_some()).collect::<Vec<_>>()
     };
     admit(&mut shop, orders[0]);
-    assert_eq!(
-        transfer(&mut shop, orders[0], &[0, 1], bob()),
-        Err(ExtendedRefusal::Base(Refusal::from(Prohibition::TicketUsed)))
-    );
-    assert_eq!(
-        transfer(&mut shop, orders[0], &[], bob()),
-        Err(ExtendedRefusal::Base(Refusal::EmptySelection))
-    );
+    assert_eq!(transfer(&mut shop, orders[0], &[0, 1], bob()), Err(Refusal::from(Prohibition::TicketUsed)));
+    assert_eq!(transfer(&mut shop, orders[0], &[], bob()), Err(Refusal::EmptySelection));
     transfer(&mut shop, orders[1], &[0, 1], bob()).unwrap();
     transfer(&mut shop, orders[1], &[0], None).unwrap();
-    assert_eq!(
-        transfer(&mut shop, orders[1], &[0, 1], None),
-        Err(ExtendedRefusal::Base(Refusal::NotOffered))
-    );
+    assert_eq!(transfer(&mut shop, orders[1], &[0, 1], None), Err(Refusal::NotOffered));
     let offers: Vec<_> = orders.iter().map(|order| offered(&shop, *order)).collect();
     assert_eq!(offers, [[false, false], [false, true], [false, false]]);
     let order = shop.order(orders[1]);

@@ -6,9 +6,7 @@ use marquee_ledger::packages::{
     PackageAction, PackageCommand, PackageRefusal, RENEWALS_PER_STEP, RenewalStatus, Subscriber,
 };
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{
-    Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, Outcome, Refusal,
-};
+use marquee_ledger::{Command, Outcome, Refusal};
 
 use super::{DAY_MS, DEADLINE_MS, NEXT, SERIES, renewal_request, request, request_for, terms};
 use crate::baskets::{Shop, basket, performance, seat_request};
@@ -16,7 +14,7 @@ use crate::fixture::{self, HALL};
 use crate::imported_orders::go_live;
 use crate::order_lines::sale::cancel;
 
-fn import(shop: &mut Shop, people: &[(&str, u32)]) -> ExtendedResult {
+fn import(shop: &mut Shop, people: &[(&str, u32)]) -> Result<Outcome, Refusal> {
     let subscribers = people.iter().map(|(name, seat)| {
         Subscriber::new(fixture::guest_buyer(name), vec![(SeatOrArea::Seat(*seat), "adult".to_owned())])
     });
@@ -127,26 +125,19 @@ fn preparation_release_and_deletion_take_bounded_steps() {
     let mut shop = Shop::with_seasons();
     let standing = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 1 }]);
     let hold = PackageAction::Hold(request_for(vec![(0, standing)]));
-    let hold = ExtendedCommand::Package(Box::new(PackageCommand::new(SERIES, hold)));
+    let hold = Command::Package(Box::new(PackageCommand::new(SERIES, hold)));
     // An audit after each of these commands would be slow.
     for _subscriber in 0..RENEWALS_PER_STEP {
-        let Ok(ExtendedOutcome::PackageHeld(held)) = shop.0.apply_extended(None, &hold) else {
-            panic!("not held")
-        };
+        let Ok(Outcome::PackageHeld(held)) = shop.0.submit(None, &hold) else { panic!("not held") };
         let holds: Vec<_> = held.iter().map(|(_performance, held)| held.hold).collect();
-        let order = ExtendedCommand::OrderHolds(Box::new(basket(&holds)));
-        let Ok(ExtendedOutcome::BasketOrdered(placed)) = shop.0.apply_extended(None, &order) else {
-            panic!("not ordered")
-        };
+        let order = Command::OrderHolds(Box::new(basket(&holds)));
+        let Ok(Outcome::BasketOrdered(placed)) = shop.0.submit(None, &order) else { panic!("not ordered") };
         shop.0.apply_command(fixture::capture_command(placed.first_order, 5_000)).unwrap();
     }
     shop.buy_set(SERIES, request(&[0], &[0]));
     shop.renew_until(DEADLINE_MS);
     assert_eq!(shop.renewals().len(), RENEWALS_PER_STEP);
-    assert!(matches!(
-        shop.hold_set(NEXT, request(&[3], &[0])),
-        Err(ExtendedRefusal::Base(Refusal::NotOnSaleYet { .. }))
-    ));
+    assert!(matches!(shop.hold_set(NEXT, request(&[3], &[0])), Err(Refusal::NotOnSaleYet { .. })));
     assert!(!shop.advance_renewals());
 
     shop.0.now_ms = DEADLINE_MS;
@@ -167,14 +158,11 @@ fn an_import_is_idempotent_and_lists_a_seat_that_two_people_claim() {
     let mut shop = with_renewal();
     assert_eq!(import(&mut shop, &[("bob", 2), ("cy", 20)]), Err(PackageRefusal::InvalidSubscriber.into()));
     for count in [2, 0] {
-        assert_eq!(
-            import(&mut shop, &[("bob", 2), ("cy", 2)]),
-            Ok(ExtendedOutcome::Base(Outcome::Treated { count }))
-        );
+        assert_eq!(import(&mut shop, &[("bob", 2), ("cy", 2)]), Ok(Outcome::Treated { count }));
     }
     let second = shop.renewals().into_iter().find(|renewal| renewal.buyer.name == "cy").unwrap();
     assert_eq!(second.conflicts, [3, 4, 5].map(|index| (performance(index), 2)));
-    let taken = ExtendedRefusal::Base(Refusal::SeatsTaken { seats: vec![2] });
+    let taken = Refusal::SeatsTaken { seats: vec![2] };
     assert_eq!(shop.hold_set(NEXT, renewal_request(&second, &[2])), Err(taken));
     shop.change_package(NEXT, PackageAction::Erase(second.id)).unwrap();
     assert_eq!(shop.seat_letters(5), "kkk..");

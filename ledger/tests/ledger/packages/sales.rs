@@ -11,7 +11,7 @@ use marquee_ledger::packages::{PackageAction, PackageDefinition, PackageKind, Pa
 use marquee_ledger::pricing::{Donation, Reduction, SalesRules, Tier, TierEnd};
 use marquee_ledger::promo_codes::PromoRefusal;
 use marquee_ledger::terms::{HallOccupancy, Rescheduling, Terms};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, Refusal, levels};
+use marquee_ledger::{AccountId, Command, Refusal, levels};
 
 use super::{CHOICE, DAY_MS, NEXT, SERIES, SHARES, definition, request, request_for, terms};
 use crate::baskets::{Shop, basket, performance, seat_request};
@@ -66,7 +66,7 @@ fn invalid_definitions_and_edits_are_refused() {
         let mut series = definition(PackageKind::Series, 3..6, 5_000);
         change(&mut series);
         let result = shop.save_package(NEXT, series);
-        let Err(ExtendedRefusal::Package(refusal)) = result else { panic!("{result:?}") };
+        let Err(Refusal::Package(refusal)) = result else { panic!("{result:?}") };
         refusal
     };
     assert_eq!(refusal(|series| series.name.push('\n')), PackageRefusal::InvalidName);
@@ -83,7 +83,7 @@ fn invalid_definitions_and_edits_are_refused() {
     );
 
     shop.buy_set(SERIES, request(&[0], &[0]));
-    let in_use = Err(ExtendedRefusal::Package(PackageRefusal::InUse));
+    let in_use = Err(Refusal::Package(PackageRefusal::InUse));
     assert_eq!(shop.save_package(SERIES, definition(PackageKind::Series, 0..4, 5_000)), in_use);
     assert_eq!(shop.change_package(SERIES, PackageAction::Delete), in_use);
     shop.change_package(CHOICE, PackageAction::Delete).unwrap();
@@ -104,14 +104,11 @@ fn a_series_gets_only_seats_that_every_performance_can_sell() {
     shop.replace_terms(2, Terms { ticket_limit: 2, ..terms(2) });
     let holds = shop.0.read(|reader| reader.counts()).unwrap().holds;
     for (asked, refusal) in [
-        (best, ExtendedRefusal::Base(Refusal::NoneSideBySide { quantity: 2, free: 0 })),
-        (request(&[0], &[10]), ExtendedRefusal::Base(Refusal::UnknownPrice)),
-        (
-            request_for(vec![(1, standing(81))]),
-            ExtendedRefusal::Base(Refusal::AreaFull { area: 0, free: 80 }),
-        ),
-        (request_for(vec![(1, standing(67))]), ExtendedRefusal::Basket(BasketRefusal::TooManyTickets)),
-        (request_for(vec![(1, standing(3))]), ExtendedRefusal::Base(Refusal::TicketLimit { limit: 2 })),
+        (best, Refusal::NoneSideBySide { quantity: 2, free: 0 }),
+        (request(&[0], &[10]), Refusal::UnknownPrice),
+        (request_for(vec![(1, standing(81))]), Refusal::AreaFull { area: 0, free: 80 }),
+        (request_for(vec![(1, standing(67))]), Refusal::Basket(BasketRefusal::TooManyTickets)),
+        (request_for(vec![(1, standing(3))]), Refusal::TicketLimit { limit: 2 }),
     ] {
         assert_eq!(shop.hold_set(SERIES, asked), Err(refusal));
     }
@@ -165,8 +162,8 @@ fn a_hold_takes_extras_but_keeps_its_tickets_and_price() {
     let secret = fixture::secret_for("ann");
     for tickets in [vec![(0, 0)], vec![(0, 0); 3], vec![(0, 1); 2]] {
         let resize = HoldResize::new(holds[0], secret, tickets, HoldOptions::default());
-        let result = shop.apply_extended(&ExtendedCommand::ResizeHold(Box::new(resize)));
-        assert!(matches!(result, Err(ExtendedRefusal::Base(Refusal::Invalid(_)))), "{result:?}");
+        let result = shop.submit(&Command::ResizeHold(Box::new(resize)));
+        assert!(matches!(result, Err(Refusal::Invalid(_))), "{result:?}");
     }
     let reprice = |options| {
         Command::Reprice(Box::new(Repricing { hold: holds[0], secret, concessions: None, options }))

@@ -7,9 +7,7 @@ use marquee_ledger::office::door::Denial;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{SeatMoveRefusal, SeatMoveRequest};
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{
-    AccountId, Command, ExtendedCommand, ExtendedRefusal, ExtendedResult, OrderId, Outcome, Refusal, levels,
-};
+use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::added_dates::ADDED;
 use super::remaining_dates::{admit, subscription};
@@ -20,9 +18,9 @@ use crate::fixture::{self, HALL};
 const STAFF: AccountId = AccountId(5);
 
 impl Shop {
-    pub(crate) fn move_subscriber(&mut self, order: OrderId, seats: &[u32]) -> ExtendedResult {
+    pub(crate) fn move_subscriber(&mut self, order: OrderId, seats: &[u32]) -> Result<Outcome, Refusal> {
         let request = SeatMoveRequest::new(order, seats.to_vec(), Actor::Account(STAFF));
-        self.apply_extended(&ExtendedCommand::MoveSubscriber(Box::new(request)))
+        self.submit(&Command::MoveSubscriber(Box::new(request)))
     }
 
     /// Staff exchange an order's first ticket for a seat at any performance, and waive the difference.
@@ -53,8 +51,8 @@ impl Shop {
     }
 }
 
-fn refused(refusal: SeatMoveRefusal) -> ExtendedResult {
-    Err(ExtendedRefusal::SeatMove(refusal))
+fn refused(refusal: SeatMoveRefusal) -> Result<Outcome, Refusal> {
+    Err(Refusal::SeatMove(refusal))
 }
 
 fn season(shop: &Shop) -> [String; 3] {
@@ -162,7 +160,7 @@ fn an_impossible_move_names_its_obstacle_and_changes_nothing() {
     ] {
         assert_eq!(shop.move_subscriber(order, seats), refused(refusal));
     }
-    assert_eq!(shop.move_subscriber(first, &[2, 99]), Err(ExtendedRefusal::Base(Refusal::UnknownSeat(99))));
+    assert_eq!(shop.move_subscriber(first, &[2, 99]), Err(Refusal::UnknownSeat(99)));
     let layout = fixture::parse_layout(".......... ,,,,,,,,,, area:120");
     shop.apply(Command::DefineLayout { hall: HALL, version: 2, layout }).unwrap();
     shop.replace_terms(1, Terms { layout_version: 2, ..terms(1) });
@@ -180,7 +178,7 @@ fn a_purchase_without_room_for_all_new_orders_moves_none() {
         let seat = 2 + round % 2;
         shop.move_subscriber(orders[0], &[seat, 1]).unwrap();
     }
-    let reason = ExchangeRefusal::TooManyExchanges.into();
+    let reason = Box::new(ExchangeRefusal::TooManyExchanges.into());
     let refusal = SeatMoveRefusal::Exchange { performance: performance(2), reason };
     assert_eq!(shop.move_subscriber(orders[0], &[2, 1]), refused(refusal));
     assert_eq!(season(&shop), [".b.b."; 3]);

@@ -1,6 +1,6 @@
 //! The tickets that count as uses, the ways in which uses come back, and edits.
 
-use marquee_ledger::ExtendedCommand;
+use marquee_ledger::Command;
 use marquee_ledger::command::{OrderRequest, PaymentResult};
 use marquee_ledger::exchange::ExchangeRequest;
 use marquee_ledger::pricing::{Fee, FeeScope, GroupDiscount, LineRefund};
@@ -122,7 +122,7 @@ fn going_live_kills_the_unlocked_seats_again() {
     for steps_max in [1, usize::MAX] {
         let steps = ledger.read(|reader| reader.plan_sandbox_removal(&mut SandboxSales::default()).unwrap());
         for step in steps.into_iter().take(steps_max) {
-            ledger.apply_extended(None, &ExtendedCommand::RemoveSandboxSales(step)).unwrap();
+            ledger.submit(None, &Command::RemoveSandboxSales(step)).unwrap();
         }
     }
     assert_eq!(statuses(&ledger), before);
@@ -145,7 +145,7 @@ fn going_live_finds_an_unlocked_seat_in_a_renumbered_hall() {
     let terms = Terms { layout_version: 2, ..fixture::default_terms() };
     apply(&mut ledger, Command::AmendPerformance { performance, terms, keeps_kinds: true }).unwrap();
     for step in ledger.read(|reader| reader.plan_sandbox_removal(&mut SandboxSales::default()).unwrap()) {
-        ledger.apply_extended(None, &ExtendedCommand::RemoveSandboxSales(step)).unwrap();
+        ledger.submit(None, &Command::RemoveSandboxSales(step)).unwrap();
     }
     assert_eq!([4, 5].map(|seat| hold(&mut ledger, "", adults(&[seat])).is_ok()), [false, true]);
 }
@@ -216,7 +216,7 @@ fn edit_keeps_the_counters_and_revives_no_code() {
     let edit = |ledger: &mut TestLedger, max: u32| {
         let code = PromoCode { code: "HALF".to_owned(), max_uses: Some(max), ..half_off() };
         let edit = CodeEdit::new(VENUE, fixture::default_terms().event, code, false);
-        ledger.apply_extended(None, &ExtendedCommand::EditCode(Box::new(edit))).is_ok()
+        ledger.submit(None, &Command::EditCode(Box::new(edit))).is_ok()
     };
     let mut ledger = with_max_uses(1);
     hold(&mut ledger, "HALF", adults(&[0])).unwrap();

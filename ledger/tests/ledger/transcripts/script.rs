@@ -299,6 +299,18 @@ impl TranscriptRunner {
             Outcome::Transferred { serial } => format!("serial {serial}"),
             Outcome::Stands(standing) => format_migration_state(standing),
             Outcome::Office(outcome) => format!("{outcome:?}"),
+            Outcome::OrdersImported(_)
+            | Outcome::BasketOrdered(_)
+            | Outcome::GuestsAdded(_)
+            | Outcome::Card(_)
+            | Outcome::CardsImported(_)
+            | Outcome::MoveDecided(_)
+            | Outcome::TillQuote(_)
+            | Outcome::PackageSaved(_)
+            | Outcome::PackageHeld(_)
+            | Outcome::ImportUndone(_)
+            | Outcome::CardsWrittenOff(_)
+            | Outcome::Customer(_) => format!("{outcome:?}"),
         }
     }
 

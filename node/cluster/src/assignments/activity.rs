@@ -110,7 +110,7 @@ pub(super) async fn fetch_activities(
     let mut requests = Vec::new();
     for (group, venues) in by_group {
         requests.push(async move {
-            let request = context.query_extended(group, Partition::Here, VenueActivityQuery(venues.clone()));
+            let request = context.query_owner(group, Partition::Here, VenueActivityQuery(venues.clone()));
             let mut activities =
                 timeout(QUERY_TIMEOUT, request).await.ok().and_then(Result::ok).unwrap_or_default();
             // A confined box office could name any venue.

@@ -68,7 +68,7 @@ async fn follow_directory(context: &NodeContext, own: NodeId) {
         if view.groups().values().any(|group| group.kind == GroupKind::Solo) {
             let query = AssignmentsQuery { known, office: view.offices().contains_key(&own).then_some(own) };
             let before = context.assignments();
-            match context.query_extended(DIRECTORY_GROUP, Partition::Directory, query).await {
+            match context.query_owner(DIRECTORY_GROUP, Partition::Directory, query).await {
                 // A request on this node has stored a version meanwhile, which may be the later one.
                 Ok(_) if !Arc::ptr_eq(&before, &context.assignments()) => known = None,
                 Ok(Some((revision, assignments))) => {

@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use marquee_ledger::FatalError;
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::directory::{Change, Command, ExtendedCommand, NamedRecord, Placement};
+use marquee_state::directory::{Change, Command, NamedRecord, Placement};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::activity::VenueActivityQuery;
@@ -132,14 +132,14 @@ impl Assignments {
         let Some((placement, to)) = switch else {
             return replica.put_named_record(RECORD_NAME, expected_version, value).await;
         };
-        let command = ExtendedCommand::ApplyAndPutRecord {
+        let command = Command::ApplyAndPutRecord {
             name: RECORD_NAME.to_owned(),
             expected_version,
             value,
             unchanged: vec![Change::Placement(placement)],
             command: Box::new(Command::BeginMove { venue: placement.venue, to }),
         };
-        Ok(replica.submit_extended(None, command).await?.is_ok())
+        Ok(replica.submit(None, command).await?.is_ok())
     }
 }
 

@@ -5,7 +5,6 @@ use std::time::Duration;
 use marquee_compile_once::compile_once;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{DirectoryView, Placement};
-use marquee_state::levels;
 
 use super::activity::fetch_activities;
 use super::status::box_office_running;
@@ -74,9 +73,6 @@ pub async fn assign(
     staff_url: Option<&str>,
     venue: Option<u32>,
 ) -> Result<(), AssignmentError> {
-    if replica.feature_level() < levels::ASSIGNED_VENUES {
-        return Err(Failure::TooNew { group: replica.id(), level: replica.feature_level() }.into());
-    }
     update(replica, |assignments, view| {
         box_office_running(view, GroupId(office.0)).ok_or(AssignmentError::NotBoxOffice)?;
         assignments.staff_urls.retain(|node, _url| box_office_running(view, GroupId(node.0)).is_some());

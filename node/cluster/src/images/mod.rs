@@ -24,7 +24,6 @@ use marquee_replication::{GroupId, StorageKey, StoreOptions};
 use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::directory::DirectoryView;
-use marquee_state::levels;
 
 pub(crate) use self::transfer::request_assets;
 use crate::context::NodeContext;
@@ -127,7 +126,7 @@ impl ImageStore {
     /// Returns the file in `cluster.site.logo`, the only reference outside the catalog.
     #[must_use]
     pub fn site_logo(&self) -> Option<ImageHash> {
-        self.context.extended_settings().site_logo.map(|logo| ImageHash(logo.hash))
+        self.context.settings().cluster.site.logo.map(|logo| ImageHash(logo.hash))
     }
 
     /// Returns whether the catalog or the settings reference a file. Does no disk or network I/O.
@@ -156,9 +155,6 @@ impl ImageStore {
         let Some((status, true)) = self.context.group_status(group, GROUP_STATUS_TIMEOUT).await else {
             return Err(Failure::NotHome { group, home: None }.into());
         };
-        if status.level < levels::IMAGES_AND_DRAFTS {
-            return Err(Failure::TooNew { group, level: status.level }.into());
-        }
         // Use separate tasks so that slower voters still get the file after a majority has it.
         let sends =
             status.voters.iter().map(|voter| tokio::spawn(Arc::clone(self).send(*voter, master.clone())));

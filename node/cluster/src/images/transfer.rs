@@ -13,7 +13,6 @@ use marquee_replication::transport::{TrafficKind, call, serve_call};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::keys::random_bytes;
-use marquee_state::levels;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 
@@ -86,10 +85,6 @@ impl ImageStore {
     ) -> Option<Bytes> {
         let (net, view) = (self.net.as_ref()?, self.context.views.current());
         let mut peers = net.live_peers();
-        peers.retain(|peer| {
-            levels::announced_by_node(&net.gossip, *peer)
-                .is_none_or(|level| level >= levels::IMAGES_AND_DRAFTS)
-        });
         let has_replica = |peer: &NodeId| groups.iter().any(|group| view.replicas(*group).contains(peer));
         peers.sort_by_cached_key(|peer| {
             (

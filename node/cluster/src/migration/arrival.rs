@@ -14,9 +14,9 @@ use marquee_ledger::migration::{
 };
 use marquee_replication::GroupId;
 use marquee_state::catalog::migration::{CatalogMigrationStep, Manifest};
-use marquee_state::catalog::{Action, Refusal};
+use marquee_state::catalog::{self, Action, Refusal};
 use marquee_state::directory::DirectoryView;
-use marquee_state::machine::{Answer, Command, LogAnswer, LogCommand, check_untrusted_step};
+use marquee_state::machine::{Answer, Command, check_untrusted_step};
 
 use super::batch::Batch;
 use super::coordinator::{encode_migration_step, extract_venue_state};
@@ -38,7 +38,7 @@ struct CounterLimit {
 }
 
 /// Proposes a command from another group or node. A step of a move to this group is prepared for and checked first.
-pub(crate) async fn check_and_propose(replica: &Replica, command: Bytes) -> Result<LogAnswer, Failure> {
+pub(crate) async fn check_and_propose(replica: &Replica, command: Bytes) -> Result<Answer, Failure> {
     let has_box_office =
         offline_copy::is_enabled(replica) || !replica.context().views.current().offices().is_empty();
     match has_box_office.then(|| decode_step(&command)).flatten() {
@@ -51,7 +51,7 @@ async fn propose_step(
     replica: &Replica,
     command: Bytes,
     step: CatalogMigrationStep,
-) -> Result<LogAnswer, Failure> {
+) -> Result<Answer, Failure> {
     let MigrationStep { venue, epoch, .. } = step.ledger;
     offline_copy::prepare_for_step(replica, &step.ledger).await;
     if matches!(step.ledger.act, MigrationAction::Await { .. }) {
@@ -89,13 +89,13 @@ async fn audit_and_cut_over(
     cutover: Cutover,
     records: Batch,
     manifest: Option<Manifest>,
-) -> Result<LogAnswer, Failure> {
+) -> Result<Answer, Failure> {
     let Cutover { last, digest, departure, lost_after } = cutover;
     let empty = RowBatch::new(last.attempt, last.number.saturating_add(1), Vec::new(), Vec::new(), None);
     let step = |act| MigrationStep { venue, epoch, act };
     let arrive = encode_migration_step(step(MigrationAction::Arrive(last)), records, None);
     let answer = replica.check_and_propose(arrive).await?;
-    if !extract_venue_state(answer.base.clone())
+    if !extract_venue_state(answer.clone())
         .is_ok_and(|state| matches!(state.stage, MigrationPhase::Arriving(_)))
     {
         // The batch was rejected, or this is a retry after the cutover.
@@ -115,7 +115,7 @@ async fn audit_and_cut_over(
 }
 
 fn decode_step(encoded: &Bytes) -> Option<CatalogMigrationStep> {
-    let LogCommand::Base(Command::Catalog { command, .. }) = LogCommand::decode(encoded)? else {
+    let Command::Catalog { command: catalog::Command::Act(command), .. } = Command::decode(encoded)? else {
         return None;
     };
     let Action::Transfer(step) = command.action else { return None };
@@ -169,11 +169,11 @@ async fn find_violation(snapshot: Snapshot, venue: u32) -> Result<Option<String>
     }
 }
 
-fn reject(venue: u32, fault: &str) -> LogAnswer {
+fn reject(venue: u32, fault: &str) -> Answer {
     tracing::error!(venue, fault, "rejected the data that a box office handed over; the venue stays there");
     refusal_answer(Refusal::Invalid(format!("the destination does not accept the venue's data: {fault}")))
 }
 
-fn refusal_answer(refusal: Refusal) -> LogAnswer {
-    Answer::Catalog(Err(refusal)).into()
+fn refusal_answer(refusal: Refusal) -> Answer {
+    Answer::Catalog(Err(refusal))
 }

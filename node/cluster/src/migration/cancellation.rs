@@ -7,11 +7,10 @@
 use std::time::Duration;
 
 use marquee_ledger::migration::{MigrationPhase, MigrationState, MoveDecision};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome};
+use marquee_ledger::{Command, Outcome};
 use marquee_replication::GroupId;
 use marquee_state::directory::Placement;
-use marquee_state::levels;
-use marquee_state::machine::LogCommand;
+use marquee_state::machine::RegisteredCommand as _;
 
 use super::MoveError;
 use super::coordinator::MoveCoordinator;
@@ -26,7 +25,7 @@ const FREEZE_TIMEOUT: Duration = Duration::from_secs(10);
 /// or froze the venue without a decision.
 ///
 /// # Errors
-/// If the source's leader does not respond, or [`Failure::TooNew`] below feature level 20.
+/// If the source's leader does not respond.
 pub async fn decide_move(
     replica: &Replica,
     source: GroupId,
@@ -34,18 +33,15 @@ pub async fn decide_move(
     epoch: u64,
     decision: MoveDecision,
 ) -> Result<Option<MoveDecision>, Failure> {
-    let command = LogCommand::Extended(None, ExtendedCommand::DecideMove { venue, epoch, decision }.into());
-    let answer = replica.context().send_log_command(source, command.encode(), true).await?;
-    let result = answer.into_answer_of::<ExtendedCommand>().map(|answer| answer.result);
-    let Ok(Ok(ExtendedOutcome::MoveDecided(decision))) = result else { return Ok(None) };
+    let command = Command::DecideMove { venue, epoch, decision }.with_key(None);
+    let answer = replica.context().send_command(source, command.encode(), true).await?;
+    let result = Command::answer(answer).map(|answer| answer.result);
+    let Ok(Ok(Outcome::MoveDecided(decision))) = result else { return Ok(None) };
     Ok(Some(decision))
 }
 
 /// Returns whether a move is canceled. Cancels it first if it has timed out.
 pub(super) async fn is_canceled(replica: &Replica, venue: u32, epoch: u64) -> Result<bool, MoveError> {
-    if replica.group().level() < levels::MOVE_DECISIONS {
-        return Ok(false);
-    }
     let (state, decision) = read_decision(replica, venue)?;
     if state.epoch != epoch {
         return Ok(false);

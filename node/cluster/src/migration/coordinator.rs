@@ -9,8 +9,8 @@ use marquee_ledger::migration::{
 use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::catalog::migration::{CatalogRecord, Manifest, RecordKind, hash_record};
 use marquee_state::catalog::{self, Action, Actor, Outcome, Refusal};
-use marquee_state::machine::{Answer, Command, encode_command};
-use marquee_state::{directory, levels};
+use marquee_state::directory;
+use marquee_state::machine::{Answer, Command};
 
 use super::MoveError;
 use super::batch::{self, Batch, DestinationState, SnapshotSource, SourceState};
@@ -279,7 +279,7 @@ impl<'h> MoveCoordinator<'h> {
     /// Waits until a standby has the copy up to this index of the source's log, or else the cutover.
     async fn wait_for_standby(&self, copied_through: Option<u64>) -> Result<(), MoveError> {
         let query = ArrivalQuery { venue: self.venue, epoch: self.epoch, copied_through };
-        wait_for_standby(self.replica, self.to, self.level_there, query).await
+        wait_for_standby(self.replica, self.to, query).await
     }
 
     /// Sends the rest of the frozen venue and transfers ownership. Returns whether that succeeded.
@@ -326,9 +326,6 @@ impl<'h> MoveCoordinator<'h> {
 
     /// Records a decision at the source. Fails if the move was canceled.
     async fn decide(&self, decision: MoveDecision) -> Result<(), MoveError> {
-        if self.replica.group().level() < levels::MOVE_DECISIONS {
-            return Ok(());
-        }
         let in_force = decide_move(self.replica, self.replica.id(), self.venue, self.epoch, decision).await?;
         if in_force.is_none_or(|in_force| in_force == MoveDecision::Cancel) {
             return Err(MoveError::Overtaken);
@@ -376,7 +373,7 @@ impl<'h> MoveCoordinator<'h> {
             return self.step_at_destination(act, last, Some(manifest)).await;
         }
         let command = self.encode_step(act, last, Some(manifest));
-        extract_venue_state(context.send_slow_command(self.to, command, true, AUDIT_TIMEOUT).await?.base)
+        extract_venue_state(context.send_slow_command(self.to, command, true, AUDIT_TIMEOUT).await?)
     }
 
     /// Checks that the destination's feature level can read all data read here so far. A replica running an
@@ -507,8 +504,12 @@ impl<'h> MoveCoordinator<'h> {
     }
 
     pub(super) async fn step_at_source(&self, act: MigrationAction) -> Result<MigrationState, MoveError> {
-        let command = self.encode_step(act, Batch::default(), None);
-        extract_venue_state(self.replica.propose_locally(command).await?)
+        extract_venue_state(self.propose_at_source(act).await?)
+    }
+
+    async fn propose_at_source(&self, act: MigrationAction) -> Result<Answer, Failure> {
+        self.replica.raise_to_served_level().await?;
+        self.replica.propose_locally(self.encode_step(act, Batch::default(), None)).await
     }
 
     async fn step_at_destination(
@@ -522,8 +523,7 @@ impl<'h> MoveCoordinator<'h> {
     }
 
     async fn delete_batch_at_source(&self, act: MigrationAction) -> Result<u32, MoveError> {
-        let command = self.encode_step(act, Batch::default(), None);
-        extract_row_count(self.replica.propose_locally(command).await?)
+        extract_row_count(self.propose_at_source(act).await?)
     }
 
     async fn delete_batch_at_destination(&self, act: MigrationAction) -> Result<u32, MoveError> {
@@ -549,8 +549,8 @@ pub(super) fn encode_migration_step(
     };
     // Account 0 stands for the cluster itself.
     let by = Actor { account: marquee_ledger::AccountId(0), operator: true };
-    let command = catalog::Command { by, action: Action::Transfer(Box::new(step)) };
-    encode_command(&Command::Catalog { key: None, command })
+    let command = catalog::ActionRequest { by, action: Action::Transfer(Box::new(step)) };
+    Command::Catalog { key: None, command: catalog::Command::Act(command) }.encode()
 }
 
 pub(super) fn extract_venue_state(answer: Answer) -> Result<MigrationState, MoveError> {

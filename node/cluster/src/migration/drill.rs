@@ -113,7 +113,7 @@ impl FailoverDrill {
             return Err(MoveError::NoCopy.into());
         }
         for replica in [office, heir] {
-            replica.raise_feature_level(replica.initial_limits()).await?;
+            replica.raise_feature_level().await?;
         }
         takeover::transfer_venue(
             office,

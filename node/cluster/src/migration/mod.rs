@@ -52,7 +52,6 @@ use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationState}
 use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::catalog::Refusal;
 use marquee_state::directory::Placement;
-use marquee_state::levels;
 use next_step::{NextStep, next_step};
 
 use crate::replica::{Failure, Replica};
@@ -254,12 +253,9 @@ async fn execute_step(
                 coordinator.run().await
             }
         }
-        // From this level on, the destination deletes its copy by itself.
-        NextStep::CallOff { epoch, to } if replica.group().level() >= levels::MOVE_DECISIONS => {
-            MoveCoordinator::new(replica, placement.venue, epoch, to).resume_at_source().await
-        }
+        // The destination deletes its copy by itself.
         NextStep::CallOff { epoch, to } => {
-            MoveCoordinator::new(replica, placement.venue, epoch, to).cancel().await
+            MoveCoordinator::new(replica, placement.venue, epoch, to).resume_at_source().await
         }
         NextStep::Yield { epoch, base } => {
             let to = placement.group;

@@ -12,10 +12,9 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::standby::standbys_of;
-use crate::queries::ReadQuery;
-use crate::queries::extended::ExtendedQuery;
+use crate::queries::{Query, ReadQuery};
 use crate::replica::{Failure, Replica, Snapshot};
-use crate::rpc::{Reply, RpcRequest, decode_message};
+use crate::rpc::{Reply, decode_message};
 
 /// How many batches a standby may lack when the next one is sent. With none, the uplink would idle between batches.
 pub(super) const LAG_BATCHES_MAX: u64 = 1;
@@ -88,7 +87,7 @@ impl<'r> StandbyPacer<'r> {
 
     async fn fetch_state(&self, node: NodeId) -> Option<MigrationState> {
         let query = ReplicaProgressQuery { venue: self.venue };
-        let request = RpcRequest::Command(ExtendedQuery::from(query).encode());
+        let request = Query::from(query).into_request();
         let deadline = Instant::now() + QUERY_TIMEOUT;
         let reply = self.source.context().home_client.send_to_node(node, self.to, &request, deadline);
         let Ok(Some(Reply::Answer(answer))) = tokio::time::timeout_at(deadline, reply).await else {

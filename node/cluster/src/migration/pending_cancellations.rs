@@ -13,9 +13,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::FatalError;
 use marquee_ledger::migration::{MigrationPhase, MoveDecision};
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::directory::{
-    Change, Command, DirectoryView, ExtendedCommand, ExtendedRefusal, NamedRecord, Placement,
-};
+use marquee_state::directory::{Change, Command, DirectoryView, NamedRecord, Placement, Refusal};
 use serde::{Deserialize, Serialize};
 
 use super::cancellation::decide_move;
@@ -142,19 +140,23 @@ async fn advance_request(
     if replica.context().query(source, VenueStateQuery(venue)).await?.stage != MigrationPhase::Gone {
         return Ok(());
     }
-    let command = ExtendedCommand::ApplyAndPutRecord {
+    let command = Command::ApplyAndPutRecord {
         name: RECORD_NAME.to_owned(),
         expected_version: record.version,
         value: encode(&others),
         unchanged: vec![Change::Placement(placement)],
         command: Box::new(Command::BeginMove { venue, to: source }),
     };
-    let result = replica.submit_extended(None, command).await?;
-    if let Err(ExtendedRefusal::Base(refusal)) = result {
-        tracing::error!(venue, to = %source, %refusal, "failed to move a venue back; it stays in its new group");
-        replica.put_named_record(RECORD_NAME, record.version, encode(&others)).await?;
-    } else if result.is_ok() {
-        tracing::info!(venue, to = %source, "the move finished before its cancellation; moving the venue back");
+    match replica.submit(None, command).await? {
+        Ok(_) => {
+            tracing::info!(venue, to = %source, "the move finished before its cancellation; moving the venue back")
+        }
+        // The next pass reads the record and the placement again.
+        Err(Refusal::VersionConflict) => {}
+        Err(refusal) => {
+            tracing::error!(venue, to = %source, %refusal, "failed to move a venue back; it stays in its new group");
+            replica.put_named_record(RECORD_NAME, record.version, encode(&others)).await?;
+        }
     }
     Ok(())
 }

@@ -13,7 +13,7 @@ use marquee_ledger::migration::{
 };
 use marquee_replication::GroupId;
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, Placement};
-use marquee_state::machine::{Answer, RegisteredPart, encode_command};
+use marquee_state::machine::{Answer, RegisteredPart};
 
 use super::batch::Batch;
 use super::coordinator::{DELETE_BATCH_SIZE, encode_migration_step, extract_row_count, extract_venue_state};
@@ -178,7 +178,7 @@ impl<E> VenueResolver<'_, E> {
 
     /// Returns whether the directory accepted the command.
     fn submit(&mut self, command: directory::Command) -> Result<bool, E> {
-        let answer = (self.apply)(DIRECTORY_GROUP, encode_command(&Directory::command(None, command)))?;
+        let answer = (self.apply)(DIRECTORY_GROUP, Directory::command(None, command).encode())?;
         let is_accepted = matches!(Directory::decision(answer), Ok(Ok(_)));
         self.has_changed |= is_accepted;
         Ok(is_accepted)

@@ -7,15 +7,13 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use marquee_ledger::migration::{MigrationPhase, MigrationState};
-use marquee_replication::{GroupId, Level, NodeId};
+use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{DirectoryView, GroupKind};
-use marquee_state::levels;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::MoveError;
-use crate::queries::ReadQuery;
-use crate::queries::extended::ExtendedQuery;
+use crate::queries::{Query, ReadQuery};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::{Reply, RpcRequest, decode_message, encode_message};
 
@@ -68,7 +66,7 @@ pub async fn has_cutover(
     epoch: u64,
 ) -> Option<bool> {
     let query = ArrivalQuery { venue, epoch, copied_through: None };
-    let request = RpcRequest::Command(ExtendedQuery::from(query).encode());
+    let request = Query::from(query).into_request();
     let deadline = Instant::now() + CONFIRMATION_TIMEOUT;
     let reply = replica.context().home_client.send_to_node(node, to, &request, deadline);
     let Ok(Some(Reply::Answer(answer))) = tokio::time::timeout_at(deadline, reply).await else { return None };
@@ -76,22 +74,16 @@ pub async fn has_cutover(
 }
 
 /// Waits until one standby of group `to` confirms `query`. Returns at once if the group has no standby.
-/// The group's feature level is known to be at least `known_level`.
 pub(super) async fn wait_for_standby(
     source: &Replica,
     to: GroupId,
-    known_level: Level,
     query: ArrivalQuery,
 ) -> Result<(), MoveError> {
     let standbys = standbys_of(&source.context().views.current(), to);
-    // Below this level, a standby may run a version that lacks the query.
-    if standbys.is_empty()
-        || (known_level < levels::TRANSACTIONS
-            && source.fetch_group_status(to).await?.level < levels::TRANSACTIONS)
-    {
+    if standbys.is_empty() {
         return Ok(());
     }
-    let request = RpcRequest::Command(ExtendedQuery::from(query).encode());
+    let request = Query::from(query).into_request();
     let deadline = Instant::now() + CONFIRMATION_TIMEOUT;
     let mut polls: FuturesUnordered<_> =
         standbys.into_iter().map(|node| poll_until_confirmed(source, node, to, &request, deadline)).collect();

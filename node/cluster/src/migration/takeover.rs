@@ -18,7 +18,6 @@ use marquee_ledger::migration::{HandoverPoint, MigrationPhase, MigrationState};
 use marquee_ledger::read::Reader;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{self, ForcedTakeover, Placement};
-use marquee_state::levels;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -27,11 +26,10 @@ use super::coordinator::MoveCoordinator;
 use super::progress::MovePhase;
 use super::{CHECK_INTERVAL, MoveError};
 use crate::context::NodeContext;
-use crate::queries::ReadQuery;
-use crate::queries::extended::ExtendedQuery;
 use crate::queries::venues::VenueStateQuery;
+use crate::queries::{Query, ReadQuery};
 use crate::replica::{Failure, Replica, Snapshot};
-use crate::rpc::{Reply, RpcRequest, decode_message};
+use crate::rpc::{Reply, decode_message};
 use crate::workers::Worker;
 
 /// Number of ids that the new owner skips, out of 2^40, because the source may keep allocating ids while
@@ -91,8 +89,7 @@ pub(super) async fn transfer_venue(
     coordinator.begin_from_snapshot(attempt).await?;
     let (bill, last) =
         tokio::try_join!(batch::read_source_state(copy, venue), coordinator.send_all_but_last())?;
-    let records_rollbacks = replica.fetch_group_status(to.1).await?.level >= levels::ROLLBACK_EPOCHS;
-    let lost_after = records_rollbacks.then_some(bill.departure.counter);
+    let lost_after = Some(bill.departure.counter);
     replica.context().moves.set_phase(venue, MovePhase::Frozen);
     coordinator.transfer_ownership(with_takeover_gaps(bill), last, lost_after).await?;
     Ok(())
@@ -156,7 +153,7 @@ impl ReadQuery for HasVenueQuery {
 ///
 /// The result is `false` if the node does not respond, or runs a version without this query.
 pub async fn replica_lacks_venue(context: &NodeContext, node: NodeId, placement: Placement) -> bool {
-    let request = RpcRequest::Command(ExtendedQuery::from(HasVenueQuery { placement }).encode());
+    let request = Query::from(HasVenueQuery { placement }).into_request();
     let deadline = Instant::now() + REPLICA_TIMEOUT;
     let reply = context.home_client.send_to_node(node, placement.group, &request, deadline);
     let Ok(Some(Reply::Answer(answer))) = tokio::time::timeout_at(deadline, reply).await else {

@@ -16,8 +16,8 @@ use marquee_state::catalog::migration::{CatalogRecord, Manifest};
 use marquee_state::catalog::{self, Action, Actor, Change, CreatedEntity, Outcome, Refusal, VenueKind};
 use marquee_state::directory::{self, Directory, GroupKind, NodeDescription};
 use marquee_state::machine::{
-    Answer, ChangePublisher, Command, GroupStateMachine, PublicChange, PublicSnapshot, RegisteredPart,
-    Subscribers, encode_command, parts_journal_name,
+    Answer, ChangePublisher, Command, GroupStateMachine, PublicChange, PublicExtensions, PublicSnapshot,
+    RegisteredPart, Subscribers, parts_journal_name,
 };
 use marquee_state::part::Part;
 use parking_lot::Mutex;
@@ -35,9 +35,9 @@ const ORGANIZER: Actor = Actor { account: AccountId(1), operator: false };
 struct ChangeCollector(Mutex<Vec<(u64, PublicChange)>>);
 
 impl ChangePublisher for ChangeCollector {
-    fn opened(&self, _group: GroupId, _opened: PublicSnapshot) {}
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicExtensions) {}
 
-    fn committed(&self, _group: GroupId, changes: Vec<(u64, PublicChange)>) {
+    fn committed(&self, _group: GroupId, changes: Vec<(u64, PublicChange)>, _extensions: &PublicExtensions) {
         self.0.lock().extend(changes);
     }
 }
@@ -70,14 +70,17 @@ impl TestGroup {
 
     fn apply_action(&mut self, key: Option<u128>, action: Action) -> Result<Outcome, Refusal> {
         let key = key.map(|id| RequestKey { id, body: id });
-        let command = Command::Catalog { key, command: catalog::Command { by: ORGANIZER, action } };
-        let answer = self.apply_encoded(encode_command(&command));
+        let command = Command::Catalog {
+            key,
+            command: catalog::Command::Act(catalog::ActionRequest { by: ORGANIZER, action }),
+        };
+        let answer = self.apply_encoded(command.encode());
         let Answer::Catalog(result) = answer else { panic!("{answer:?}") };
         result
     }
 
     fn apply_to_directory(&mut self, command: directory::Command) {
-        let answer = self.apply_encoded(encode_command(&Directory::command(None, command)));
+        let answer = self.apply_encoded(Directory::command(None, command).encode());
         Directory::decision(answer).unwrap().unwrap();
     }
 

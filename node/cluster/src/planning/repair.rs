@@ -36,7 +36,6 @@ pub(crate) enum Liveness {
 /// A reason for postponing work. The names are sent between nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Wait {
-    Upgrade,
     ManyNodesDown { down: usize, total: usize },
     GracePeriod { node: NodeId, seconds_left: u64 },
     NodeUnstable(NodeId),

@@ -21,11 +21,12 @@ fn last_change_in_an_entry_wins() {
     spread.committed(
         DIRECTORY_GROUP,
         vec![(7, group_change(&[3])), (7, group_change(&[3, 1])), (7, group_change(&[4, 3]))],
+        &PublicExtensions::default(),
     );
     assert_eq!(replicas(), [NodeId(4), NodeId(3)]);
 
     // A lagging replica does not undo newer data.
-    spread.committed(DIRECTORY_GROUP, vec![(6, group_change(&[3]))]);
+    spread.committed(DIRECTORY_GROUP, vec![(6, group_change(&[3]))], &PublicExtensions::default());
     assert_eq!(replicas(), [NodeId(4), NodeId(3)]);
 }
 
@@ -57,13 +58,13 @@ fn venues_of_a_written_off_group_leave_the_catalog() {
     let copy = Arc::<CatalogCache>::default();
     let spread = PublicCache::new(Arc::clone(&copy), Arc::default(), Arc::default(), Arc::new(|| 0));
     let (id, lost) = (VenueId::from_parts(1, 7, 1), GroupId(3));
-    spread.committed(lost, vec![(20, venue_change(id, "Fox"))]);
+    spread.committed(lost, vec![(20, venue_change(id, "Fox"))], &PublicExtensions::default());
     assert!(copy.read().venue(id).is_some());
     let record =
         GroupRecord { id: lost, kind: GroupKind::Shared, preferred: NodeId(3), replicas: Vec::new() };
     let write_off = PublicChange::Directory(directory::Change::Group(Arc::new(record)));
-    spread.committed(DIRECTORY_GROUP, vec![(5, write_off)]);
-    spread.committed(lost, vec![(21, venue_change(id, "Fox"))]);
+    spread.committed(DIRECTORY_GROUP, vec![(5, write_off)], &PublicExtensions::default());
+    spread.committed(lost, vec![(21, venue_change(id, "Fox"))], &PublicExtensions::default());
     assert!(copy.read().venue(id).is_none());
 }
 
@@ -73,18 +74,22 @@ fn moved_venue_is_not_treated_as_deleted() {
     let spread = PublicCache::new(Arc::clone(&copy), Arc::default(), Arc::default(), Arc::new(|| 0));
     let id = VenueId::from_parts(1, 7, 1);
     let (before, after) = (GroupId(2), GroupId(3));
-    spread.committed(before, vec![(20, venue_change(id, "Fox"))]);
+    spread.committed(before, vec![(20, venue_change(id, "Fox"))], &PublicExtensions::default());
 
     // This node was down while the venue moved. It first gets a much later snapshot of the old group. The new
     // group's update, which has a lower stamp, arrives afterwards.
     let moved = PublicSnapshot { index: 90, stamp: 90, all: Vec::new(), away: BTreeSet::from([7]) };
-    spread.opened(before, moved);
+    spread.opened(before, moved, &PublicExtensions::default());
     assert!(copy.read().venue(id).is_some(), "the venue should still be listed");
-    spread.committed(after, vec![(31, venue_change(id, "Fox Theater"))]);
+    spread.committed(after, vec![(31, venue_change(id, "Fox Theater"))], &PublicExtensions::default());
     assert_eq!(copy.read().venue(id).unwrap().facts.name, "Fox Theater");
 
     // A venue that really was deleted is removed.
-    spread.opened(after, PublicSnapshot { index: 95, stamp: 95, ..PublicSnapshot::default() });
+    spread.opened(
+        after,
+        PublicSnapshot { index: 95, stamp: 95, ..PublicSnapshot::default() },
+        &PublicExtensions::default(),
+    );
     assert!(copy.read().venue(id).is_none());
 }
 
@@ -131,11 +136,15 @@ fn snapshot_deletes_only_the_compressed_performances_that_it_omits() {
     // Performance 128 replaces performance 0, and has its external key.
     for (stamp, ids) in [(10, 0..128_u128), (20, 1..129)] {
         let all = ids.map(|id| past_performance(id, id % 128)).collect();
-        cache.opened(GroupId(2), PublicSnapshot { index: stamp, stamp, all, away: BTreeSet::new() });
+        cache.opened(
+            GroupId(2),
+            PublicSnapshot { index: stamp, stamp, all, away: BTreeSet::new() },
+            &PublicExtensions::default(),
+        );
         copy.compact(u64::MAX);
     }
     // A lagging replica does not undo the deletion.
-    cache.committed(GroupId(2), vec![(15, past_performance(0, 0))]);
+    cache.committed(GroupId(2), vec![(15, past_performance(0, 0))], &PublicExtensions::default());
     let index = copy.read();
     assert!(index.schedule(0..u64::MAX).map(|performance| performance.id.0).eq(1..129));
     assert_eq!(index.id_by_external_key(AccountId(1), catalog::EntityKind::Performance, "0"), Some(128));
@@ -168,7 +177,7 @@ fn organization_travels_with_its_extension_and_earlier_versions_still_decode_it(
     extension.api_key_creators.insert(AccountId(8), AccountId(9));
     extensions.set_organization(&record, extension.clone());
     let change = PublicChange::Catalog(catalog::Change::Organization(Arc::new(record.clone())));
-    let body = encode_extended(&change, &extensions).unwrap();
+    let body = encode_with_extensions(&change, &extensions).unwrap();
     assert_eq!(decode::<Organization>(&body), Some(record));
 
     let copy = Arc::<CatalogCache>::default();
@@ -221,7 +230,7 @@ fn availability_of_an_unknown_performance_expires_only_if_it_was_deleted() {
     let availability = ephemeral_object(kind::AVAILABILITY, 7, Bytes::new());
     assert!(!spread.is_expired(&availability));
     let deleted = PublicChange::Catalog(catalog::Change::PerformanceGone(PerformanceId(7)));
-    spread.committed(GroupId(2), vec![(20, deleted)]);
+    spread.committed(GroupId(2), vec![(20, deleted)], &PublicExtensions::default());
     assert!(spread.is_expired(&availability));
 }
 
@@ -235,13 +244,13 @@ fn box_office_group_cannot_grant_roles() {
     let office =
         directory::ConfinedOffice { node: NodeId(3), keys, venues: BTreeSet::new(), stolen_ms: None };
     let confine = PublicChange::Directory(directory::Change::Office(Arc::new(office)));
-    cache.committed(DIRECTORY_GROUP, vec![(5, confine)]);
+    cache.committed(DIRECTORY_GROUP, vec![(5, confine)], &PublicExtensions::default());
 
     let (session, roles) = (SessionId(1), Roles::default().with(Role::Operator));
     let claims = Claims { account: AccountId(1), session, roles: Roles::default(), expires_ms: 10 };
     let grant = || vec![(7, PublicChange::SessionRoles(SessionRoles { session, roles, until_ms: 10 }))];
-    cache.committed(GroupId(3), grant());
+    cache.committed(GroupId(3), grant(), &PublicExtensions::default());
     assert_eq!(revocations.current_roles(&claims), Some(Roles::default()));
-    cache.committed(GroupId(2), grant());
+    cache.committed(GroupId(2), grant(), &PublicExtensions::default());
     assert_eq!(revocations.current_roles(&claims), Some(roles));
 }

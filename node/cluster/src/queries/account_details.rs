@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
+use marquee_ledger::OrganizationId;
 use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::customers::is_same_text;
-use marquee_ledger::{OrganizationId, levels};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
@@ -90,9 +90,6 @@ impl Replica {
         name: String,
     ) -> (CustomerRecords, Gaps) {
         let mut records = CustomerRecords::default();
-        if self.feature_level() < levels::CONTACT_DETAILS {
-            return (records, Gaps::default());
-        }
         let (groups, gaps) = self.query_index(selection, AccountDetailsQuery { email, name }).await;
         for (seller, record, contact) in groups.iter().flat_map(|group| &group.own) {
             if !groups.iter().any(|group| group.shared_at.contains(seller)) {

@@ -1,4 +1,4 @@
-//! Queries of a venue's accounting journal. Send them only from feature level 12 on.
+//! Queries of a venue's accounting journal.
 //!
 //! They return transactions [as entries](JournalRow::into_entry). Reports use [`books`](super::books) instead.
 

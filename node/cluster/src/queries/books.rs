@@ -11,7 +11,7 @@ use marquee_ledger::{EventId, OrganizationId, PerformanceId, VenueId};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-use super::accounting::{JournalFilter, JournalPage, JournalQuery, PAGE_SIZE_MAX, PeriodsQuery};
+use super::accounting::{JournalFilter, PAGE_SIZE_MAX, PeriodsQuery};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::book_sums::{BookBalances, BookSums};
 
@@ -109,30 +109,6 @@ impl BooksQuery {
     #[must_use]
     pub const fn new(filter: JournalFilter, report: BooksReport) -> Self {
         Self { filter, report }
-    }
-
-    /// Returns the query for a leader whose version lacks this one, and which therefore has no transactions.
-    #[must_use]
-    pub fn fallback(&self) -> JournalQuery {
-        let limit = if let BooksReport::Entries(limit) = self.report { limit } else { PAGE_SIZE_MAX };
-        JournalQuery(self.filter.clone(), limit)
-    }
-
-    /// Computes the answer from that of the [fallback](Self::fallback).
-    #[must_use]
-    pub fn answer_with(&self, replica: &Replica, found: JournalPage) -> BooksPage {
-        let mut page = BooksPage { next: found.next, ..BooksPage::default() };
-        let (mut rows, zone) = (RowFilter::new(replica, &self.filter), self.zone());
-        for (number, entry) in found.entries {
-            self.add(&mut page, &mut rows, &zone, number, JournalRow::Entry(entry));
-        }
-        let catalog = replica.catalog_cache().read();
-        for id in self.unfixed_performances(&page) {
-            if let Some(performance) = catalog.performance_or_draft(id) {
-                page.starts.insert(id, performance.schedule.starts_at_ms);
-            }
-        }
-        page
     }
 
     fn zone(&self) -> TimeZone {

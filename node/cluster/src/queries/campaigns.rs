@@ -1,4 +1,4 @@
-//! Sales by campaign, and the campaigns of orders. Send these queries only from feature level 18 on.
+//! Sales by campaign, and the campaigns of orders.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

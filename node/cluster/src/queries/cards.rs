@@ -80,7 +80,7 @@ pub struct CardsPage {
     pub known: Vec<bool>,
     /// The cursor of a list's next page, if there is one.
     pub next: Option<CardId>,
-    /// See [`CardSelection::Compare`]. Older versions cannot read the field.
+    /// See [`CardSelection::Compare`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub comparisons: Vec<CardComparison>,
 }

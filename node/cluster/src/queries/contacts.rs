@@ -10,7 +10,7 @@ use marquee_ledger::customers::{
     Customer, CustomerAction, CustomerCommand, CustomerRef, MAX_LISTED_RECORDS, is_same_text,
 };
 use marquee_ledger::packages::Renewal;
-use marquee_ledger::{Order, OrganizationId, levels};
+use marquee_ledger::{Order, OrganizationId};
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::customers::is_purchase;
 use serde::{Deserialize, Serialize};
@@ -188,8 +188,6 @@ impl CustomerRecords {
 impl IndexQuery for ContactsQuery {
     type Answer = Vec<CustomerRecords>;
 
-    const NEEDS_NEW_DATA: bool = true;
-
     fn read(
         self,
         selection: &Selection,
@@ -232,7 +230,7 @@ impl Replica {
         query: ContactsQuery,
     ) -> (Vec<CustomerRecords>, Gaps) {
         let mut customers = vec![CustomerRecords::default(); query.emails.len()];
-        if self.feature_level() < levels::CONTACT_DETAILS || customers.is_empty() {
+        if customers.is_empty() {
             return (customers, Gaps::default());
         }
         let (groups, gaps) = self.query_index(selection, query).await;

@@ -161,7 +161,7 @@ impl Replica {
     #[compile_once]
     pub async fn find_person(&self, query: FindPersonQuery) -> Result<PersonLookup, Failure> {
         let partition = Partition::Venue(query.venue());
-        let request = self.context().query_extended(self.id(), partition, query);
+        let request = self.context().query_owner(self.id(), partition, query);
         if self.replica_for(partition).is_none() {
             return request.await;
         }

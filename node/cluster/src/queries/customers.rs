@@ -107,7 +107,7 @@ impl CustomerOrdersQuery {
         Self { email: email.to_lowercase(), selects_consents: false, is_per_purchase: false, after, limit }
     }
 
-    /// Selects only the customer's oldest order of each purchase. Nodes of earlier releases ignore it.
+    /// Selects only the customer's oldest order of each purchase.
     #[must_use]
     pub fn per_purchase(self) -> Self {
         Self { is_per_purchase: true, ..self }

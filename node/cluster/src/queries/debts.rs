@@ -4,15 +4,12 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::debts::{DebtKind, LegacyFault};
 use marquee_ledger::order::{RefundId, RefundStatus};
-use marquee_ledger::{FatalError, Money, Order, OrderId};
-use marquee_replication::GroupId;
-use marquee_state::levels;
+use marquee_ledger::{Money, Order, OrderId};
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-use super::extended::ExtendedQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Number of orders read at a time.
@@ -211,32 +208,6 @@ impl ReadQuery for LegacyFaultsQuery {
 pub(crate) struct FailedRefundCache(Mutex<([u64; 3], Vec<OpenDebt>)>);
 
 impl Replica {
-    /// Returns whether other nodes understand [`DebtsQuery`] and [`LegacyFaultsQuery`]. A group's feature level
-    /// rises only when all reachable nodes support it.
-    #[must_use]
-    pub fn can_query_debts(&self) -> bool {
-        self.group().level() >= levels::AFTER_SALES
-    }
-
-    /// Returns up to `limit` chargeback balances of `group`. A leader that lacks the query has none.
-    ///
-    /// # Errors
-    /// If the group's leader does not respond.
-    pub(crate) async fn fetch_chargebacks(
-        &self,
-        group: GroupId,
-        order: Option<OrderId>,
-        limit: usize,
-    ) -> Result<Vec<OpenChargeback>, Failure> {
-        let request = ExtendedQuery::from(ChargebacksQuery { order, limit }).encode();
-        let answer = self.context().send_encoded(group, request, true).await;
-        if matches!(answer, Err(Failure::TooNew { .. })) {
-            return Ok(Vec::new());
-        }
-        crate::rpc::decode_message(&answer?)
-            .ok_or_else(|| Failure::Broken(FatalError::Damaged { what: format!("query result of {group}") }))
-    }
-
     /// Returns the number of failed refunds that this group's venues still owe.
     ///
     /// # Errors

@@ -109,8 +109,6 @@ impl AccountRecordsQuery {
 impl IndexQuery for EmailCustomersQuery {
     type Answer = Vec<EmailCustomer>;
 
-    const NEEDS_NEW_DATA: bool = true;
-
     fn read(
         self,
         selection: &Selection,

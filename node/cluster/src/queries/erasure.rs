@@ -2,7 +2,6 @@
 
 use marquee_ledger::erasure::RetainedData;
 use marquee_ledger::{AccountId, Order, OrderId};
-use marquee_state::levels;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
@@ -49,11 +48,6 @@ pub fn retained_in(replica: &Replica, state: &Snapshot, orders: &[Order]) -> Res
     let (ledger, mut retained) = (state.ledger()?, RetainedData::default());
     for order in orders {
         retained = retained.union(ledger.retained_data(order, 0, replica.now_ms())?);
-    }
-    if replica.group().level() < levels::PEOPLE {
-        // An order is erased completely or not at all.
-        retained.contact |= retained.invoice_recipient;
-        retained.ticket_count &= retained.contact;
     }
     Ok(retained)
 }

@@ -7,15 +7,13 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
-use marquee_ledger::rows_read;
 use marquee_replication::GroupId;
 use marquee_state::partition::Partition;
 use marquee_state::sales_index::SalesIndex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::ReadQuery;
-use super::extended::ExtendedQuery;
+use super::{Query, QueryResult, ReadQuery};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::decode_message;
 
@@ -67,9 +65,6 @@ pub trait IndexQuery: Clone {
     /// One group's result.
     type Answer: Serialize + DeserializeOwned;
 
-    /// Whether a leader that does not know the query cannot have its data either. Its venues then leave no gap.
-    const NEEDS_NEW_DATA: bool = false;
-
     /// Runs the query on a replica's state.
     ///
     /// # Errors
@@ -88,7 +83,7 @@ pub trait IndexQuery: Clone {
     }
 }
 
-/// The form in which an [`IndexQuery`] is listed in [`ExtendedQuery`].
+/// The form in which an [`IndexQuery`] is listed in [`Query`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Indexed<Q> {
     selection: Selection,
@@ -116,7 +111,7 @@ impl Replica {
     pub async fn query_index<Q>(&self, selection: &Selection, query: Q) -> (Vec<Q::Answer>, Gaps)
     where
         Q: IndexQuery,
-        Indexed<Q>: Into<ExtendedQuery>,
+        Indexed<Q>: Into<Query>,
     {
         let mut queries = Vec::new();
         for selection in self.split_by_group(selection) {
@@ -130,7 +125,6 @@ impl Replica {
                     answers.push(answer);
                     gaps.is_indexing |= !is_complete;
                 }
-                None if Q::NEEDS_NEW_DATA && encoded.as_ref().is_some_and(Bytes::is_empty) => {}
                 None => gaps.unreachable.extend(venues),
             }
         }
@@ -149,32 +143,25 @@ impl Replica {
     }
 
     #[compile_once]
-    pub(super) async fn query_leaders(&self, queries: Vec<ExtendedQuery>) -> Vec<(Vec<u32>, Option<Bytes>)> {
+    pub(super) async fn query_leaders(&self, queries: Vec<Query>) -> Vec<(Vec<u32>, Option<Bytes>)> {
         join_all(
             queries.into_iter().map(|query| async move { (query.sold(), self.query_leader(query).await) }),
         )
         .await
     }
 
-    /// Returns no bytes if the leader does not know the query, and `None` if it fails.
-    async fn query_leader(&self, query: ExtendedQuery) -> Option<Bytes> {
+    /// Returns `None` if the leader fails.
+    async fn query_leader(&self, query: Query) -> Option<Bytes> {
         let partition = Partition::Venue(*query.sold().first()?);
         let local = self.replica_for(partition);
-        let request = self.context().send_extended_query(self.id(), partition, query.encode());
+        let request = self.context().send_to_owner(self.id(), partition, query);
         let result = match local.as_ref().is_some_and(Self::is_leader) {
             true => request.await,
             false => tokio::time::timeout(REMOTE_TIMEOUT, request).await.ok()?,
         };
-        let result = match (result, local) {
-            // During an upgrade, the leader may have no index yet.
-            (Err(Failure::TooNew { .. }), Some(local)) => {
-                tokio::task::spawn_blocking(rows_read::inherit(move || query.run(&local))).await.ok()?
-            }
-            (Err(Failure::TooNew { .. }), None) => Ok(Bytes::new()),
-            (result, _) => result,
-        };
-        result
-            .inspect_err(|failure| tracing::debug!(?partition, %failure, "a query of the sales index failed"))
-            .ok()
+        let result = result.inspect_err(
+            |failure| tracing::debug!(?partition, %failure, "a query of the sales index failed"),
+        );
+        if let Ok(QueryResult::Encoded(bytes)) = result { Some(bytes) } else { None }
     }
 }

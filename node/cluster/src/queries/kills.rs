@@ -8,8 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::ReadQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// Finds out which of a performance's seats are killed, and which can be. Nodes below feature level 11 do not
-/// understand it.
+/// Finds out which of a performance's seats are killed, and which can be.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SeatKillsQuery {
     /// The performance whose seats are read.

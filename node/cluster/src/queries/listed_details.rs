@@ -8,11 +8,10 @@ use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::read::Reader;
-use marquee_ledger::{FatalError, OrderId, levels};
+use marquee_ledger::{FatalError, OrderId};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
-use super::contacts::ContactsQuery;
 use super::customers::{Customer, CustomerReader};
 use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
 use super::people::PersonQuery;
@@ -112,11 +111,8 @@ impl Replica {
         customers: &[Customer],
     ) -> (Vec<ListedDetails>, Gaps) {
         let emails: Vec<String> = customers.iter().map(|customer| customer.email.clone()).collect();
-        if self.feature_level() < levels::CUSTOMERS || emails.is_empty() {
-            let (found, gaps) = self.customer_records(selection, ContactsQuery::new(emails)).await;
-            let details =
-                found.iter().map(|records| ListedDetails { contact: records.contact(), grant: None });
-            return (details.collect(), gaps);
+        if emails.is_empty() {
+            return (Vec::new(), Gaps::default());
         }
         let orders: Vec<Option<OrderId>> =
             customers.iter().map(|customer| Some(customer.last_purchase?.1)).collect();

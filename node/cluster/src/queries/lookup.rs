@@ -16,11 +16,10 @@ use marquee_state::sales_index::views::terms::Person;
 use marquee_state::sales_index::{SalesIndex, View};
 use serde::{Deserialize, Serialize};
 
-use super::ReadQuery;
-use super::extended::ExtendedQuery;
 use super::indexed::Selection;
 use super::order_list::{OrderFilter, OrderListPage};
 use super::reservations::ReservationQuery;
+use super::{Query, ReadQuery};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::name_cost::{NameScorer, UNMATCHED};
 use crate::reports::order_search::Keywords;
@@ -308,7 +307,7 @@ impl Replica {
     /// the exact search reports them. The caller checks the permission.
     #[compile_once]
     pub async fn look_up(&self, queries: Vec<LookupQuery>) -> Lookup {
-        let mut requests = Vec::<ExtendedQuery>::new();
+        let mut requests = Vec::<Query>::new();
         for query in queries.iter().filter(|query| !query.filter.words.trim().is_empty()) {
             for selection in self.split_by_group(&query.selection) {
                 requests.push(LookupQuery { selection, ..query.clone() }.into());

@@ -1,8 +1,7 @@
 //! Read queries that any node can send to a group's leader.
 //!
 //! A query is a type that implements [`ReadQuery`], which defines its result and how a replica reads it.
-//! [`NodeContext::query`] sends it to the leader. To add one, define the type and list it in [`extended`].
-//! The list in `queries!` below is closed. Its names are sent between nodes of different versions and must not change.
+//! [`NodeContext::query`] sends it to the leader. To add one, define the type and add it to `list.rs`.
 //!
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
@@ -29,12 +28,12 @@ pub mod disputes;
 pub mod door_rules;
 pub mod email_records;
 pub mod erasure;
-pub mod extended;
 pub mod extras;
 pub mod indexed;
 pub mod invoices;
 pub mod journal_items;
 pub mod kills;
+mod list;
 pub mod listed_details;
 pub mod lookup;
 pub mod messages;
@@ -60,63 +59,11 @@ pub mod waitlist;
 pub mod webhooks;
 pub mod withdrawals;
 
-use accounting::{JournalPage, JournalQuery, JournalTotals, JournalTotalsQuery, PeriodsQuery};
-use accounts::{
-    AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
-};
-use audit::AuditQuery;
-use branches::{AllotmentsQuery, AllotmentsResponse, VenueBranchesQuery};
-use dashboard::{AdmissionsQuery, BalanceCauses, BalanceCausesQuery, HasFailingWebhookQuery};
-use debts::{DebtsQuery, LegacyFaultsQuery, LegacyScan, OpenDebt};
-use demand::{DemandInputs, DemandQuery};
-use kills::{SeatKills, SeatKillsQuery};
-use marquee_ledger::Order;
-use marquee_ledger::accounting::AccountingPeriod;
-use marquee_ledger::gateway_calls::GatewayCall;
-use marquee_ledger::journal::ChainLink;
-use marquee_ledger::migration::MigrationState;
-use marquee_ledger::office::allotment::Branch;
-use marquee_ledger::waitlist::EntryStatus;
-use marquee_ledger::{AccountId, FatalError, OfficeId, OrderId, TicketId};
-use marquee_state::accounts::event_lists::EventList;
-use marquee_state::accounts::{Account, Follow};
-use marquee_state::audit::AuditPage;
-use marquee_state::catalog::migration::RecordId;
+pub use list::{Found, Query, QueryResult, RemoteQuery};
 use marquee_state::directory::DIRECTORY_GROUP;
-use marquee_state::messages::{Message, OptOuts};
-use marquee_state::reviews::Review;
-use marquee_state::webhooks::WebhookEventTypes;
-use messages::{
-    GuestOrdersQuery, OptOutsQuery, OrderMessagesQuery, OrdersByEmailQuery, RecipientLanguageQuery,
-    ReminderOptInQuery, StillWaitlistedQuery,
-};
-use orders::{
-    FirstEntriesQuery, HasOpenBalanceQuery, OrderByNumberQuery, OrdersByIdQuery, RevenueQuery,
-    UsedTicketsQuery,
-};
-use payments::{GatewayCallsQuery, PaidOrdersQuery, PendingPayment, PendingPaymentsQuery};
-use promo_codes::{PromoCodesQuery, StoredCodes};
-use rebalancing::{ActiveRoomsQuery, RemainingWorkQuery};
-use sales::{SalesQuery, SeatSalesQuery};
-use serde::{Deserialize, Serialize};
-use support::{
-    AccountConversationsQuery, ConversationById, ConversationSearchPage, ConversationSearchQuery,
-    ConversationThread,
-};
-use venues::{
-    ConflictList, ConflictsQuery, MoveProgressQuery, SeatOwnersQuery, VenueManifestQuery, VenueStateQuery,
-};
-use waitlist::{WaitlistEntryQuery, WaitlistMessagesQuery};
-use webhooks::SubscribedEventsQuery;
+use marquee_state::partition::Partition;
 
-use crate::migration::progress::MoveProgress;
-use crate::placement_check::{GroupHoldings, HoldingsQuery};
 use crate::replica::{Failure, Replica, Snapshot};
-use crate::reports::order_search::{OrderSearchPage, OrderSearchQuery};
-use crate::reports::revenue::RevenueTotals;
-use crate::reports::sales::{SalesSummary, SeatSalesCounts};
-use crate::rpc::GroupStatus;
-use crate::waiting_room::{RoomQuery, StatusUpdate};
 
 /// A read query.
 pub trait ReadQuery {
@@ -144,207 +91,12 @@ pub trait ReadQuery {
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure>;
 }
 
-/// A query that can be sent to another node.
-pub trait RemoteQuery: ReadQuery + Into<Query> {
-    /// Extracts the typed result from a response.
-    ///
-    /// # Errors
-    /// If the response is of another type.
-    fn answer(found: Found) -> Result<Self::Answer, Failure>;
-}
-
-macro_rules! queries {
-    ($($(#[$about:meta])* $found:ident($answer:ty) { $($name:ident($query:ty)),+ })*) => {
-        /// The wire form of a query.
-        #[derive(Debug, Clone, Serialize, Deserialize)]
-        pub enum Query {
-            $($(
-                #[doc = concat!("See [`", stringify!($query), "`].")]
-                $name($query),
-            )+)*
-            /// Fetches a replica's log position. Any replica answers for itself.
-            CopyStatus,
-            /// Fetches the group's status. A leader answers even if it has lost its quorum.
-            GroupStatus,
-        }
-
-        /// The wire form of a query result.
-        #[derive(Debug, Clone, Serialize, Deserialize)]
-        pub enum Found {
-            $($(#[$about])* $found($answer),)*
-            /// The result of [`Query::CopyStatus`].
-            CopyStatus {
-                /// Index of the last ledger entry.
-                index: u64,
-                /// Time of that entry, in Unix milliseconds.
-                at_ms: u64,
-            },
-            /// The result of [`Query::GroupStatus`].
-            GroupStatus(Box<GroupStatus>),
-        }
-
-        impl Query {
-            /// See [`ReadQuery::READS_MANY`].
-            pub(crate) const fn reads_many(&self) -> bool {
-                match self {
-                    $($(Self::$name(_) => <$query>::READS_MANY,)+)*
-                    Self::CopyStatus | Self::GroupStatus => false,
-                }
-            }
-
-            /// See [`ReadQuery::sold`].
-            pub(crate) fn sold(&self) -> Vec<u32> {
-                match self {
-                    $($(Self::$name(query) => query.sold(),)+)*
-                    Self::CopyStatus | Self::GroupStatus => Vec::new(),
-                }
-            }
-
-            /// See [`ReadQuery::shards`].
-            pub(crate) fn shards(&self) -> Vec<u32> {
-                match self {
-                    $($(Self::$name(query) => query.shards(),)+)*
-                    Self::CopyStatus | Self::GroupStatus => Vec::new(),
-                }
-            }
-
-            /// See [`ReadQuery::read`].
-            pub(crate) fn read(self, replica: &Replica, state: &Snapshot) -> Result<Found, Failure> {
-                Ok(match self {
-                    $($(Self::$name(query) => Found::$found(query.read(replica, state)?),)+)*
-                    Self::CopyStatus => {
-                        let head = state.ledger()?.chain_head()?;
-                        let (index, at_ms) = head.map_or((0, 0), |head| (head.index, head.now_ms));
-                        Found::CopyStatus { index, at_ms }
-                    }
-                    Self::GroupStatus => Found::GroupStatus(Box::new(replica.status())),
-                })
-            }
-        }
-
-        $($(
-            impl From<$query> for Query {
-                fn from(query: $query) -> Self {
-                    Self::$name(query)
-                }
-            }
-
-            impl RemoteQuery for $query {
-                fn answer(found: Found) -> Result<$answer, Failure> {
-                    if let Found::$found(answer) = found { Ok(answer) } else { Err(unexpected_result(&found)) }
-                }
-            }
-        )+)*
-    };
-}
-
-queries! {
-    /// An account, if there is one.
-    Account(Option<Box<Account>>) { Account(AccountById), AccountByEmail(AccountByEmail) }
-    /// Account ids.
-    AccountIds(Vec<AccountId>) { WantReminder(ReminderOptInQuery) }
-    /// Order ids.
-    OrderIds(Vec<OrderId>) {
-        OrdersOf(AccountOrdersQuery), OrderNumbered(OrderByNumberQuery), GuestOrders(GuestOrdersQuery), OrdersAt(OrdersByEmailQuery)
-    }
-    /// The events, venues and performers that an account follows.
-    Follows(Vec<Follow>) { Follows(FollowsQuery) }
-    /// An account's event lists.
-    Lists(Vec<EventList>) { ListsOf(EventListsQuery) }
-    /// Reviews.
-    Reviews(Vec<Review>) { ReviewsBy(AccountReviewsQuery) }
-    /// Orders, each with the journal's hash chain link for its last change.
-    Orders(Vec<(Order, Option<ChainLink>)>) { Orders(OrdersByIdQuery), PaidAfter(PaidOrdersQuery) }
-    /// Ticket ids.
-    TicketIds(Vec<TicketId>) { UsedTickets(UsedTicketsQuery) }
-    /// Used tickets, each with the time of its first entry.
-    FirstEntries(Vec<(TicketId, Option<u64>)>) { FirstEntries(FirstEntriesQuery) }
-    /// A venue's catalog entities, each with the hash of its record.
-    VenueItems(Vec<(RecordId, u128)>) { VenueItems(VenueManifestQuery) }
-    /// A venue's epoch and migration stage.
-    VenueStanding(MigrationState) { VenueStanding(VenueStateQuery) }
-    /// The venues and account shards that a group has data for.
-    Holdings(Box<GroupHoldings>) { Holdings(HoldingsQuery) }
-    /// Progress of a venue's move.
-    VenueMove(Option<MoveProgress>) { VenueMove(MoveProgressQuery) }
-    /// Conflicting orders after a takeover.
-    Conflicts(Option<ConflictList>) { Conflicts(ConflictsQuery) }
-    /// A branch's allotments.
-    BranchNews(AllotmentsResponse) { AllottedTo(AllotmentsQuery) }
-    /// A venue's branches.
-    Branches(Vec<(OfficeId, Branch)>) { BranchesOf(VenueBranchesQuery) }
-    /// The status and holder of each seat.
-    SeatOwners(Vec<Option<Vec<(u8, u128)>>>) { SeatOwners(SeatOwnersQuery) }
-    /// The killed and the free seats of a performance.
-    SeatKills(SeatKills) { SeatKills(SeatKillsQuery) }
-    /// An event's promo codes at one partition.
-    PromoCodes(StoredCodes) { PromoCodes(PromoCodesQuery) }
-    /// The status of a performance's waiting room.
-    WaitingRoom(Option<Box<StatusUpdate>>) { WaitingRoom(RoomQuery) }
-    /// A party's waitlist entry, unless it has ended.
-    WaitlistEntry(Option<Box<EntryStatus>>) { WaitlistEntry(WaitlistEntryQuery) }
-    /// The venues that have an active waiting room.
-    ActiveRooms(std::collections::BTreeSet<u32>) { ActiveRooms(ActiveRoomsQuery) }
-    /// The data and pending work that prevent a group's retirement.
-    RemainingWork(Vec<String>) { RemainingWork(RemainingWorkQuery) }
-    /// Order search results.
-    PerformanceOrders(OrderSearchPage) { PerformanceOrders(OrderSearchQuery) }
-    /// Revenue totals of performances.
-    Takings(Box<RevenueTotals>) { Takings(RevenueQuery) }
-    /// A page of an accounting journal.
-    JournalEntries(JournalPage) { JournalEntries(JournalQuery) }
-    /// The sums of a page of an accounting journal, and the next page's cursor.
-    JournalTotals((JournalTotals, Option<u64>)) { JournalTotals(JournalTotalsQuery) }
-    /// Closed accounting periods.
-    AccountingPeriods(Vec<AccountingPeriod>) { AccountingPeriods(PeriodsQuery) }
-    /// Pending payments and refunds.
-    OpenPayments(Vec<PendingPayment>) { OpenPayments(PendingPaymentsQuery) }
-    /// Refunds that are owed and not being paid.
-    Debts(Vec<OpenDebt>) { Debts(DebtsQuery) }
-    /// The urgent causes of a venue's open balances.
-    BalanceCauses(BalanceCauses) { BalanceCauses(BalanceCausesQuery) }
-    /// The number of admitted ticket holders of each performance.
-    Admissions(Vec<u32>) { Admissions(AdmissionsQuery) }
-    /// Whether a webhook endpoint is failing.
-    HasFailingWebhook(bool) { HasFailingWebhook(HasFailingWebhookQuery) }
-    /// Orders that earlier releases left wrong.
-    LegacyFaults(LegacyScan) { LegacyFaults(LegacyFaultsQuery) }
-    /// Recorded gateway calls, by order.
-    Calls(Vec<(OrderId, Vec<GatewayCall>)>) { CallsOf(GatewayCallsQuery) }
-    /// Sales statistics.
-    Sales(Vec<SalesSummary>) { Sales(SalesQuery) }
-    /// The inputs of the demand forecast.
-    Demand(DemandInputs) { Demand(DemandQuery) }
-    /// How often each seat and area was sold.
-    SoldPlaces(SeatSalesCounts) { SoldPlaces(SeatSalesQuery) }
-    /// Messages sent to a recipient.
-    Messages(Vec<Message>) { MessagesAbout(OrderMessagesQuery), WaitlistMessages(WaitlistMessagesQuery) }
-    /// A page of an audit log.
-    AuditEntries(AuditPage) { AuditEntries(AuditQuery) }
-    /// A support conversation.
-    Conversation(Option<Box<ConversationThread>>) { ConversationById(ConversationById) }
-    /// A page of support conversations.
-    Conversations(ConversationSearchPage) { ConversationsOf(AccountConversationsQuery), ConversationWish(ConversationSearchQuery) }
-    /// The topics that a recipient has unsubscribed from.
-    Unwanted(OptOuts) { UnwantedAt(OptOutsQuery) }
-    /// A recipient's language.
-    Language(Option<String>) { LanguageOf(RecipientLanguageQuery) }
-    /// The result of a yes-or-no query.
-    Holds(bool) { WaitsStill(StillWaitlistedQuery), HasOpenBalance(HasOpenBalanceQuery) }
-    /// The event types that an account's webhook endpoints subscribe to.
-    KindsWanted(WebhookEventTypes) { KindsWanted(SubscribedEventsQuery) }
-}
-
-fn unexpected_result(found: &Found) -> Failure {
-    Failure::Broken(FatalError::Contradiction { what: format!("unexpected query result: {found:?}") })
-}
-
 impl Replica {
     /// Answers a query from this replica's state.
     ///
     /// # Errors
     /// If reading the state fails, or the group no longer has one of the venues or account shards.
-    pub(crate) fn run_query(&self, query: Query) -> Result<Found, Failure> {
+    pub(crate) fn run_query(&self, query: Query) -> Result<QueryResult, Failure> {
         let state = self.snapshot_owning(query.sold(), query.shards())?;
         query.read(self, &state)
     }
@@ -382,6 +134,24 @@ impl Replica {
         }))
     }
 
+    /// Runs a query on this node's replica of the group that owns `partition`, which may lag, or else on that
+    /// group's leader.
+    ///
+    /// # Errors
+    /// See [`NodeContext::query_owner`](crate::context::NodeContext::query_owner).
+    pub async fn query_nearest<Q: RemoteQuery>(
+        &self,
+        partition: Partition,
+        query: Q,
+    ) -> Result<Q::Answer, Failure> {
+        if let Some(local) = self.replica_for(partition)
+            && let Ok(state) = local.snapshot_owning(query.sold(), query.shards())
+        {
+            return query.read(&local, &state);
+        }
+        self.context().query_owner(self.id(), partition, query).await
+    }
+
     /// Runs a query on this replica, without a read barrier, if its group has `shard`. Otherwise, runs it on the
     /// leader of the group that does.
     ///
@@ -411,6 +181,7 @@ mod tests {
     use marquee_ledger::AccountId;
     use serde::de::IgnoredAny;
 
+    use super::accounts::{AccountByEmail, AccountOrdersQuery};
     use super::*;
 
     #[test]

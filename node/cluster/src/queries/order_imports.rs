@@ -52,7 +52,7 @@ pub struct EarlierOrdersQuery {
     after: Option<(PerformanceId, u128)>,
 }
 
-/// Finds for each buyer the customer whom an import would give their details. Send it only from feature level 22 on.
+/// Finds for each buyer the customer whom an import would give their details.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct KnownDetailsQuery {
     venue: u32,
@@ -60,7 +60,7 @@ pub struct KnownDetailsQuery {
     buyers: Vec<Buyer>,
 }
 
-/// Returns for each subscriber whether they are already imported. Send it only from feature level 22 on.
+/// Returns for each subscriber whether they are already imported.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ImportedSubscribersQuery(PackageId, Vec<Subscriber>);
 

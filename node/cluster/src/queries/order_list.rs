@@ -38,10 +38,10 @@ pub struct OrderFilter {
     pub from_ms: Option<u64>,
     /// The exclusive end of the times of sale, in Unix milliseconds.
     pub until_ms: Option<u64>,
-    /// Only imported orders, which match no [`channel`](Self::channel). Nodes below feature level 18 ignore it.
+    /// Only imported orders, which match no [`channel`](Self::channel).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_imported: bool,
-    /// Lists only one order of each purchase: the oldest of its closest matches. Nodes of earlier releases ignore it.
+    /// Lists only one order of each purchase: the oldest of its closest matches.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_per_purchase: bool,
 }

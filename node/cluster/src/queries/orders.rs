@@ -51,28 +51,6 @@ impl ReadQuery for OrderedPerformancesQuery {
     }
 }
 
-/// Fetches those tickets of the orders that were used for entry. Send it only from feature level 9 on.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct UsedTicketsQuery(pub Vec<OrderId>);
-
-impl ReadQuery for UsedTicketsQuery {
-    type Answer = Vec<TicketId>;
-
-    fn sold(&self) -> Vec<u32> {
-        distinct_venues(self.0.iter().map(|order| order.partition()))
-    }
-
-    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let ledger = state.ledger()?;
-        let mut used = Vec::new();
-        for order in ledger.orders(&self.0)? {
-            // An order has at most 200 tickets, so the index fits in a `u8`.
-            used.extend(ledger.used_tickets(&order)?.into_iter().map(|index| order.id.ticket(index as u8)));
-        }
-        Ok(used)
-    }
-}
-
 /// Previews the refunds of canceling some performances of one venue, in their sequence.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct PerformanceRefundsQuery(Vec<PerformanceId>);
@@ -100,7 +78,7 @@ impl ReadQuery for PerformanceRefundsQuery {
     }
 }
 
-/// Fetches the orders' own payments. Send it only from feature level 15 on.
+/// Fetches the orders' own payments.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OrderPaymentsQuery(Vec<OrderId>);
 
@@ -131,7 +109,7 @@ impl ReadQuery for OrderPaymentsQuery {
     }
 }
 
-/// Like [`UsedTicketsQuery`], with each ticket's first entry in Unix milliseconds. Send it only from feature level 11 on.
+/// Fetches those tickets of the orders that were used, each with its first entry in Unix milliseconds.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct FirstEntriesQuery(pub Vec<OrderId>);
 
@@ -158,8 +136,7 @@ impl ReadQuery for FirstEntriesQuery {
     }
 }
 
-/// Checks whether an order of the venue with this number has a debt or an open invoice. Send it only from
-/// feature level 9 on.
+/// Checks whether an order of the venue with this number has a debt or an open invoice.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HasOpenBalanceQuery(pub u32);
 

@@ -21,7 +21,6 @@ pub struct PackagesQuery {
     venue: u32,
     id: Option<PackageId>,
     event: Option<EventId>,
-    /// An older version ignores it, and also returns the packages of past seasons.
     #[serde(default)]
     only_upcoming: bool,
 }
@@ -46,7 +45,7 @@ pub type IndexedSubscriber = Indexed<SubscriberQuery>;
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SeriesBarcodesQuery(Vec<OrderId>);
 
-/// Fetches each venue's [`season_sales`](SalesIndex::season_sales). Send it only from feature level 21 on.
+/// Fetches each venue's [`season_sales`](SalesIndex::season_sales).
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct SeasonSalesQuery(CampaignSubject, DayRange);
 

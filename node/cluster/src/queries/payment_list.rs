@@ -1,14 +1,13 @@
 //! Pages through the operator's three lists: pending payments, debts and chargeback balances.
 
 use marquee_compile_once::compile_once;
+use marquee_ledger::OrderId;
 use marquee_ledger::order::RefundId;
-use marquee_ledger::{FatalError, OrderId};
 use marquee_replication::GroupId;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
 use super::debts::{ChargebacksQuery, DebtsQuery, OpenChargeback, OpenDebt};
-use super::extended::ExtendedQuery;
 use super::payments::{PendingPayment, PendingPaymentsQuery};
 use crate::replica::{Failure, Replica, Snapshot};
 
@@ -110,7 +109,7 @@ impl ReadQuery for PaymentPageQuery {
 }
 
 impl Replica {
-    /// Returns a group's page. A leader of an earlier version sends its whole lists instead.
+    /// Returns a group's page.
     ///
     /// # Errors
     /// If the group's leader does not respond.
@@ -120,21 +119,7 @@ impl Replica {
         group: GroupId,
         query: &PaymentPageQuery,
     ) -> Result<PaymentPage, Failure> {
-        let (context, request) = (self.context(), ExtendedQuery::from(query.clone()).encode());
-        let answer = context.send_encoded(group, request, true).await;
-        if !matches!(answer, Err(Failure::TooNew { .. })) {
-            return crate::rpc::decode_message(&answer?).ok_or_else(|| {
-                Failure::Broken(FatalError::Damaged { what: format!("query result of {group}") })
-            });
-        }
-        let (order, before_ms, limit) = (query.order, query.before_ms, usize::MAX);
-        let pending = context.query(group, PendingPaymentsQuery { before_ms, limit }).await?;
-        let debts = match self.can_query_debts() {
-            true => context.query(group, DebtsQuery { order, before_ms, limit }).await?,
-            false => Vec::new(),
-        };
-        let chargebacks = self.fetch_chargebacks(group, order, limit).await?;
-        Ok(query.select(PaymentPage { pending, debts, chargebacks, next: None }))
+        self.context().query(group, query.clone()).await
     }
 }
 

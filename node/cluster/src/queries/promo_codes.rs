@@ -12,7 +12,7 @@ use crate::replica::{Failure, Replica, Snapshot};
 /// Maximum number of limited codes in one response.
 pub const MAX_CODES_PER_PAGE: usize = 2_000;
 
-/// Fetches the codes that one partition stores for an event. Nodes below feature level 12 do not understand it.
+/// Fetches the codes that one partition stores for an event.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct PromoCodesQuery {
     /// A venue's number, or the event's partition.

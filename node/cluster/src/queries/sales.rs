@@ -115,7 +115,7 @@ impl Inventory {
         self.areas.iter().map(|&[free, held, booked]| AreaCounts { free, held, booked }).collect()
     }
 
-    /// Returns each area's capacity and withheld tickets too. The list is empty in the answer of an older version.
+    /// Returns each area's capacity and withheld tickets too.
     #[must_use]
     pub fn area_counts(&self) -> &[AreaCount] {
         &self.area_counts

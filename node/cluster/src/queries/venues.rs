@@ -100,7 +100,7 @@ pub struct ConflictList {
 impl ReadQuery for ConflictsQuery {
     type Answer = Option<ConflictList>;
 
-    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let Self { venue, after, limit } = self;
         let ledger = state.ledger()?;
         let MigrationPhase::Yielded(base) = ledger.migration_state(venue)?.stage else { return Ok(None) };
@@ -108,7 +108,7 @@ impl ReadQuery for ConflictsQuery {
         let mut list = ConflictList {
             is_end: found.len() < limit,
             open: ledger.open_conflict_count(venue)?,
-            changed: changes_to_review(replica, state, venue, base.link.now_ms)?,
+            changed: changes_to_review(state, venue, base.link.now_ms)?,
             ..ConflictList::default()
         };
         for conflict in found {

@@ -1,4 +1,4 @@
-//! Queries about parties on waitlists. Nodes below feature level 12 do not understand them.
+//! Queries about parties on waitlists.
 
 use marquee_ledger::PerformanceId;
 use marquee_ledger::waitlist::{EntryStatus, EntryToken};

@@ -20,9 +20,7 @@ impl ReadQuery for SubscribedEventsQuery {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let endpoints = state.webhooks().endpoints(self.0)?;
-        Ok(WebhookEventTypes::from_extended(
-            endpoints.iter().flat_map(|endpoint| endpoint.kinds.iter_extended()),
-        ))
+        Ok(WebhookEventTypes::from_iter(endpoints.iter().flat_map(|endpoint| endpoint.kinds.iter())))
     }
 }
 

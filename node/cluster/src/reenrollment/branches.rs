@@ -12,11 +12,11 @@ use marquee_ledger::office::allotment::{
 };
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::read::Reader;
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, FatalError, OfficeId, Outcome, Request, record};
+use marquee_ledger::{FatalError, OfficeId, Outcome, Request, record};
 use marquee_replication::trust::JoinToken;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{NodeStatus, TokenHash};
-use marquee_state::machine::{Answer, Command, encode_command};
+use marquee_state::machine::{Answer, Command};
 use redb::ReadTransaction;
 use serde::{Deserialize, Serialize};
 
@@ -69,7 +69,7 @@ impl<'s> FormerBranches<'s> {
     ) -> Result<(), E> {
         let mut submit = |office: OfficeId, command: OfficeCommand| -> Result<bool, E> {
             let command = marquee_ledger::Command::Office(office, Box::new(command));
-            let answer = apply(group, encode_command(&Command::Ledger(Request { key: None, command })))?;
+            let answer = apply(group, Command::Ledger(Request { key: None, command }).encode())?;
             Ok(matches!(answer, Answer::Ledger(answer) if answer.result.is_ok()))
         };
         for branch in self.ids() {
@@ -199,12 +199,11 @@ impl BranchSalesRequest {
         if !is_own || view.is_written_off(view.group_of_venue(branch.venue())) {
             return Ok(None);
         }
-        let answer =
-            replica.submit_extended(None, ExtendedCommand::RecoverBranchSales(Box::new(sales))).await;
+        let answer = replica.submit(None, marquee_ledger::Command::RecoverBranchSales(Box::new(sales))).await;
         let answer = answer.map_err(|failure| {
             format!("cannot book the sales of branch {branch}: {failure}; run the command again")
         })?;
-        if let Ok(ExtendedOutcome::Base(Outcome::Office(outcome))) = &answer.result
+        if let Ok(Outcome::Office(outcome)) = &answer.result
             && let OfficeOutcome::Reported(count) = **outcome
         {
             return Ok(Some(count));

@@ -6,6 +6,7 @@
 //! consistent point-in-time view.
 
 mod failure;
+mod feature_level;
 pub mod follow_leader;
 mod local_reads;
 mod pending_keys;
@@ -28,21 +29,20 @@ use marquee_ledger::{AccountId, FatalError, LedgerNamespace, LedgerSnapshot, Lim
 use marquee_replication::{
     Group, GroupError, GroupId, GroupNetwork, GroupOptions, LeaderView, Level, NodeId, Store,
 };
-use marquee_state::accounts::{self, Accounts};
+use marquee_state::accounts;
 use marquee_state::catalog::{self, Catalog, CatalogCache, SeatMap};
-use marquee_state::directory::{self, Directory, GroupKind, Placement};
+use marquee_state::directory::{self, GroupKind, Placement};
 use marquee_state::levels;
 use marquee_state::machine::{
-    Answer, Command, CommitListener, ExtendedCommand, GroupStateMachine, LogAnswer, LogCommand,
-    RegisteredCommand, RegisteredPart, Subscribers, encode_command,
+    Answer, Command, CommitListener, GroupStateMachine, RegisteredCommand, RegisteredPart, Subscribers,
 };
-use marquee_state::messages::{self, Messages};
+use marquee_state::messages;
 use marquee_state::part::{CommandResult, Part};
 use marquee_state::partition::Partition;
-use marquee_state::reviews::{self, Reviews};
+use marquee_state::reviews;
 use marquee_state::shards::{self, Shards};
-use marquee_state::support::{self, Support};
-use marquee_state::webhooks::{self, Webhooks};
+use marquee_state::support;
+use marquee_state::webhooks;
 use parking_lot::{Mutex, RwLock};
 pub use snapshot::Snapshot;
 pub(crate) use snapshot::SnapshotId;
@@ -83,6 +83,8 @@ struct ReplicaInner {
     ledger: marquee_ledger::Options,
     seat_counter: Arc<SeatCounter>,
     level_max: Level,
+    /// Held while the level is raised, so that a second raise does not set outdated limits.
+    raising: tokio::sync::Mutex<()>,
     /// The leader's last reported feature level and limits, if this replica was ever replaced.
     leader_rules: RwLock<(Level, Option<Limits>)>,
     failed_refunds: FailedRefundCache,
@@ -153,6 +155,7 @@ impl Replica {
             ledger,
             seat_counter,
             level_max,
+            raising: tokio::sync::Mutex::default(),
             leader_rules: RwLock::new((Level::FIRST, None)),
             failed_refunds: FailedRefundCache::default(),
             operators: Mutex::default(),
@@ -221,67 +224,24 @@ impl Replica {
     /// If there is no response. A rejected command is returned as `Ok`.
     #[compile_once]
     pub async fn submit_ledger(&self, request: Request) -> Result<marquee_ledger::Answer, Failure> {
-        let again = request.key.is_some();
-        let answered = self.propose(&LogCommand::Base(Command::Ledger(request)), again).await?.base;
-        if answered.is_transient() {
-            return Err(Failure::Moved { group: self.0.id });
-        }
-        if let Answer::Ledger(answer) = answered {
-            Ok(answer)
-        } else {
-            Err(unexpected_answer(&answered, self.0.id))
-        }
+        self.submit(request.key, request.command).await
     }
 
-    /// Submits a command to state part `P`. With an idempotency key, a retry returns the original response.
+    /// Submits a command of the ledger or of a part. With an idempotency key, a retry returns the original response.
+    /// `key` must be `None` for a part whose commands have no keys.
     ///
     /// # Errors
     /// If there is no response. A rejected command is returned as `Ok`.
-    pub async fn submit<P: RegisteredPart>(
-        &self,
-        key: Option<RequestKey>,
-        command: P::Command,
-    ) -> Result<CommandResult<P>, Failure> {
-        let again = key.is_some() || P::may_repeat(&command);
-        let answer = self.propose(&LogCommand::Base(P::command(key, command)), again).await?.base;
-        if answer.is_transient() {
-            return Err(Failure::Moved { group: self.0.id });
-        }
-        P::decision(answer).map_err(|other| unexpected_answer(&other, self.0.id))
-    }
-
-    /// Submits an extended command of the ledger or of a part. If the owning group's feature level is too low for it,
-    /// submits its [fallback](LogCommand::fallback). `key` must be `None` for a part whose commands have no keys.
-    ///
-    /// # Errors
-    /// If there is no response, or [`Failure::TooNew`] if there is no fallback. A rejected command is returned as `Ok`.
-    pub async fn submit_extended<C: RegisteredCommand>(
+    pub async fn submit<C: RegisteredCommand>(
         &self,
         key: Option<RequestKey>,
         command: C,
     ) -> Result<C::Answer, Failure> {
-        let answer = self.propose_with_fallback(key, command.into()).await?;
-        if answer.base.is_transient() {
+        let answer = self.propose(&command.with_key(key)).await?;
+        if answer.is_transient() {
             return Err(Failure::Moved { group: self.0.id });
         }
-        answer.into_answer_of::<C>().map_err(|other| unexpected_answer(&other, self.0.id))
-    }
-
-    #[compile_once]
-    async fn propose_with_fallback(
-        &self,
-        key: Option<RequestKey>,
-        command: ExtendedCommand,
-    ) -> Result<LogAnswer, Failure> {
-        let again = key.is_some() || command.is_idempotent();
-        let command = LogCommand::Extended(key, command);
-        let answer = self.propose(&command, again).await;
-        if matches!(answer, Err(Failure::TooNew { .. }))
-            && let Some(fallback) = command.fallback()
-        {
-            return self.propose(&fallback, again).await;
-        }
-        answer
+        C::answer(answer).map_err(|other| unexpected_answer(&other, self.0.id))
     }
 
     /// Submits a catalog command, and waits for the created entities to reach this node's catalog.
@@ -292,11 +252,12 @@ impl Replica {
     pub async fn submit_catalog(
         &self,
         key: Option<RequestKey>,
-        command: catalog::Command,
+        request: catalog::ActionRequest,
     ) -> Result<Result<catalog::Outcome, catalog::Refusal>, Failure> {
+        let command = catalog::Command::Act(request);
         let owner = Catalog::partition(&command);
         let is_elsewhere = self.0.context.owning_group(owner, self.0.id) != self.0.id;
-        let result = self.submit::<Catalog>(key, command).await?;
+        let result = self.submit(key, command).await?;
         if is_elsewhere && let Ok(outcome) = &result {
             self.0.context.await_catalog_update(outcome).await;
         }
@@ -312,7 +273,7 @@ impl Replica {
         key: Option<RequestKey>,
         command: accounts::Command,
     ) -> Result<Result<accounts::Outcome, accounts::Refusal>, Failure> {
-        self.submit::<Accounts>(key, command).await
+        self.submit(key, command).await
     }
 
     /// Submits a directory command.
@@ -324,7 +285,7 @@ impl Replica {
         key: Option<RequestKey>,
         command: directory::Command,
     ) -> Result<Result<directory::Outcome, directory::Refusal>, Failure> {
-        self.submit::<Directory>(key, command).await
+        self.submit(key, command).await
     }
 
     /// Submits a reviews command.
@@ -335,7 +296,7 @@ impl Replica {
         &self,
         command: reviews::Command,
     ) -> Result<Result<reviews::Outcome, reviews::Refusal>, Failure> {
-        self.submit::<Reviews>(None, command).await
+        self.submit(None, command).await
     }
 
     /// Submits a messages command.
@@ -346,7 +307,7 @@ impl Replica {
         &self,
         command: messages::Command,
     ) -> Result<Result<messages::Outcome, messages::Refusal>, Failure> {
-        self.submit::<Messages>(None, command).await
+        self.submit(None, command).await
     }
 
     /// Submits a support command.
@@ -358,7 +319,7 @@ impl Replica {
         key: Option<RequestKey>,
         command: support::Command,
     ) -> Result<Result<support::Outcome, support::Refusal>, Failure> {
-        self.submit::<Support>(key, command).await
+        self.submit(key, command).await
     }
 
     /// Submits a webhooks command.
@@ -369,21 +330,22 @@ impl Replica {
         &self,
         command: webhooks::Command,
     ) -> Result<Result<webhooks::Outcome, webhooks::Refusal>, Failure> {
-        self.submit::<Webhooks>(None, command).await
+        self.submit(None, command).await
     }
 
-    /// Proposes a command locally, or forwards it to the leader of the owning group. Set `again` if it is
-    /// safe to retry.
+    /// Proposes a command locally, or forwards it to the leader of the owning group.
     ///
     /// A forwarded command follows a moving venue to its new group. A local rejection is returned to the
     /// caller instead, because the command may be based on local reads that are now stale.
-    async fn propose(&self, command: &LogCommand, again: bool) -> Result<LogAnswer, Failure> {
+    #[compile_once]
+    async fn propose(&self, command: &Command) -> Result<Answer, Failure> {
+        let again = command.may_repeat();
         crate::audit_notes::note_command();
         let (context, encoded) = (&self.0.context, command.encode());
         let partition = command.partition();
         // Most commands are local, and need not allocate the much larger future that forwards them.
         if self.leads(context.owning_group(partition, self.0.id)) {
-            self.check_feature_level(command.level())?;
+            self.require_level(command.level()).await?;
             let pending = self.0.pending_keys.insert(command);
             if let Some(cost) = context.pacer.observe(command) {
                 context.pacer.admit(Lane::Commands, cost).await;
@@ -394,12 +356,12 @@ impl Replica {
     }
 
     /// Proposes a command to this replica, which was the leader a moment ago; see [`follow_leader`].
-    async fn propose_as_leader(&self, encoded: Bytes, again: bool) -> Result<LogAnswer, Failure> {
+    async fn propose_as_leader(&self, encoded: Bytes, again: bool) -> Result<Answer, Failure> {
         if !follow_leader::is_on() {
-            return self.propose_encoded(encoded).await;
+            return self.propose_locally(encoded).await;
         }
-        let resend = || Box::pin(self.0.context.send_log_command(self.0.id, encoded.clone(), again));
-        match self.propose_encoded(encoded.clone()).await {
+        let resend = || Box::pin(self.0.context.send_command(self.0.id, encoded.clone(), again));
+        match self.propose_locally(encoded.clone()).await {
             Err(Failure::NotHome { .. }) => resend().await,
             // If the second attempt fails too, the first may still commit.
             Err(Failure::OutcomeUnknown) if again => resend().await.or(Err(Failure::OutcomeUnknown)),
@@ -410,30 +372,29 @@ impl Replica {
     #[compile_once]
     async fn forward(
         &self,
-        command: &LogCommand,
+        command: &Command,
         partition: Partition,
         encoded: Bytes,
         again: bool,
-    ) -> Result<LogAnswer, Failure> {
+    ) -> Result<Answer, Failure> {
         let context = &self.0.context;
         let ask = || async {
             let group = context.owning_group(partition, self.0.id);
             if self.leads(group) || self.has_taken_over(partition, group) {
-                return AttemptOutcome::Answered(match self.check_feature_level(command.level()) {
+                return AttemptOutcome::Answered(match self.require_level(command.level()).await {
                     Ok(()) => {
                         let pending = self.0.pending_keys.insert(command);
                         pending.finish(self.propose_as_leader(encoded.clone(), again).await)
                     }
-                    Err(too_new) => Err(too_new),
+                    Err(failure) => Err(failure),
                 });
             }
-            match context.send_log_command(group, encoded.clone(), again).await {
-                Ok(answer) if answer.base.is_transient() => AttemptOutcome::Moved(Ok(answer)),
+            match context.send_command(group, encoded.clone(), again).await {
+                Ok(answer) if answer.is_transient() => AttemptOutcome::Moved(Ok(answer)),
                 answered => AttemptOutcome::Answered(answered),
             }
         };
-        let traces =
-            if let LogCommand::Base(base) = command { context.traces.to_attach(base) } else { Vec::new() };
+        let traces = context.traces.to_attach(command);
         let deadline = move_retry::default_deadline();
         crate::trace::with_attached_traces(traces, retry_while_moving(&context.views, deadline, ask)).await
     }
@@ -467,11 +428,11 @@ impl Replica {
     }
 
     /// Proposes an encoded command from another node. A command that this node cannot decode never reaches the log.
-    pub(crate) async fn check_and_propose(&self, command: Bytes) -> Result<LogAnswer, Failure> {
+    pub(crate) async fn check_and_propose(&self, command: Bytes) -> Result<Answer, Failure> {
         let pacer = &self.0.context.pacer;
-        let (cost, pending) = match LogCommand::decode(&command) {
+        let (cost, pending) = match Command::decode(&command) {
             Some(read) => {
-                self.check_feature_level(read.level())?;
+                self.require_level(read.level()).await?;
                 (pacer.observe(&read), self.0.pending_keys.insert(&read))
             }
             None => return Err(Failure::TooNew { group: self.0.id, level: self.0.group.level() }),
@@ -479,31 +440,7 @@ impl Replica {
         if let Some(cost) = cost {
             pacer.admit(Lane::Commands, cost).await;
         }
-        pending.finish(self.propose_encoded(command).await)
-    }
-
-    /// Raises the group to this node's feature level, if it is lower. Call this on the leader once every
-    /// replica supports the level. `limits` become the group's limits unless a command has already set them.
-    ///
-    /// # Errors
-    /// If there is no response.
-    #[compile_once]
-    pub async fn raise_feature_level(&self, limits: Limits) -> Result<(), Failure> {
-        let (group, level_max) = (&self.0.group, self.0.level_max);
-        if group.level() >= level_max {
-            return Ok(());
-        }
-        let limits = self.snapshot()?.ledger()?.limits()?.unwrap_or(limits);
-        let raised = group.raise_level(level_max, encode_command(&levels::raise_level_command(limits))).await;
-        raised.map_err(|error| from_propose_error(self.0.id, error))?;
-        tracing::info!(group = %self.0.id, level = %level_max, ?limits, "raised the group's feature level");
-        Ok(())
-    }
-
-    /// Returns the highest feature level that this node supports.
-    #[must_use]
-    pub fn max_feature_level(&self) -> Level {
-        self.0.level_max
+        pending.finish(self.propose_locally(command).await)
     }
 
     /// Submits a ledger command directly to `group`, without routing by partition.
@@ -537,10 +474,10 @@ impl Replica {
             .filter(|replica| replica.is_leader() || context.home_client.is_standalone());
         match replica {
             Some(replica) => {
-                replica.check_feature_level(command.level())?;
-                Ok(replica.propose_as_leader(encode_command(&command), true).await?.base)
+                replica.require_level(command.level()).await?;
+                replica.propose_as_leader(command.encode(), true).await
             }
-            None => context.send_command(group, encode_command(&command), true).await,
+            None => context.send_command(group, command.encode(), true).await,
         }
     }
 
@@ -570,31 +507,16 @@ impl Replica {
         self.0.ledger.into()
     }
 
-    fn check_feature_level(&self, required: Level) -> Result<(), Failure> {
-        let level = self.0.group.level();
-        if required > level {
-            return Err(Failure::TooNew { group: self.0.id, level });
-        }
-        Ok(())
-    }
-
     /// Proposes a locally encoded command to this group, without forwarding.
     ///
     /// # Errors
     /// If there is no response.
     #[compile_once]
     pub async fn propose_locally(&self, command: Bytes) -> Result<Answer, Failure> {
-        Ok(self.propose_encoded(command).await?.base)
-    }
-
-    #[compile_once]
-    async fn propose_encoded(&self, command: Bytes) -> Result<LogAnswer, Failure> {
         if self.0.context.pacer.take_sync_request() {
             self.0.group.request_early_sync();
         }
-        let proposed = self.0.group.propose_extended(command).await;
-        let (base, extended) = proposed.map_err(|error| from_propose_error(self.0.id, error))?;
-        Ok(extended.map_or_else(|| base.into(), LogAnswer::extended))
+        self.0.group.propose(command).await.map_err(|error| from_propose_error(self.0.id, error))
     }
 
     /// Resolves once local reads reflect every command that any node answered before this call. The first
@@ -729,7 +651,7 @@ impl Replica {
         };
         let mut extensions = snapshot.organizations().extensions()?;
         catalog.collect_extensions(&all, &mut extensions)?;
-        Ok(spread.publish_all_extended(self.0.id, told, &extensions, read_map)?)
+        Ok(spread.publish_all(self.0.id, told, &extensions, read_map)?)
     }
 
     /// Returns the time that a command proposed now would be evaluated at, in Unix milliseconds.
@@ -804,7 +726,7 @@ impl Replica {
     #[allow(clippy::unwrap_used, reason = "test helper that panics on failure")]
     pub async fn in_memory_with_clock(clock: Clock) -> (Self, Store) {
         let (replica, store) = Self::in_memory_at_first_level(clock).await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        replica.raise_feature_level().await.unwrap();
         (replica, store)
     }
 

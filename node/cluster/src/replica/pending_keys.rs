@@ -6,7 +6,7 @@ use std::collections::{HashMap, VecDeque};
 use futures_util::FutureExt;
 use marquee_compile_once::compile_once;
 use marquee_ledger::RequestKey;
-use marquee_state::machine::{Command, GroupStateMachine, LogAnswer, LogCommand};
+use marquee_state::machine::{Answer, Command, GroupStateMachine};
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
@@ -105,12 +105,8 @@ impl Replica {
 }
 
 impl PendingKeys {
-    pub(super) fn insert(&self, command: &LogCommand) -> PendingKey<'_> {
-        let key = match command {
-            LogCommand::Base(Command::Ledger(request)) => request.key,
-            LogCommand::Extended(key, _command) => *key,
-            LogCommand::Base(_) => None,
-        };
+    pub(super) fn insert(&self, command: &Command) -> PendingKey<'_> {
+        let key = if let Command::Ledger(request) = command { request.key } else { None };
         if let Some(key) = key {
             *self.0.lock().counts.entry(key.id).or_default() += 1;
         }
@@ -134,7 +130,7 @@ impl KeyTable {
 }
 
 impl PendingKey<'_> {
-    pub(super) fn finish(mut self, result: Result<LogAnswer, Failure>) -> Result<LogAnswer, Failure> {
+    pub(super) fn finish(mut self, result: Result<Answer, Failure>) -> Result<Answer, Failure> {
         if !matches!(result, Err(Failure::OutcomeUnknown))
             && let Some(id) = self.id.take()
         {

@@ -7,8 +7,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::directory::{Change, Command, DirectoryView, ExtendedCommand};
-use marquee_state::levels;
+use marquee_state::directory::{Change, Command, DirectoryView};
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
@@ -102,9 +101,9 @@ async fn run_rounds(peers: &dyn PeerLiveness, replica: &Replica, worker: &Worker
     loop {
         nodes = sample_liveness(peers, replica, &nodes, sampled_at.elapsed());
         sampled_at = Instant::now();
-        let settings = context.extended_settings();
-        if settings.repair_enabled && replica.is_leader() {
-            match worker.try_round(run_round(replica, &nodes, settings.repair_dead_after)).await {
+        let settings = context.settings();
+        if settings.cluster.repair.enabled && replica.is_leader() {
+            match worker.try_round(run_round(replica, &nodes, settings.cluster.repair.dead_after)).await {
                 Ok(waits) => *context.repair_waits.lock() = waits,
                 Err(failure) => tracing::warn!(%failure, "a round of self-repair failed; will retry"),
             }
@@ -112,7 +111,7 @@ async fn run_rounds(peers: &dyn PeerLiveness, replica: &Replica, worker: &Worker
             context.repair_waits.lock().clear();
             worker.record_success();
         }
-        tokio::time::sleep((settings.repair_dead_after / 20).clamp(INTERVAL_MIN, INTERVAL_MAX)).await;
+        tokio::time::sleep((settings.cluster.repair.dead_after / 20).clamp(INTERVAL_MIN, INTERVAL_MAX)).await;
     }
 }
 
@@ -143,9 +142,6 @@ async fn run_round(
     nodes: &BTreeMap<NodeId, Liveness>,
     dead_after: Duration,
 ) -> Result<Vec<Wait>, Failure> {
-    if replica.group().level() < levels::CLUSTER_CONTROL {
-        return Ok(vec![Wait::Upgrade]);
-    }
     let term = replica.group().leader_view().term;
     let record = replica.snapshot()?.directory().named_record(RECORD_NAME)?;
     let mut state = RepairState::decode(&record)?;
@@ -182,11 +178,11 @@ async fn run_round(
         let command = match directory_change(&view, &step) {
             Some((command, unchanged)) => {
                 let command = Box::new(command);
-                ExtendedCommand::ApplyAndPutRecord { name, expected_version, value, unchanged, command }
+                Command::ApplyAndPutRecord { name, expected_version, value, unchanged, command }
             }
-            None => ExtendedCommand::PutRecord { name, expected_version, value },
+            None => Command::PutRecord { name, expected_version, value },
         };
-        if let Err(refusal) = replica.submit_extended(None, command).await? {
+        if let Err(refusal) = replica.submit(None, command).await? {
             tracing::info!(?step, %refusal, "the directory rejected a step of self-repair; will plan again");
             break;
         }
@@ -196,7 +192,7 @@ async fn run_round(
 }
 
 async fn observe_group(replica: &Replica, group: GroupId) -> Option<(GroupId, GroupObservation)> {
-    let request = replica.context().query_extended(group, Partition::Here, ObserveGroupQuery);
+    let request = replica.context().query_owner(group, Partition::Here, ObserveGroupQuery);
     Some((group, tokio::time::timeout(OBSERVATION_TIMEOUT, request).await.ok()?.ok()?))
 }
 

@@ -18,10 +18,10 @@ use crate::replica::{Failure, Replica, Snapshot};
 /// Fetches the report from the directory's leader.
 ///
 /// # Errors
-/// If the leader does not respond, or [`Failure::TooNew`] if it runs an older version.
+/// If the leader does not respond.
 #[compile_once]
 pub async fn fetch_report(context: &NodeContext) -> Result<RepairReport, Failure> {
-    context.query_extended(DIRECTORY_GROUP, Partition::Directory, RepairReportQuery).await
+    context.query_owner(DIRECTORY_GROUP, Partition::Directory, RepairReportQuery).await
 }
 
 /// The query of [`fetch_report`].
@@ -54,7 +54,7 @@ impl ReadQuery for RepairReportQuery {
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let state = RepairState::decode(&state.directory().named_record(RECORD_NAME)?)?;
         let waits = if state.is_paused { Vec::new() } else { replica.context().repair_waits.lock().clone() };
-        Ok(RepairReport { is_enabled: replica.context().extended_settings().repair_enabled, state, waits })
+        Ok(RepairReport { is_enabled: replica.context().settings().cluster.repair.enabled, state, waits })
     }
 }
 
@@ -130,7 +130,6 @@ fn describe_step(view: &DirectoryView, step: &Step, at_ms: u64) -> RepairMessage
 
 fn describe_wait(view: &DirectoryView, wait: Wait) -> RepairMessage {
     let (key, arguments) = match wait {
-        Wait::Upgrade => ("repair-upgrade-pending", Vec::new()),
         Wait::ManyNodesDown { down, total } => {
             ("repair-many-nodes-down", vec![("down", down.to_string()), ("total", total.to_string())])
         }

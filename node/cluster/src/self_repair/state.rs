@@ -20,7 +20,7 @@ const UPDATE_ATTEMPTS_MAX: usize = 20;
 /// Pauses or resumes the controller. Changes that it has already started still complete.
 ///
 /// # Errors
-/// If the directory's leader does not respond, or [`Failure::TooNew`] below feature level 14.
+/// If the directory's leader does not respond.
 #[compile_once]
 pub async fn set_paused(replica: &Replica, is_paused: bool) -> Result<(), Failure> {
     update(replica, |state| state.is_paused = is_paused).await
@@ -42,11 +42,7 @@ pub async fn pin_manual_change(replica: &Replica, command: &Command) -> Result<(
 #[compile_once]
 pub async fn pin_manual_changes(replica: &Replica, commands: &[Command]) -> Result<(), Failure> {
     let view = replica.context().views.current();
-    match update(replica, |state| commands.iter().for_each(|command| state.pin(&view, command))).await {
-        // There is no controller below feature level 14.
-        Err(Failure::TooNew { .. }) => Ok(()),
-        result => result,
-    }
+    update(replica, |state| commands.iter().for_each(|command| state.pin(&view, command))).await
 }
 
 async fn update(replica: &Replica, change: impl Fn(&mut RepairState) + Send) -> Result<(), Failure> {

@@ -7,9 +7,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use marquee_config::{
-    ExtendedSettings, FailoverMode, InvalidSetting, Settings, SettingsSource, SharedSettings,
-};
+use marquee_config::{FailoverMode, InvalidSetting, Settings, SettingsSource, SharedSettings};
 use marquee_state::directory;
 use marquee_state::keys::SecretKey;
 use marquee_state::secret_files::SecretFiles;
@@ -93,9 +91,9 @@ impl SettingsFile {
     /// If the copy is unreadable, or the result is invalid.
     pub fn apply_to(
         &self,
-        configured: (Settings, ExtendedSettings),
+        configured: Settings,
         source: Option<&SettingsSource>,
-    ) -> Result<(Settings, ExtendedSettings), SettingsError> {
+    ) -> Result<Settings, SettingsError> {
         let Some(copy) = self.read()?.filter(LocalCopy::is_published) else { return Ok(configured) };
         let values = match source.filter(|_source| copy.accepts_edits) {
             Some(source) => {
@@ -104,7 +102,7 @@ impl SettingsFile {
             }
             None => copy.revision.values,
         };
-        Ok(resolve_for_node(&values, &configured.0, &configured.1, &self.data_dir)?)
+        Ok(resolve_for_node(&values, &configured, &self.data_dir)?)
     }
 
     /// Stores the settings that a joining node has received.
@@ -257,15 +255,14 @@ fn write_public_files(directory: &Path, values: &SharedSettings) -> io::Result<(
 pub(super) fn resolve_for_node(
     values: &SharedSettings,
     node: &Settings,
-    extended: &ExtendedSettings,
     data_dir: &Path,
-) -> Result<(Settings, ExtendedSettings), InvalidSetting> {
+) -> Result<Settings, InvalidSetting> {
     let mut effective = node.clone();
     if ClusterMembership::is_confined_directory(data_dir).unwrap_or(false) {
         effective.node.group = FailoverMode::Solo;
     }
-    let (resolved, extended) = values.resolve(&effective, extended, &data_dir.join(FILES_DIRECTORY))?;
-    Ok((Settings { node: node.node.clone(), ..resolved }, extended))
+    let resolved = values.resolve(&effective, &data_dir.join(FILES_DIRECTORY))?;
+    Ok(Settings { node: node.node.clone(), ..resolved })
 }
 
 #[cfg(test)]

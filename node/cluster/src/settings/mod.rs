@@ -16,16 +16,12 @@ pub mod standalone_brand;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use marquee_compile_once::compile_once;
-use marquee_config::{
-    ExtendedSettings, FailoverMode, InvalidSetting, Settings, SettingsSource, SharedSettings,
-};
+use marquee_config::{FailoverMode, InvalidSetting, Settings, SettingsSource, SharedSettings};
 use marquee_replication::NodeId;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::keys::SecretKey;
-use marquee_state::levels;
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 
@@ -46,8 +42,6 @@ use crate::replica::{Failure, Replica};
 
 /// How often a change is attempted while other changes get ahead of it.
 const ATTEMPTS_MAX: usize = 5;
-/// Timeout for learning the directory's feature level.
-const LEVEL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Error returned when the settings cannot be read, changed or applied. It quotes no secret.
 #[derive(Debug, thiserror::Error)]
@@ -79,7 +73,7 @@ impl From<InvalidSetting> for SettingsError {
 }
 
 /// Checks that the clients of all providers can be built. The error is the reason.
-pub type ProviderCheck = fn(&Settings, &ExtendedSettings) -> Result<(), String>;
+pub type ProviderCheck = fn(&Settings) -> Result<(), String>;
 
 /// A running node's part in replicating the settings.
 pub struct SettingsStore {
@@ -356,28 +350,9 @@ impl SettingsStore {
         context: &NodeContext,
         known: Option<Stamp>,
     ) -> Result<(Stamp, Option<Revision>), SettingsError> {
-        // The leader of an older version must not receive the query.
-        if self.copy().is_none() && !self.can_directory_store_settings(context).await? {
-            return Ok((Stamp::default(), None));
-        }
         let query = SettingsQuery { known, with_secrets: self.secret.is_some() };
-        let (stamp, part) = context.query_extended(DIRECTORY_GROUP, Partition::Directory, query).await?;
+        let (stamp, part) = context.query_owner(DIRECTORY_GROUP, Partition::Directory, query).await?;
         Ok((stamp, part.and_then(|part| Revision::decode(stamp, &part, self.secret.as_ref()))))
-    }
-
-    /// Returns whether the directory's feature level is high enough. Fails if the level is unknown.
-    async fn can_directory_store_settings(&self, context: &NodeContext) -> Result<bool, Failure> {
-        let no_leader = || Failure::NotHome { group: DIRECTORY_GROUP, home: None };
-        let (mut status, _is_from_leader) =
-            context.group_status(DIRECTORY_GROUP, LEVEL_TIMEOUT).await.ok_or_else(no_leader)?;
-        // A lagging replica or a deposed leader may report an outdated level. A confined box office changes no
-        // settings, so it can wait for its next attempt.
-        if status.level < levels::CLUSTER_CONTROL && self.secret.is_some() {
-            let confirmed = Box::pin(context.confirmed_group_status(DIRECTORY_GROUP));
-            status =
-                tokio::time::timeout(LEVEL_TIMEOUT, confirmed).await.ok().flatten().ok_or_else(no_leader)?;
-        }
-        Ok(status.level >= levels::CLUSTER_CONTROL)
     }
 
     /// Validates `revision` and writes it over the record that has its stamp. Returns the new record.
@@ -404,7 +379,7 @@ impl SettingsStore {
     ) -> Result<(), SettingsError> {
         let context = replica.context();
         values.check_replicable()?;
-        let (settings, extended) = self.resolve(context, values)?;
+        let settings = self.resolve(context, values)?;
         let view = context.views.current();
         for node in view.members().filter(|node| node.id != self.node) {
             let group = if view.is_box_office(node.id) { FailoverMode::Solo } else { FailoverMode::Shared };
@@ -412,7 +387,7 @@ impl SettingsStore {
                 SettingsError::Invalid(format!("on {} ({}), {error}", node.id, node.facts.name))
             })?;
         }
-        if extended.has_no_gateway {
+        if settings.cluster.payments.is_off() {
             return admit_no_gateway(replica, is_plan).await;
         }
         let was_test_mode =
@@ -424,15 +399,10 @@ impl SettingsStore {
         }
     }
 
-    fn resolve(
-        &self,
-        context: &NodeContext,
-        values: &SharedSettings,
-    ) -> Result<(Settings, ExtendedSettings), SettingsError> {
+    fn resolve(&self, context: &NodeContext, values: &SharedSettings) -> Result<Settings, SettingsError> {
         let node = context.settings();
-        let resolved = resolve_for_node(values, &node, &context.extended_settings(), &node.storage.data_dir)?;
-        (self.check_providers)(&resolved.0, &resolved.1)
-            .map_err(|reason| InvalidSetting::new("cluster", reason))?;
+        let resolved = resolve_for_node(values, &node, &node.storage.data_dir)?;
+        (self.check_providers)(&resolved).map_err(|reason| InvalidSetting::new("cluster", reason))?;
         Ok(resolved)
     }
 
@@ -442,8 +412,8 @@ impl SettingsStore {
         let resolved = (known != Some(stamp)).then(|| self.resolve(context, &revision.values)).transpose()?;
         self.save(context, revision)?;
         self.is_file_pending.store(false, Ordering::Release);
-        if let Some((settings, extended)) = resolved {
-            context.replace_settings(settings, extended);
+        if let Some(settings) = resolved {
+            context.replace_settings(settings);
             tracing::info!(version = stamp.version, "applied the cluster settings");
         }
         Ok(())

@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use marquee_compile_once::compile_once;
-use marquee_config::{ExtendedSettings, Settings, SharedSettings};
+use marquee_config::{Settings, SharedSettings, Site};
 
 use super::{SettingsError, SettingsStore};
 use crate::context::NodeContext;
@@ -24,7 +24,7 @@ pub async fn load(context: &NodeContext) -> Result<(), SettingsError> {
         return store.load_standalone_brand(context).await;
     }
     if let (_version, Some(values)) = fetch(context).await? {
-        context.set_extended_settings(resolve(context, &values)?);
+        apply(context, resolve(&values)?);
     }
     Ok(())
 }
@@ -40,16 +40,17 @@ pub async fn fetch(context: &NodeContext) -> Result<(u64, Option<SharedSettings>
     Ok((record.version, values.transpose().map_err(|error| SettingsError::Invalid(error.to_string()))?))
 }
 
-/// Returns the node's settings with the brand in `values`.
+/// Returns the brand in `values`.
 ///
 /// # Errors
 /// If a value is invalid.
-pub fn resolve(context: &NodeContext, values: &SharedSettings) -> Result<ExtendedSettings, SettingsError> {
-    let mut settings = ExtendedSettings::clone(&context.extended_settings());
-    let (_defaults, site) = values.resolve(&Settings::default(), &settings, Path::new(""))?;
-    (settings.site_name, settings.site_color) = (site.site_name, site.site_color);
-    (settings.site_logo, settings.single_seller) = (site.site_logo, site.single_seller);
-    Ok(settings)
+pub fn resolve(values: &SharedSettings) -> Result<Site, SettingsError> {
+    Ok(values.resolve(&Settings::default(), Path::new(""))?.cluster.site)
+}
+
+/// Puts a brand into effect.
+pub fn apply(context: &NodeContext, site: Site) {
+    context.change_settings(|settings| settings.cluster.site = site);
 }
 
 impl SettingsStore {
@@ -58,7 +59,7 @@ impl SettingsStore {
         &self,
         context: &NodeContext,
     ) -> Result<Option<SharedSettings>, SettingsError> {
-        if self.copy().is_some() || !self.can_directory_store_settings(context).await? {
+        if self.copy().is_some() {
             return Ok(None);
         }
         Ok(fetch(context).await?.1)
@@ -69,7 +70,7 @@ impl SettingsStore {
         let _updating = self.updating.lock().await;
         // Replicated settings may have arrived in the meantime.
         if self.copy().is_none() {
-            context.set_extended_settings(resolve(context, &values)?);
+            apply(context, resolve(&values)?);
         }
         Ok(())
     }

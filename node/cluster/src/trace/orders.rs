@@ -3,7 +3,7 @@
 //! The table is in memory only. A new leader starts without it, and logs only the order id.
 //!
 //! E-mails and webhooks are sent by the leader of an account shard. A command that queues them on another node
-//! takes the traces of its orders along in the RPC envelope. Older nodes neither send nor read that field.
+//! takes the traces of its orders along in the RPC envelope.
 
 use std::collections::HashMap;
 

@@ -10,7 +10,6 @@ use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::waiting_room::{Admissions, PASS_LIFETIME_MS, RoomPass, RoomSettings, WaitingRoom};
-use marquee_state::levels;
 
 use super::leader::{ActiveRoom, count_unscheduled, measure_pressure, read_priced_sale};
 use crate::load::WorkClass;
@@ -163,9 +162,6 @@ pub fn is_gate_active(replica: &Replica, performance: PerformanceId) -> bool {
 /// # Errors
 /// If storage fails.
 pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -> Result<Verdict, Failure> {
-    if replica.group().level() < levels::WAITING_ROOMS {
-        return Ok(Verdict::Allow(None));
-    }
     let performance = request.performance;
     let (state, now_ms) = (replica.snapshot()?, replica.now_ms());
     let pass = request.pass.and_then(|text| key.verify_pass(text));

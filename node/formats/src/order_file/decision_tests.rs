@@ -10,7 +10,7 @@ use super::*;
 
 pub(super) fn interactive(values: Value) -> ReadOptions {
     let values = serde_json::from_value(values).unwrap();
-    ReadOptions { values, is_interactive: true, detects_contacts: true, ..ReadOptions::default() }
+    ReadOptions { values, is_interactive: true, ..ReadOptions::default() }
 }
 
 pub(super) fn read_subscribers(text: &str, options: &ReadOptions) -> (Vec<Subscriber>, OrderFile) {

@@ -69,8 +69,6 @@ pub struct ReadOptions {
     /// Whether a person checks the preview. The reader then returns sample rows, expands quantities and seat ranges,
     /// and asks for a decision where it would otherwise guess or reject the row.
     pub is_interactive: bool,
-    /// Whether to detect the columns of contact details, which a ledger stores from feature level 21 on.
-    pub detects_contacts: bool,
     /// The ISO 3166 code of a series' venue, which orders its subscribers' postal addresses. Tickets use their own venue's.
     pub country: String,
 }
@@ -136,14 +134,9 @@ pub fn read(
 impl ReadOptions {
     /// Returns the chosen columns, and unmaps the other fields that these options must not detect.
     fn buyer_columns(&self) -> BTreeMap<String, String> {
-        let mut undetected = Vec::new();
-        if !self.detects_contacts {
-            undetected.extend([Field::Phone, Field::Address, Field::PostalCode, Field::City, Field::Note]);
-        }
-        if !self.is_interactive {
-            undetected.extend([Field::Series, Field::CustomerNo]);
-        }
-        let unmapped = undetected.into_iter().map(|field| (field.name().to_owned(), String::new()));
+        let undetected: &[Field] =
+            if self.is_interactive { &[] } else { &[Field::Series, Field::CustomerNo] };
+        let unmapped = undetected.iter().map(|field| (field.name().to_owned(), String::new()));
         unmapped.chain(self.columns.clone()).collect()
     }
 }

@@ -4,9 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_cluster::replica::Failure;
 use marquee_ledger::OrganizationId;
-use marquee_state::audit::{Audit, AuditEntry, Command, PLATFORM_LOG};
+use marquee_state::audit::{AuditEntry, Command, PLATFORM_LOG};
 
 use crate::App;
 
@@ -79,9 +78,8 @@ async fn deliver(app: App, log: OrganizationId, entry: AuditEntry) {
 async fn append_with_retries(app: &App, log: OrganizationId, entry: &AuditEntry) -> Result<(), &'static str> {
     let mut delay = RESPONSE_WAIT;
     loop {
-        match app.replica.submit::<Audit>(None, Command::Append { log, entries: vec![entry.clone()] }).await {
-            // The audit log begins when the group reaches its feature level.
-            Ok(Ok(_)) | Err(Failure::TooNew { .. }) => return Ok(()),
+        match app.replica.submit(None, Command::Append { log, entries: vec![entry.clone()] }).await {
+            Ok(Ok(_)) => return Ok(()),
             Ok(Err(_too_large)) => return Err("the entry is too large"),
             Err(failure) => tracing::debug!(%failure, %log, "failed to store an audit log entry; will retry"),
         }

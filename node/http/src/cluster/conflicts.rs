@@ -20,7 +20,7 @@ use marquee_services::cluster::{LEADER_TIMEOUT, describe_takeover};
 use marquee_state::catalog::migration::{self, ChangedRecord, RecordId, RecordKind};
 use marquee_state::catalog::{self, Action, Actor};
 use marquee_state::directory::{self, ForcedTakeover, NodeStatus, Placement};
-use marquee_state::machine::{Answer, Command, encode_command};
+use marquee_state::machine::{Answer, Command};
 use marquee_texts::{Language, Texts};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -158,8 +158,8 @@ pub(super) async fn mark_conflicts_resolved(
     let step =
         migration::CatalogMigrationStep { ledger, items: Vec::new(), manifest: None, answers: Vec::new() };
     let by = Actor { account: office.by.account, operator: true };
-    let command = catalog::Command { by, action: Action::Transfer(Box::new(step)) };
-    let command = encode_command(&Command::Catalog { key: None, command });
+    let command = catalog::ActionRequest { by, action: Action::Transfer(Box::new(step)) };
+    let command = Command::Catalog { key: None, command: catalog::Command::Act(command) }.encode();
     let answer = app.replica.context().send_command(from, command, true).await?;
     let Answer::Catalog(result) = answer else { return Err(Problem::unexpected(&answer)) };
     result?;
@@ -195,7 +195,7 @@ pub(super) async fn resolve_conflict(
         MigrationStep { venue: order.partition(), epoch, act: MigrationAction::Judge { order, verdict } };
     let command = marquee_ledger::Command::Transfer(Box::new(step));
     let command = Command::Ledger(Request { key: None, command });
-    let answer = app.replica.context().send_command(from, encode_command(&command), true).await?;
+    let answer = app.replica.context().send_command(from, command.encode(), true).await?;
     let Answer::Ledger(answer) = answer else { return Err(Problem::unexpected(&answer)) };
     answer.result?;
     tracing::warn!(account = %office.by.account, %order, ?verdict, "operator resolved a conflicting order");

@@ -50,7 +50,7 @@ pub use marquee_services::cluster::CLOCK_OFFSET_GOSSIP_KEY;
 use marquee_services::cluster::read_status;
 use marquee_services::cluster::require_confirmed_restore;
 use marquee_state::accounts::Role;
-use marquee_state::directory::{Command, DirectoryView, ExtendedCommand, NodeStatus};
+use marquee_state::directory::{Command, DirectoryView, NodeStatus};
 use serde::Deserialize;
 use status_types::{ChangePlanBody, ClusterStatusBody, JoinTokenBody, PlanStepBody};
 use utoipa::ToSchema;
@@ -256,9 +256,8 @@ async fn issue_join_token(
             };
             app.replica.submit_directory(None, command).await??;
         } else {
-            let command =
-                ExtendedCommand::IssueReenrollmentToken { hash, expires_ms, venues: form.venues.clone() };
-            let result = app.replica.submit_extended(None, command).await?;
+            let command = Command::IssueReenrollmentToken { hash, expires_ms, venues: form.venues.clone() };
+            let result = app.replica.submit(None, command).await?;
             result.map_err(|refusal| Problem::invalid("/venues", &refusal.to_string()))?;
         }
         tracing::info!(account = %by.account, until = body.expires_at, form.box_office, venues = ?form.venues, "operator created a join token");

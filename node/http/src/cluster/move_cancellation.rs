@@ -11,8 +11,7 @@ use marquee_cluster::queries::venues::VenueStateQuery;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::migration::{HandoverPoint, MoveDecision};
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::directory::{Change, Command, ExtendedCommand, GroupKind, Placement};
-use marquee_state::levels;
+use marquee_state::directory::{Change, Command, GroupKind, Placement};
 use tokio::time::{Instant, sleep};
 
 use super::OperatorContext;
@@ -76,10 +75,9 @@ impl OperatorContext<'_> {
         Ok(ChangePlanBody { decided: !query.plan, steps: vec![step], warnings: Vec::new() })
     }
 
-    /// Returns whether every node that can lead the directory carries out pending cancellations.
+    /// Returns whether this node may record a pending cancellation.
     pub(super) fn has_pending_cancellations(&self) -> bool {
-        self.app.replica.feature_level() >= levels::PENDING_CANCELLATIONS
-            && !self.app.is_confined_box_office()
+        !self.app.is_confined_box_office()
     }
 
     /// Records the cancellation as pending, because the source cannot decide now.
@@ -153,8 +151,8 @@ impl OperatorContext<'_> {
         let by =
             self.view.replicas(placement.group).iter().find(|node| !self.view.offices().contains_key(*node));
         let by = *by.ok_or(PlanError::NoCopy(placement.group))?;
-        let command = ExtendedCommand::TakeBackVenue { venue, epoch, by, base };
-        let result = replica.submit_extended(None, command).await?;
+        let command = Command::TakeBackVenue { venue, epoch, by, base };
+        let result = replica.submit(None, command).await?;
         result.map_err(|refusal| Problem::new(kinds::CLUSTER_REFUSES).detail(refusal.to_string()))?;
         tracing::warn!(account = %self.by.account, venue, %destination, "operator ended a venue move as a takeover");
         // The operator's next commands need the pause that the source records.

@@ -11,14 +11,13 @@ use marquee_state::accounts::Role;
 use marquee_state::directory::{Command, KeyKind, SigningKeyRecord};
 use marquee_state::key_ring::{KeyRing, public_key_of};
 use marquee_state::keys::{SecretKey, random_bytes};
-use marquee_state::levels;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, IdempotencyKey, Json};
 use crate::problem::Problem;
-use crate::{App, kinds, routes};
+use crate::{App, routes};
 
 /// Allowed delay before a new key signs.
 pub(crate) const KEY_DELAY_SECONDS: RangeInclusive<u64> = 0..=90 * 24 * 3_600;
@@ -177,10 +176,6 @@ pub(super) async fn rotate_signing_key(
     if app.is_confined_box_office() {
         return Err(Failure::Confined.into());
     }
-    if let Some(name) = find_outdated_node(&app) {
-        let detail = format!("Node {name} runs a version that would reject the new key. Upgrade it first.");
-        return Err(Problem::new(kinds::CLUSTER_REFUSES).detail(detail));
-    }
     let ring = key_ring(&app, kind).clone();
     let existing = ring.signers().iter().map(|signer| (signer.0, public_key_of(&signer.1))).collect();
     let secret = SecretKey::new(blake3::keyed_hash(&PROCESS_SEED, &key.derive_secret("signing key")).into());
@@ -191,16 +186,6 @@ pub(super) async fn rotate_signing_key(
     app.replica.submit_directory(None, command).await??;
     tracing::info!(account = %by.account, kind = kind.name(), delay_seconds, "operator started a key rotation");
     Ok(axum::Json(KeyRotationBody { public_key: BASE64URL_NOPAD.encode(&public_key), delay_seconds }))
-}
-
-/// Returns the name of a node that cannot read key records. The directory's feature level does not cover nodes that
-/// never replicate it, such as confined box offices.
-fn find_outdated_node(app: &App) -> Option<String> {
-    let (net, view) = (app.net.as_ref()?, app.replica.context().views.current());
-    let outdated = view.members().find(|node| {
-        levels::announced_by_node(&net.gossip, node.id).is_some_and(|level| level < levels::KEY_ROTATION)
-    })?;
-    Some(outdated.facts.name.clone())
 }
 
 /// Retire a signing key

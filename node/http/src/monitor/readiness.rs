@@ -7,12 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use marquee_cluster::net::PeerLiveness;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_replication::{DivergenceStatus, NodeId};
 use marquee_state::directory::DIRECTORY_GROUP;
-use marquee_state::levels;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -142,17 +140,9 @@ fn update_routing(app: &App, own_report: Report) {
     reports.insert(app.geo.local_node_id(), own_report);
     let lacking = reports.iter().filter(|(_node, report)| report.lacks_own_certificate);
     app.geo.set_nodes_without_certificate(lacking.map(|(node, _report)| *node).collect());
-    // Earlier versions send no report. Any other node without one is still starting.
-    let is_earlier_version = |node: NodeId| {
-        app.net
-            .as_deref()
-            .and_then(|net| net.level_of(node))
-            .is_some_and(|level| level < levels::CLUSTER_CONTROL)
-    };
+    // A node without a report is still starting.
     let mut ready: BTreeSet<NodeId> = app.geo.all_nodes().iter().map(|node| node.node).collect();
-    ready.retain(|node| {
-        reports.get(node).map_or_else(|| is_earlier_version(*node), |report| report.is_listed)
-    });
+    ready.retain(|node| reports.get(node).is_some_and(|report| report.is_listed));
     app.geo.set_ready_nodes(ready);
     app.geo.set_shop_hosts(app.replica.context().shop_names().hosts().map(str::to_owned).collect());
 }

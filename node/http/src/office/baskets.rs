@@ -166,7 +166,7 @@ impl TillBasketSaleForm {
             ));
         }
         basket.cards = paying_cards(at, &self.gift_cards)?;
-        basket.buyer = till_buyer(app, self.name.as_deref(), self.email.as_deref(), *texts)?;
+        basket.buyer = till_buyer(self.name.as_deref(), self.email.as_deref(), *texts)?;
         basket.contact = self.contact.to_input()?;
         basket.seller = app.selling.seller_name();
         Ok(basket)

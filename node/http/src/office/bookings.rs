@@ -16,12 +16,12 @@ use marquee_ledger::office::till::{DoorNote, Reservation};
 use marquee_ledger::order::{Buyer, PaymentStatus, TicketStatus};
 use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::{Action, DisputeState, Party};
-use marquee_ledger::{Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId, levels};
+use marquee_ledger::{Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId};
 use marquee_services::office::customer_picks::{SaleCustomer, format_pick, resolve_pick, venue_owner};
 use marquee_services::office::reservations::{self, CallReason, OpenReservation};
 use marquee_services::office::search::{self, Matches};
 use marquee_services::office::tills::Clerk;
-use marquee_services::office::{door, office_level, read_ledger};
+use marquee_services::office::{door, read_ledger};
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_state::organizations::Resource;
@@ -759,7 +759,7 @@ async fn create_reservation(
     let (selection, secret) = (shop.resolve_selection(&form.selection)?, guest_tokens::new_secret(&key));
     // The phone number belongs in the customer's record, unless it is longer than that allows.
     let typed = ContactInput::filled(&reservation.phone, "", "");
-    if office_level(&app.replica, office) >= levels::CUSTOMERS && typed.check().is_ok() {
+    if typed.check().is_ok() {
         contact.phone = contact.phone.or(typed.phone);
     }
     let customer = if let Some(pick) = &form.customer {

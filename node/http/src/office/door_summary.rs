@@ -8,7 +8,7 @@ use marquee_ledger::office::door::Denial;
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::read::Reader;
 use marquee_ledger::record::encode_without_checksum;
-use marquee_ledger::{FatalError, Level, Order, PerformanceId, TicketId, levels};
+use marquee_ledger::{FatalError, Level, Order, PerformanceId, TicketId};
 use marquee_services::office::office_level;
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -66,12 +66,12 @@ impl OrderSummary {
         let id = door.id();
         let level = office_level(&door.app.replica, id.office());
         let Some(inputs) = inputs_version(door, level)? else {
-            return Self::read(&door.ledger, id, level).map(Arc::new);
+            return Self::read(&door.ledger, id).map(Arc::new);
         };
         if let Some((_inputs, summary)) = CACHE.lock().get(&id).filter(|(known, _summary)| *known == inputs) {
             return Ok(Arc::clone(summary));
         }
-        let summary = Arc::new(Self::read(&door.ledger, id, level)?);
+        let summary = Arc::new(Self::read(&door.ledger, id)?);
         let mut cache = CACHE.lock();
         cache.remove(&id);
         let weight: usize = cache.values().map(|(_inputs, other)| other.weight()).sum();
@@ -82,7 +82,7 @@ impl OrderSummary {
         Ok(summary)
     }
 
-    fn read(ledger: &Reader<'_>, id: PerformanceId, level: Level) -> Result<Self, FatalError> {
+    fn read(ledger: &Reader<'_>, id: PerformanceId) -> Result<Self, FatalError> {
         let mut revoked = Vec::new();
         let mut series = Vec::new();
         let mut has_imports = false;
@@ -90,7 +90,7 @@ impl OrderSummary {
             has_imports |= order.is_imported();
             let entries = ledger.series_tickets(order)?.into_iter();
             series.extend(entries.map(|entry| (entry.barcode, entry.ticket, entry.serial)));
-            let is_unpaid = level >= levels::CARD_CONFIRMATION && ledger.is_unconfirmed_sale(order)?;
+            let is_unpaid = ledger.is_unconfirmed_sale(order)?;
             revoked.extend(revoked_tickets(order, is_unpaid || ledger.door_note(order)?.is_blocked));
             Ok(())
         })?;

@@ -2,8 +2,8 @@
 
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::commerce::{OwedRefund, owed_refunds};
-use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId, levels};
-use marquee_services::office::{office_level, read_ledger};
+use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId};
+use marquee_services::office::read_ledger;
 use marquee_texts::Texts;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -101,9 +101,7 @@ impl OfficePurchase {
 
 impl OfficeSeatMove {
     fn load(app: &App, order: &Order) -> Result<Option<Self>, Problem> {
-        if !order.is_package()
-            || office_level(&app.replica, order.performance.office()) < levels::SUBSCRIBER_MOVES
-        {
+        if !order.is_package() {
             return Ok(None);
         }
         let found = read_ledger(&app.replica, |ledger| ledger.movable_series(order.id, app.now_ms()))?;

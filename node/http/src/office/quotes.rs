@@ -12,7 +12,7 @@ use marquee_ledger::office::till_exchange::PricedReturn;
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS, tax_totals};
 use marquee_ledger::quote::Payout;
 use marquee_ledger::{HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId};
-use marquee_services::office::{has_exchanges, office_level, read_ledger, till_baskets};
+use marquee_services::office::{office_level, read_ledger, till_baskets};
 use marquee_state::sanitize::normalize_promo_code;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -255,7 +255,7 @@ pub(super) fn exchanged_order(
     performance: Option<PerformanceId>,
 ) -> Result<Order, Problem> {
     let (id, performance) = order.zip(performance).ok_or_else(incomplete_exchange)?;
-    if !office.is_venue_office() || !has_exchanges(&app.replica, office) {
+    if !office.is_venue_office() {
         return Err(Problem::invalid(
             "/is_exchange",
             "needs the venue's own box office and feature level 12",

@@ -261,7 +261,7 @@ impl SaleForm {
                 ));
             }
         };
-        let buyer = till_buyer(app, self.name.as_deref(), self.email.as_deref(), texts)?;
+        let buyer = till_buyer(self.name.as_deref(), self.email.as_deref(), texts)?;
         Ok((
             Sale {
                 performance: self.performance_id,
@@ -287,15 +287,10 @@ impl ReturnForm {
     }
 }
 
-pub(super) fn till_buyer(
-    app: &App,
-    name: Option<&str>,
-    email: Option<&str>,
-    texts: Texts,
-) -> Result<Buyer, Problem> {
+pub(super) fn till_buyer(name: Option<&str>, email: Option<&str>, texts: Texts) -> Result<Buyer, Problem> {
     let name = validate_line(name.unwrap_or_default(), "/name", NAME_CHARS_MAX)?;
     let Some(email) = email else { return Ok(Buyer { name, ..Buyer::default() }) };
-    let language = app.selling.order_language(texts.tag());
+    let language = texts.tag().to_owned();
     Ok(Buyer { language, ..validate_contact(email, Some(name))? })
 }
 

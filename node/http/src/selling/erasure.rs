@@ -46,9 +46,9 @@ struct GuestErasureForm {
     #[serde(default)]
     #[schema(example = "ada@example.com")]
     email: String,
-    /// Whether to search the orders of all venues, which also finds those about which no e-mail was sent. They are
-    /// always searched once the upgrade from `a98196b` is complete, and if e-mail is disabled.
+    /// Has no effect, because the orders of all venues are always searched.
     #[serde(default)]
+    #[expect(dead_code, reason = "documented requests send it")]
     search_all_orders: bool,
     /// A name to remove from all tickets that have it, whoever bought them, and from guest list entries without an
     /// e-mail address. It also matches other people of that name.
@@ -141,13 +141,7 @@ async fn erase_guest(
     _harmless_twice: IdempotencyKey,
     Json(form): Json<GuestErasureForm>,
 ) -> Result<axum::Json<GuestErasureBody>, Problem> {
-    let report = use_cases::erase_guest_and_attendee(
-        &context,
-        &form.email,
-        &form.attendee_name,
-        form.search_all_orders,
-    )
-    .await?;
+    let report = use_cases::erase_guest_and_attendee(&context, &form.email, &form.attendee_name).await?;
     let (result, unavailable_venues) = (report.erasure, report.unavailable_venues);
     let erased = result.erased.iter().map(|order| ErasureBody::new(*order, None));
     let deferred = result.deferred.iter().map(|(order, obstacle)| ErasureBody::new(*order, Some(*obstacle)));

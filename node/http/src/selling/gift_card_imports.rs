@@ -142,8 +142,7 @@ async fn import_cards(
     let deadline = (!query.dry_run).then(|| work_deadline(&context));
     let target = VenueCards::new(&context, grant.organization, id)?;
     let currency = parse_currency(&query.currency.to_uppercase())?;
-    let options =
-        sheet_options(&context, query.columns.as_deref(), query.values.as_deref(), query.interactive)?;
+    let options = sheet_options(query.columns.as_deref(), query.values.as_deref(), query.interactive)?;
     let zone = context.replica().catalog_cache().read().time_zone(id);
     let country = context.replica().catalog_cache().read().venue(id).map(|venue| venue.facts.country.clone());
     let CardFile { cards, lines, mut file, .. } = run_blocking(move || {

@@ -12,7 +12,6 @@ use marquee_services::RequestContext;
 use marquee_services::selling::order_imports::{
     self, ImportOptions, ImportProgress, OrderImportCounts, OrderImportSummary, UnlistedTickets,
 };
-use marquee_state::levels;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use utoipa::ToSchema;
@@ -146,7 +145,7 @@ async fn import_orders(
 ) -> Result<axum::Json<OrderImportResult>, Problem> {
     let (deadline, seller, replica) =
         (work_deadline(&context), grant.organization, context.replica().clone());
-    let (read_options, options) = (query.read_options(&context)?, query.import_options());
+    let (read_options, options) = (query.read_options()?, query.import_options());
     let (request, upload, is_dry_run) = (format!("{grant:?} {read_options:?}"), bytes.clone(), query.dry_run);
     let key =
         run_blocking(move || Ok(blake3::Hasher::new().update(request.as_bytes()).update(&upload).finalize()))
@@ -276,7 +275,6 @@ pub(super) fn work_deadline(context: &RequestContext) -> Instant {
 
 /// Parses the parameters that all spreadsheet imports have.
 pub(super) fn sheet_options(
-    context: &RequestContext,
     columns: Option<&str>,
     values: Option<&str>,
     is_interactive: bool,
@@ -287,7 +285,6 @@ pub(super) fn sheet_options(
         values: serde_json::from_str(values.unwrap_or("{}"))
             .map_err(|error| invalid_parameter("values", &error.to_string()))?,
         is_interactive,
-        detects_contacts: context.replica().feature_level() >= levels::WHOLE_PURCHASES,
         ..ReadOptions::default()
     };
     Ok(options)
@@ -300,10 +297,9 @@ impl OrderImportAmount {
 }
 
 impl OrderImportQuery {
-    fn read_options(&self, context: &RequestContext) -> Result<ReadOptions, Problem> {
+    fn read_options(&self) -> Result<ReadOptions, Problem> {
         let encoding = self.encoding.as_deref().map(str::parse::<Encoding>).transpose();
-        let mut options =
-            sheet_options(context, self.columns.as_deref(), self.values.as_deref(), self.interactive)?;
+        let mut options = sheet_options(self.columns.as_deref(), self.values.as_deref(), self.interactive)?;
         options.encoding = encoding.map_err(|error| invalid_parameter("encoding", &error.to_string()))?;
         options.performance = self.performance.clone().filter(|reference| !reference.is_empty());
         options.skipped_types =

@@ -196,7 +196,6 @@ async fn list_pending_payments(
             (None, Ok(page)) => page.pending.iter().map(|payment| payment.order).collect(),
             (None, Err(_silent)) => Vec::new(),
         };
-        // Older versions do not record gateway calls.
         let calls = context.query(group, GatewayCallsQuery(orders)).await.unwrap_or_default();
         (group, page, calls)
     });

@@ -243,7 +243,7 @@ impl PurchaseDetails {
     ) -> Result<Vec<PurchaseTicket>, Problem> {
         let venue = Partition::Venue(self.id.partition());
         let series = match self.series_query() {
-            Some(query) => app.replica.context().query_extended(app.replica.id(), venue, query).await?,
+            Some(query) => app.replica.context().query_owner(app.replica.id(), venue, query).await?,
             None => Vec::new(),
         };
         let orders = self.orders();

@@ -40,7 +40,7 @@ pub fn describe_refusal(app: &App, texts: Texts, refusal: &SeatMoveRefusal) -> P
         let seat = format_seat(texts, &hall, SeatOrArea::Seat(*seat));
         texts.with2("seat-move-unavailable", "seat", seat, "date", date)
     } else if let SeatMoveRefusal::Exchange { reason, .. } = refusal {
-        let cause = Problem::from(reason.clone());
+        let cause = Problem::from((**reason).clone());
         let title = texts.try_translate(&format!("problem-{}", cause.code()));
         problem = problem.with_extension("cause", cause.code());
         texts.with2("seat-move-blocked", "date", date, "reason", title.as_deref().unwrap_or(cause.title()))

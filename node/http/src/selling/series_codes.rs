@@ -41,7 +41,7 @@ pub(crate) async fn series_codes(
         orders.iter().filter(|order| order.kind().is_in_package()).map(|order| order.id).collect();
     let Some(venue) = ids.first().map(|id| Partition::Venue(id.partition())) else { return Ok(codes) };
     let barcodes =
-        app.replica.context().query_extended(app.replica.id(), venue, SeriesBarcodesQuery::new(ids)).await?;
+        app.replica.context().query_owner(app.replica.id(), venue, SeriesBarcodesQuery::new(ids)).await?;
     for (id, index, barcode) in barcodes {
         let Some(position) = orders.iter().position(|order| order.id == id) else { continue };
         let order = &orders[position];

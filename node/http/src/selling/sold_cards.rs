@@ -2,7 +2,6 @@
 
 use axum::response::Response;
 use marquee_cluster::queries::card_sales::{CardSale, CardSalesQuery};
-use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_formats::calendar::format_street_address;
 use marquee_ledger::cards::{Card, CardOrigin, CardStatus};
@@ -109,11 +108,7 @@ pub async fn render_sold_cards(
 ) -> Result<Option<Vec<u8>>, Problem> {
     let Some(query) = CardSalesQuery::for_order(order) else { return Ok(None) };
     let venue = Partition::Venue(order.id.partition());
-    let sales = match app.replica.context().query_extended(app.replica.id(), venue, query).await {
-        // A leader that lacks the query has sold no cards.
-        Err(Failure::TooNew { .. }) => return Ok(None),
-        answer => answer?,
-    };
+    let sales = app.replica.context().query_owner(app.replica.id(), venue, query).await?;
     let mut cards: Vec<PrintableCard> =
         describe_cards(app, &sales, caller, texts).into_iter().map(|(card, _status)| card).collect();
     cards.retain(|card| !card.code.is_empty());

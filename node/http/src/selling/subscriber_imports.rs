@@ -60,8 +60,7 @@ async fn import_subscribers(
     let first = offer.dates.first().and_then(|date| context.selling().performance_or_draft(*date));
     let first = first.ok_or_else(|| Problem::new(kinds::RENEWAL_CLOSED))?;
     let hall = context.selling().seat_map(&first)?;
-    let mut choices =
-        sheet_options(&context, query.columns.as_deref(), query.values.as_deref(), query.interactive)?;
+    let mut choices = sheet_options(query.columns.as_deref(), query.values.as_deref(), query.interactive)?;
     let country =
         context.replica().catalog_cache().read().venue(first.venue).map(|venue| venue.facts.country.clone());
     choices.country = country.unwrap_or_default();

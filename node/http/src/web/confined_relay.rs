@@ -13,8 +13,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_ledger::{Money, OrderId, PerformanceId};
 use marquee_payments::PaymentForm;
-use marquee_replication::{Level, NodeId};
-use marquee_state::levels;
+use marquee_replication::NodeId;
 use marquee_state::partition::Partition;
 
 use super::bookings_cookie::{self, BOOKINGS_COOKIE, BOOKINGS_PATH, WithheldBookings};
@@ -95,10 +94,10 @@ impl<'r> ConfinedRelay<'r> {
     }
 
     /// Replaces the access tokens in `headers` with tokens that only `office` accepts. They keep the session id, on
-    /// which CSRF tokens and revocation depend. `level` must not come from the box office, which could understate it.
-    pub(super) fn scope_tokens(&self, headers: &mut HeaderMap, office: NodeId, level: Level) {
+    /// which CSRF tokens and revocation depend.
+    pub(super) fn scope_tokens(&self, headers: &mut HeaderMap, office: NodeId) {
         // A confined box office cannot sign tokens.
-        if level < levels::SCOPED_TOKENS || self.app.is_confined_box_office() {
+        if self.app.is_confined_box_office() {
             return;
         }
         let scope = |token: &str| self.app.tokens.scope_to(office, token.trim(), self.app.now_ms());

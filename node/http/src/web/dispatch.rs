@@ -421,7 +421,7 @@ impl ForwardedRequest<'_> {
         }
         let (relay, request) = if self.front.app.is_remote_box_office(group) {
             let (relay, mut parts) = ConfinedRelay::new(&self.front.app, &self.parts, self.owner.venue());
-            relay.scope_tokens(&mut parts.headers, NodeId(group.0), self.servers.trusted_level());
+            relay.scope_tokens(&mut parts.headers, NodeId(group.0));
             (Some(relay), to_rpc_request(&parts, &self.body))
         } else {
             (None, to_rpc_request(&self.parts, &self.body))

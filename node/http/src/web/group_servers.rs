@@ -23,7 +23,7 @@ use marquee_cluster::trace;
 use marquee_ledger::read::Availability;
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_replication::transport::{FrameReceiver, TransportError};
-use marquee_replication::{GroupId, LeaderView, Level, NodeId, ObservedVote};
+use marquee_replication::{GroupId, LeaderView, NodeId, ObservedVote};
 use marquee_services::selling::live::{SeatStreamItem, SeatWatch};
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::partition::Partition;
@@ -83,13 +83,6 @@ impl GroupServers {
     #[must_use]
     pub fn all(&self) -> Vec<GroupServer> {
         self.servers.read().values().cloned().collect()
-    }
-
-    /// Returns the highest feature level of the local replicas, without those that a remote confined box office leads.
-    pub(super) fn trusted_level(&self) -> Level {
-        let servers = self.servers.read();
-        let trusted = servers.iter().filter(|(group, server)| !server.app.is_remote_box_office(**group));
-        trusted.map(|(_group, server)| server.app.replica.feature_level()).max().unwrap_or(Level::FIRST)
     }
 
     fn local_replica(&self, group: GroupId) -> Option<Replica> {

@@ -21,7 +21,6 @@ use marquee_cluster::geo::{IpPrefix, LocationSource};
 use marquee_cluster::load::WorkClass;
 use marquee_ledger::{PackageId, PerformanceId};
 use marquee_state::catalog::program_day;
-use marquee_state::levels;
 use marquee_texts::{Locale, Texts};
 use moka::future::Cache;
 use moka::policy::EvictionPolicy;
@@ -278,7 +277,6 @@ impl PageKey {
             || uri.query().is_some_and(has_promo_code)
             || cookies::has_session(headers)
             || csrf::guest_needs_token(headers)
-            || app.replica.feature_level() < levels::PUBLIC_PAGES
         {
             return None;
         }

@@ -64,7 +64,7 @@ pub async fn serve(
     let service = request_pipeline::build_service(front, servers);
     let (open, stopping) = (&app.replica.context().load.connections, app.stopping.clone());
     let (balancers, shared) =
-        (app.replica.context().extended_settings().proxy_protocol_from.clone(), Arc::clone(&app.shared));
+        (app.replica.context().settings().http.proxy_protocol_from.clone(), Arc::clone(&app.shared));
     let admission =
         ConnectionAdmission::new(balancers, move |client| shared.limits.acquire_connection_slot(client));
     serve_service(listener, tls, service, &app.settings.limits, admission, open, stopping).await;

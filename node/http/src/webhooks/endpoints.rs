@@ -10,8 +10,7 @@ use marquee_services::organizations::credentials::CredentialCreator;
 use marquee_services::webhooks::use_cases::{self, AttributedEndpoint};
 pub use marquee_services::webhooks::use_cases::{allowed_destinations, parse_endpoint_id};
 use marquee_state::webhooks::{
-    Attempt, Delivery, DeliveryStatus as Fate, Endpoint, EndpointId, EndpointStatus, ExtendedEventType,
-    Secret,
+    Attempt, Delivery, DeliveryStatus as Fate, Endpoint, EndpointId, EndpointStatus, Secret, WebhookEventType,
 };
 use marquee_webhooks::format_secret;
 use serde::{Deserialize, Serialize};
@@ -141,7 +140,7 @@ impl From<Endpoint> for EndpointBody {
     fn from(endpoint: Endpoint) -> Self {
         Self {
             id: endpoint.id.to_string(),
-            kinds: endpoint.kinds.iter_extended().map(ExtendedEventType::as_str).collect(),
+            kinds: endpoint.kinds.iter().map(WebhookEventType::as_str).collect(),
             status: match endpoint.standing {
                 EndpointStatus::On => "on",
                 EndpointStatus::Off => "off",

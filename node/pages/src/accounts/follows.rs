@@ -81,8 +81,8 @@ pub(crate) async fn load_follows(page_context: &PageContext) -> Option<Vec<Follo
     let (replica, Some(signed)) = (&page_context.app.replica, page_context.caller.claims()) else {
         return Some(Vec::new());
     };
-    // Hide the button on a confined box office node, and while the account's leader runs an older version.
-    if !interests::can_query_lists(&page_context.app, signed.account) {
+    // Hide the button on a confined box office node.
+    if !interests::can_query_lists(&page_context.app) {
         return None;
     }
     let follows = ok_within_timeout(replica.context().account_follows(replica.id(), signed.account)).await?;

@@ -79,7 +79,7 @@ impl ListMembership {
             .caller
             .claims()
             .filter(|_signed| page_context.seller_host().is_none())
-            .filter(|signed| interests::can_query_lists(&page_context.app, signed.account))?;
+            .filter(|_signed| interests::can_query_lists(&page_context.app))?;
         let lists = ok_within_timeout(replica.context().event_lists(replica.id(), signed.account)).await?;
         let is_watched = lists.iter().any(|list| list.name == WATCHLIST_NAME && list.events.contains(&event));
         let others = lists.into_iter().filter(|list| list.name != WATCHLIST_NAME);

@@ -27,7 +27,7 @@ use marquee_services::selling::imported_buyers::find_imported_orders;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_state::accounts::{EmailAddress, Roles};
 use marquee_state::messages::{
-    ExtendedDraft, ExtendedSubject, Message, MessageDraft, MessageId, MessageSubject, has_email,
+    DirectEmail, DirectSubject, Message, MessageDraft, MessageId, MessageSubject, has_email,
 };
 use marquee_state::organizations::{Capability, Resource};
 use marquee_state::partition::Partition;
@@ -198,11 +198,11 @@ impl EmailComposer for MessageComposer {
         async move { letter.await.map_err(|problem| compose_error(&problem)) }.boxed()
     }
 
-    fn compose_extended<'m>(
+    fn compose_direct<'m>(
         &'m self,
-        draft: &'m ExtendedDraft,
+        draft: &'m DirectEmail,
     ) -> BoxFuture<'m, Result<Option<EmailWithSender>, ComposeError>> {
-        self.render_extended(draft).map(|result| result.map_err(|problem| compose_error(&problem))).boxed()
+        self.render_direct(draft).map(|result| result.map_err(|problem| compose_error(&problem))).boxed()
     }
 }
 
@@ -224,28 +224,25 @@ impl MessageComposer {
         Ok(order)
     }
 
-    async fn render_extended(&self, draft: &ExtendedDraft) -> Result<Option<EmailWithSender>, Problem> {
+    async fn render_direct(&self, draft: &DirectEmail) -> Result<Option<EmailWithSender>, Problem> {
         let texts = Texts::for_tag(&draft.language);
         let content = match &draft.about {
-            ExtendedSubject::PaymentLink(id) => compose_payment_link(&self.0, texts, *id, &draft.to).await?,
-            ExtendedSubject::RenewalInvitation(package, id)
-            | ExtendedSubject::RenewalReminder(package, id) => {
+            DirectSubject::PaymentLink(id) => compose_payment_link(&self.0, texts, *id, &draft.to).await?,
+            DirectSubject::RenewalInvitation(package, id) | DirectSubject::RenewalReminder(package, id) => {
                 Box::pin(compose_renewal(&self.0, texts, draft, *package, *id)).await?
             }
-            ExtendedSubject::LostPaymentRefunded(order, performance, paid) => {
+            DirectSubject::LostPaymentRefunded(order, performance, paid) => {
                 Some(self.compose_lost_payment(texts, *order, *performance, *paid))
             }
-            ExtendedSubject::PayoutConnected(id) => Some(self.compose_payout_confirmation(texts, *id)),
-            ExtendedSubject::CustomerEmailConfirmation(id) => {
+            DirectSubject::PayoutConnected(id) => Some(self.compose_payout_confirmation(texts, *id)),
+            DirectSubject::CustomerEmailConfirmation(id) => {
                 compose_email_confirmation(&self.0, texts, *id, &draft.to).await?
             }
-            ExtendedSubject::PasswordChanged(_account) => Some(self.compose_password_notice(texts)),
-            ExtendedSubject::HostName(id, host, notice) => {
+            DirectSubject::PasswordChanged(_account) => Some(self.compose_password_notice(texts)),
+            DirectSubject::HostName(id, host, notice) => {
                 Some(self.compose_host_notice(texts, *id, host, *notice))
             }
-            ExtendedSubject::BoxOffice(venue, notice) => {
-                self.compose_box_office_notice(texts, *venue, *notice)
-            }
+            DirectSubject::BoxOffice(venue, notice) => self.compose_box_office_notice(texts, *venue, *notice),
         };
         content.map(|content| self.render_email(draft.id, &draft.to, content, Vec::new())).transpose()
     }
@@ -331,13 +328,15 @@ impl MessageComposer {
         Ok(orders)
     }
 
-    /// Fetches the records of an order, such as its purchase, from its venue's home node. Returns `None` below feature level 15.
+    /// Fetches the records of an order, such as its purchase, from its venue's home node.
     pub(crate) async fn fetch_records(&self, id: OrderId) -> Result<Option<OrderRecords>, Problem> {
         let (replica, query) = (&self.0.replica, OrderRecordsQuery::new(vec![id]));
-        match replica.context().query_extended(replica.id(), Partition::Venue(id.partition()), query).await {
-            Err(Failure::TooNew { .. }) => Ok(None),
-            answer => Ok(answer?.pop().flatten()),
-        }
+        Ok(replica
+            .context()
+            .query_owner(replica.id(), Partition::Venue(id.partition()), query)
+            .await?
+            .pop()
+            .flatten())
     }
 
     /// For the notice of a rescheduling, returns the indices of the order's valid tickets that were scanned.

@@ -23,8 +23,7 @@ pub(super) async fn compose_payment_link(
     to: &EmailAddress,
 ) -> Result<Option<EmailContent>, Problem> {
     let venue = Partition::Venue(id.partition());
-    let found =
-        app.replica.context().query_extended(app.replica.id(), venue, PhoneOrderQuery::new(id)).await?;
+    let found = app.replica.context().query_owner(app.replica.id(), venue, PhoneOrderQuery::new(id)).await?;
     let Some(order) = found else { return Ok(None) };
     let mut holds: Vec<&Hold> =
         if order.basket.is_empty() { vec![&order.hold] } else { order.basket.iter().collect() };

@@ -12,7 +12,6 @@ use marquee_ledger::pricing::LineKind;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
 use marquee_state::catalog::presentation::ImageRole;
-use marquee_state::levels;
 use marquee_texts::Texts;
 
 use crate::messaging::email_dates::format_item;
@@ -118,8 +117,7 @@ impl MessageComposer {
         ));
         notes.extend(invoices);
         notes.extend(merge_terms(terms));
-        let has_document =
-            self.0.replica.feature_level() >= levels::ORDER_LINES && order.can_have_documents();
+        let has_document = order.can_have_documents();
         Ok(Some(EmailReceipt {
             artwork: leading
                 .date

@@ -7,7 +7,7 @@ use marquee_http::{App, Problem};
 use marquee_ledger::{PackageId, RenewalId, RequestKey};
 use marquee_services::quotas::Quotas;
 use marquee_services::selling::packages;
-use marquee_state::messages::{ExtendedDraft, ExtendedSubject, has_email};
+use marquee_state::messages::{DirectEmail, DirectSubject, has_email};
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
@@ -24,16 +24,13 @@ use crate::selling::packages::{ShopPackage, highest_order_fees};
 pub(super) async fn compose_renewal(
     app: &App,
     texts: Texts,
-    draft: &ExtendedDraft,
+    draft: &DirectEmail,
     package: PackageId,
     id: RenewalId,
 ) -> Result<Option<EmailContent>, Problem> {
     let venue = Partition::Venue(package.partition());
-    let mut found = app
-        .replica
-        .context()
-        .query_extended(app.replica.id(), venue, RenewalsQuery::one(package, id))
-        .await?;
+    let mut found =
+        app.replica.context().query_owner(app.replica.id(), venue, RenewalsQuery::one(package, id)).await?;
     let Some(renewal) = found.pop().filter(|renewal| has_email(&renewal.buyer, &draft.to)) else {
         return Ok(None);
     };
@@ -56,7 +53,7 @@ pub(super) async fn compose_renewal(
     let mut branding = EmailBranding::for_seller(app, texts, &offer.package.dates[0], None);
     branding.test_notice = app.is_test_mode().then(|| texts.t("test-mode-sale").into_owned());
     let url = format!("{}{}", app.shop_url(), renewal_path(&offer.renewal));
-    let is_reminder = matches!(draft.about, ExtendedSubject::RenewalReminder(..));
+    let is_reminder = matches!(draft.about, DirectSubject::RenewalReminder(..));
     let subject = if is_reminder { "renewal-email-reminder" } else { "renewal-email" };
     Ok(Some(EmailContent {
         paragraphs,

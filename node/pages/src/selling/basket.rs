@@ -105,7 +105,7 @@ impl Basket {
         let is_standalone = hold.as_ref().map_or(listed.is_none(), |hold| !can_join(page_context, hold));
         let mut basket = Self {
             id,
-            key: if is_standalone { id.to_string() } else { basket_key(page_context, id, &details) },
+            key: if is_standalone { id.to_string() } else { basket_key(id, &details) },
             lines: Vec::new(),
             lost: Vec::new(),
             others: Vec::new(),
@@ -163,8 +163,7 @@ impl Basket {
         let hold = page_context.app.selling.find_hold(id)?;
         let performance = hold.as_ref().map(|hold| hold.performance).or(entry.map(|entry| entry.performance));
         let details = performance.and_then(|performance| public_details(page_context, performance));
-        let Some(details) = details.filter(|details| basket_key(page_context, id, details) == self.key)
-        else {
+        let Some(details) = details.filter(|details| basket_key(id, details) == self.key) else {
             self.others.extend(recent);
             return Ok(());
         };

@@ -57,10 +57,7 @@ pub(crate) async fn show_basket(page_context: PageContext) -> Result<Response, P
 }
 
 /// Returns a value that is equal for holds that can be paid together.
-pub(super) fn basket_key(page_context: &PageContext, hold: HoldId, details: &PerformanceDetails) -> String {
-    if !page_context.app.selling.has_baskets() {
-        return hold.to_string();
-    }
+pub(super) fn basket_key(hold: HoldId, details: &PerformanceDetails) -> String {
     let seller = OrganizationId::from_owner(details.event.stamp.owner);
     format!("{} {seller} {}", hold.partition(), details.performance.sale.currency.code())
 }
@@ -70,7 +67,7 @@ pub(super) fn basket_links(page_context: &PageContext, entries: &[BasketEntry]) 
     let mut links = Vec::<BasketLink>::new();
     for entry in entries.iter().filter(|entry| entry.expires_at_ms > page_context.app.now_ms()) {
         let Some(details) = public_details(page_context, entry.performance) else { continue };
-        let key = basket_key(page_context, entry.hold, &details);
+        let key = basket_key(entry.hold, &details);
         let name = describe_performance(page_context.texts(), &details, page_context.app.now_ms());
         match links.iter_mut().find(|link| link.key == key) {
             Some(link) => link.performances.push(name),

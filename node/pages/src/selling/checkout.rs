@@ -273,11 +273,9 @@ async fn book(
         input.contact = Contact::from_page(&form.email, &form.name);
         input.campaign = visitor_campaign(&page_context.app, headers, first.hold.performance).map(Box::new);
         input.marketing_consent = form.marketing_consent == "yes";
-        if page_context.app.selling.has_order_lines() {
-            input.checkout = form.checkout()?;
-            if is_single {
-                input.checkout.get_or_insert_default().answers = form.answers(basket, first)?;
-            }
+        input.checkout = form.checkout()?;
+        if is_single {
+            input.checkout.get_or_insert_default().answers = form.answers(basket, first)?;
         }
     }
     let context = page_context.context();

@@ -30,7 +30,7 @@ pub(super) async fn apply_choices(
     basket: &Basket,
     form: &CheckoutForm,
 ) -> Result<bool, Problem> {
-    if !can_change(page_context, &basket.first().hold) {
+    if !can_change(&basket.first().hold) {
         return Ok(false);
     }
     let code_holds = holds_to_try(page_context, basket, form.field("code"))?;
@@ -75,9 +75,9 @@ pub(super) async fn share_codes(
     Ok(())
 }
 
-/// False for an exchange, for a phone order, whose choices the clerk made, and below feature level 12.
-pub(super) fn can_change(page_context: &PageContext, hold: &Hold) -> bool {
-    page_context.app.selling.has_order_lines() && hold.exchange.is_none() && !hold.is_reservation()
+/// False for an exchange, and for a phone order, whose choices the clerk made.
+pub(super) fn can_change(hold: &Hold) -> bool {
+    hold.exchange.is_none() && !hold.is_reservation()
 }
 
 async fn apply_to_line(

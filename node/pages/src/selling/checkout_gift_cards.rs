@@ -7,7 +7,7 @@ use marquee_http::web::cookies;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::cards::{CardSplit, CardState, MAX_CARDS_PER_PAYMENT};
 use marquee_ledger::ids::CardId;
-use marquee_ledger::{Hold, HoldId, levels};
+use marquee_ledger::{Hold, HoldId};
 use marquee_services::catalog::card_products::has_cards;
 use marquee_services::selling::gift_cards::{card_balance, own_cards, quote_cards};
 use marquee_texts::Texts;
@@ -129,8 +129,10 @@ impl CardsView {
         priced: &mut Vec<Hold>,
     ) -> Result<Self, Problem> {
         let mut view = Self {
-            is_offered: page_context.app.replica.feature_level() >= levels::CARDS
-                && basket.lines.iter().any(|line| line.kind.is_admission() && line.hold.amount_due() > 0)
+            is_offered: basket
+                .lines
+                .iter()
+                .any(|line| line.kind.is_admission() && line.hold.amount_due() > 0)
                 && has_cards(&page_context.app.replica, basket.first().details.performance.venue)?,
             rest: priced.iter().map(Hold::amount_due).sum(),
             ..Self::default()

@@ -182,7 +182,7 @@ impl LineView {
         let texts = page_context.texts();
         let sale = &performance.sale;
         let options = hold.options();
-        let can_change = can_change(page_context, hold);
+        let can_change = can_change(hold);
         // A valid code that covers none of the tickets shows its types, so that the buyer can switch to one.
         let is_pending =
             feedback.is_caused_by(kinds::PROMO_CODE_NOT_APPLICABLE.code) && !form.field("code").is_empty();
@@ -254,7 +254,7 @@ impl AddOnRow {
         feedback: &Feedback,
         available: Option<&QuantityLimits>,
     ) -> Vec<Self> {
-        if !can_change(page_context, &line.hold) {
+        if !can_change(&line.hold) {
             return Vec::new();
         }
         let texts = page_context.texts();

@@ -96,8 +96,8 @@ struct CheckoutPage {
     attendees: Vec<NameGroup>,
     billing_address: String,
     billing_fault: String,
-    /// Label of the marketing checkbox, if it is offered.
-    consent_label: Option<String>,
+    /// Label of the marketing checkbox.
+    consent_label: String,
     has_consent: bool,
     /// The gateway's embedded payment form.
     form: Option<PaymentForm>,
@@ -292,7 +292,7 @@ async fn build_page(
         ),
         exchange: ExchangeReview::new(page_context, hold, false)?,
         is_phone_order: hold.is_reservation(),
-        can_change: can_change(page_context, hold),
+        can_change: can_change(hold),
         lines,
         donation: DonationView::new(page_context, basket, form, &feedback),
         code: CodeView::new(page_context, basket, form, &feedback),
@@ -300,7 +300,7 @@ async fn build_page(
         repeats: RepeatedChoice::list(page_context, basket, form),
         saving,
         other_baskets: basket_links(page_context, &basket.others),
-        more_href: (selling.has_baskets() && !basket.is_standalone).then_some(program),
+        more_href: (!basket.is_standalone).then_some(program),
         summary: OrderSummary::new(texts, &order_lines, total, currency, &selling.tax_descriptions(details))
             .with_cards(texts, basket.lines.iter().any(|line| !line.kind.is_admission())),
         expected_total,

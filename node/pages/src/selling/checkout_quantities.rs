@@ -23,13 +23,9 @@ pub(super) struct QuantityRow {
 }
 
 impl Quantities {
-    pub(super) fn of(selling: &SalesService, line: &BasketLine) -> Self {
+    pub(super) fn of(line: &BasketLine) -> Self {
         let hold = &line.hold;
-        if !selling.can_resize_holds()
-            || hold.exchange.is_some()
-            || hold.is_reservation()
-            || line.has_fixed_price()
-        {
+        if hold.exchange.is_some() || hold.is_reservation() || line.has_fixed_price() {
             return Self(Vec::new());
         }
         let groups = hold.places.chunk_by(|one, other| one.place == other.place);
@@ -46,7 +42,7 @@ impl Quantities {
         line: &BasketLine,
         form: &CheckoutForm,
     ) -> Result<Option<Self>, Problem> {
-        let current = Self::of(selling, line);
+        let current = Self::of(line);
         let mut chosen = current.clone();
         for (area, quantity) in &mut chosen.0 {
             let text = form.field(&quantity_field(line, *area));
@@ -88,7 +84,7 @@ pub(super) fn quantity_rows(
     let (app, texts) = (&page_context.app, page_context.texts());
     let hold = &line.hold;
     let performance = &line.details.performance;
-    let Quantities(counts) = Quantities::of(&app.selling, line);
+    let Quantities(counts) = Quantities::of(line);
     if counts.is_empty() {
         return Ok(Vec::new());
     }

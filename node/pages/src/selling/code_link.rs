@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use marquee_http::{Problem, kinds};
+use marquee_http::Problem;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_ledger::promo_codes::CodeAccess;
@@ -49,14 +49,11 @@ impl LinkedCode {
         if entered.trim().is_empty() || app.is_box_office_only(id.partition()) {
             return Self::default();
         }
-        let found = match app.selling.has_order_lines() {
-            true => app
-                .selling
-                .look_up_code(app.limits.limited_network(address), id, entered)
-                .map_err(Problem::from),
-            false => Err(Problem::new(kinds::PROMO_CODE_INVALID)),
-        };
-        match found {
+        match app
+            .selling
+            .look_up_code(app.limits.limited_network(address), id, entered)
+            .map_err(Problem::from)
+        {
             Ok(access) => Self { access: Some(access), rejection: None },
             Err(problem) => Self { access: None, rejection: Some(problem) },
         }
@@ -126,7 +123,7 @@ impl LinkedCode {
                 .unwrap_or_default(),
             offer: offer.unwrap_or_default(),
             rejection: self.rejection.as_ref().map(ProblemView::new),
-            asks_for_code: is_before_sale && !has_presale && page_context.app.selling.has_order_lines(),
+            asks_for_code: is_before_sale && !has_presale,
         }
     }
 }

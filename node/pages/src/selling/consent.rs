@@ -7,7 +7,6 @@ use marquee_ledger::{Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::permissions::OrderRole;
 use marquee_services::selling::use_cases::{self, ActingAs};
-use marquee_state::levels;
 
 use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
 
@@ -17,12 +16,9 @@ pub(super) struct ConsentNotice {
     pub(super) can_withdraw: bool,
 }
 
-/// Returns the label of the checkbox, or `None` if the group's feature level cannot store consent.
-pub(super) fn checkbox_label(page_context: &PageContext, details: &PerformanceDetails) -> Option<String> {
-    let is_offered = page_context.app.replica.feature_level() >= levels::ORGANIZATIONS;
-    is_offered.then(|| {
-        page_context.texts().with("consent-checkbox", "organization", sender_name(page_context, details))
-    })
+/// Returns the label of the checkbox.
+pub(super) fn checkbox_label(page_context: &PageContext, details: &PerformanceDetails) -> String {
+    page_context.texts().with("consent-checkbox", "organization", sender_name(page_context, details))
 }
 
 /// Returns `None` if the visitor is not the buyer, or the order stores no choice.

@@ -14,7 +14,6 @@ use marquee_ledger::documents::{Document, DocumentKind, WaitingInvoice};
 use marquee_ledger::{Order, OrderId};
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::use_cases;
-use marquee_state::levels;
 use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
 use serde::Deserialize;
@@ -124,9 +123,6 @@ impl DocumentsSection {
         back: String,
     ) -> Result<Option<Self>, Problem> {
         let (app, texts) = (&page_context.app, page_context.texts());
-        if app.replica.feature_level() < levels::ORDER_LINES {
-            return Ok(None);
-        }
         let mut documents = app.selling.unconfirmed_documents(order.id)?;
         let is_first = documents.is_empty();
         let billed: i64 = documents.iter().map(Document::total).sum();
@@ -154,10 +150,7 @@ impl DocumentsSection {
             recipient: documents.last().map_or_else(String::new, |document| document.recipient.clone()),
             max_chars: MAX_ANSWER_CHARS,
             missing: waiting.map(|invoice| describe_missing(texts, &invoice)),
-            may_reissue: takes_address
-                && !is_first
-                && app.replica.feature_level() >= levels::TRANSACTIONS
-                && app.selling.may_manage_order(order, credentials),
+            may_reissue: takes_address && !is_first && app.selling.may_manage_order(order, credentials),
         }))
     }
 }

@@ -127,7 +127,7 @@ pub(crate) fn exchangeable_tickets(
     party: Party,
 ) -> Result<Vec<usize>, Problem> {
     let selling = &page_context.app.selling;
-    let performance = selling.performance(order.performance).filter(|_found| selling.has_order_lines());
+    let performance = selling.performance(order.performance);
     let Some(performance) = performance else { return Ok(Vec::new()) };
     let door = selling.door_status(order)?;
     let is_allowed =

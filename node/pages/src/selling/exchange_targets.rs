@@ -7,8 +7,7 @@ use marquee_http::Problem;
 use marquee_http::api::display_text::distinct_hall_name;
 use marquee_http::api::start_text::format_start;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, Order, PerformanceId, levels};
-use marquee_services::office::office_level;
+use marquee_ledger::{EventId, Order, PerformanceId};
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::{PerformanceDetails, SalesService};
 use marquee_state::catalog::entity::Performance;
@@ -108,8 +107,7 @@ impl ExchangeFlow<'_> {
             return true;
         }
         let replica = &self.page_context.app.replica;
-        let may_swap = self.by.is_some()
-            && office_level(replica, self.order.performance.office()) >= levels::SUBSCRIBER_MOVES;
+        let may_swap = self.by.is_some();
         (!self.order.is_package() || may_swap)
             && replica.catalog_cache().read().allows(Capability::BePublic, Resource::Event(event))
     }

@@ -625,8 +625,7 @@ async fn place_hold(
     }
     let secret = posted.derive_token();
     let selection = parse_selection(&posted.form, quantity, &performance)?;
-    let promo_code =
-        parse_promo_code(field("code")).filter(|_code| selling.has_order_lines()).unwrap_or_default();
+    let promo_code = parse_promo_code(field("code")).unwrap_or_default();
     let options = HoldOptions { promo_code, ..HoldOptions::default() }.boxed();
     let request =
         HoldRequest { performance: id, holder: page_context.hold_owner(secret), selection, secret, options };

@@ -109,7 +109,7 @@ async fn credential_on_leader(
     session: SessionId,
 ) -> Result<Option<u64>, Failure> {
     let query = SessionCredentialQuery::new(account, session);
-    replica.context().query_extended(replica.id(), Partition::Shard(account.partition()), query).await
+    replica.context().query_owner(replica.id(), Partition::Shard(account.partition()), query).await
 }
 
 fn code_purpose(browser: &str) -> String {

@@ -162,10 +162,7 @@ impl AccountService<'_> {
             return Ok(());
         }
         let command = Command::ProveAddress { account: account.id, email: account.email.clone() };
-        match self.replica.submit_accounts(None, command).await {
-            Ok(_) | Err(Failure::TooNew { .. }) => Ok(()),
-            Err(failure) => Err(failure),
-        }
+        self.replica.submit_accounts(None, command).await.map(drop)
     }
 
     /// Removes the second factor, mobile number and SMS and push subscriptions of an unclaimed account. Call it

@@ -4,7 +4,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::AccountId;
 use marquee_state::accounts::second_factor::{OneTimeCode, SecondFactorNotice};
 use marquee_state::accounts::{Account, Claims, UserAgent};
-use marquee_state::messages::{ExtendedCommand, ExtendedDraft, ExtendedSubject};
+use marquee_state::messages::{Command, DirectEmail, DirectSubject};
 
 use crate::RequestContext;
 use crate::accounts::{email_change, new_device_alerts, second_factor};
@@ -56,13 +56,9 @@ pub(super) fn queue_password_notice(context: &RequestContext, id: AccountId) {
         } else {
             format!("password changed {id} {}", account.version)
         };
-        let about = ExtendedSubject::PasswordChanged(id);
-        let draft = ExtendedDraft::new(account.email, &language, about, &[cause.as_bytes()]);
-        match replica.submit_extended(None, ExtendedCommand::Queue(Box::new(draft))).await {
-            // A retry would report the change long after it happened.
-            Ok(_) | Err(Failure::TooNew { .. }) => Ok(()),
-            Err(failure) => Err(failure),
-        }
+        let about = DirectSubject::PasswordChanged(id);
+        let draft = DirectEmail::new(account.email, &language, about, &[cause.as_bytes()]);
+        replica.submit(None, Command::Queue(Box::new(draft))).await.map(drop)
     });
 }
 

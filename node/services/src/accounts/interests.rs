@@ -5,9 +5,7 @@ use marquee_ledger::AccountId;
 use marquee_ledger::command::Secret;
 use marquee_state::accounts::event_lists::{EventList, LIST_NAME_CHARS_MAX, ListEdit, WATCHLIST_NAME};
 use marquee_state::accounts::{Command, FollowTarget};
-use marquee_state::levels;
 use marquee_state::organizations::{Capability, Resource};
-use marquee_state::partition::Partition;
 use marquee_state::sanitize::normalize_text;
 
 use crate::{NodeServices, Problem, RequestContext, kinds};
@@ -65,12 +63,10 @@ pub fn parse_follow_target(kind: &str, id: &str) -> Result<FollowTarget, Problem
     }
 }
 
-/// Returns the language tag for follower e-mails, or an empty string if e-mail is disabled or the cluster's
-/// feature level does not support them yet.
+/// Returns the language tag for follower e-mails, or an empty string if e-mail is disabled.
 #[must_use]
 pub(crate) fn follower_email_language(context: &RequestContext) -> String {
-    let can_send = context.settings().cluster.mail.is_enabled()
-        && context.replica().feature_level() >= levels::REMINDERS;
+    let can_send = context.settings().cluster.mail.is_enabled();
     if can_send { context.locale().tag().to_owned() } else { String::new() }
 }
 
@@ -110,24 +106,15 @@ pub async fn shared_list(
     account: AccountId,
     link: Secret,
 ) -> Result<EventList, Problem> {
-    if !can_query_lists(node, account) {
+    if !can_query_lists(node) {
         return Err(Problem::not_found("list"));
     }
     let lists = node.replica().context().event_lists(node.replica().id(), account).await?;
     lists.into_iter().find(|list| list.link == Some(link)).ok_or_else(|| Problem::not_found("list"))
 }
 
-/// Returns whether this node can query an account's event lists. It cannot if it is a confined box office, or
-/// if the account's leader runs an older version without lists.
+/// Returns whether this node can query an account's event lists. A confined box office cannot.
 #[must_use]
-pub fn can_query_lists(node: &dyn NodeServices, account: AccountId) -> bool {
-    let context = node.replica().context();
-    let home = context
-        .home_client
-        .leader_of(context.owning_group(Partition::Shard(account.partition()), node.replica().id()));
-    let level = node
-        .cluster_network()
-        .zip(home)
-        .and_then(|(net, (home, _term))| levels::announced_by_node(&net.gossip, home));
-    !node.is_confined_box_office() && level.is_none_or(|level| level >= levels::EVENT_LISTS)
+pub fn can_query_lists(node: &dyn NodeServices) -> bool {
+    !node.is_confined_box_office()
 }

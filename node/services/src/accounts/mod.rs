@@ -39,7 +39,7 @@ use marquee_state::accounts::tokens::{AccessTokens, Claims, SessionId};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::keys::SecretKey;
 use marquee_state::partition::Partition;
-use marquee_state::{levels, messages, organizations, reviews, support};
+use marquee_state::{messages, organizations, reviews, support};
 use zeroize::Zeroizing;
 
 use crate::accounts::signed_links::{AccountLink, LinkAction};
@@ -270,19 +270,7 @@ pub(crate) async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
             }
             // Remove the messages that were in flight when the account was deleted.
             let account = deletion.account;
-            let mut result = replica.submit_messages(messages::Command::ForgetPerson { account }).await;
-            if matches!(result, Err(Failure::TooNew { .. })) {
-                if crate::organizations::organization_outlives(replica, account) {
-                    // The older command would delete the organization's announcements, so wait for the upgrade.
-                    postponed.insert(account);
-                } else {
-                    result = replica.submit_messages(messages::Command::ForgetAccount { account }).await;
-                }
-            }
-            match result {
-                Ok(_) | Err(Failure::TooNew { .. }) => {}
-                Err(failure) => return Err(failure),
-            }
+            _ = replica.submit_messages(messages::Command::ForgetPerson { account }).await?;
             if postponed.contains(&deletion.account) {
                 continue;
             }
@@ -538,8 +526,7 @@ impl<'a> AccountService<'a> {
         let account = account.filter(|account| link.was_sent_to(&account.email)).ok_or(Error::LinkOver)?;
         password.validate_for_email(&account.email)?;
         // A stranger could invalidate every link by changing the password. Verification uses the link up instead.
-        let is_claim = email_change::is_claimable(self.replica, &account)
-            && self.replica.feature_level() >= levels::EMAIL_VERIFICATION;
+        let is_claim = email_change::is_claimable(self.replica, &account);
         let password = self.passwords.hash(password).await?;
         let key = is_claim.then(|| email_change::claim_key(id, credential, &password));
         let update = UpdateAccount {
@@ -604,8 +591,6 @@ impl<'a> AccountService<'a> {
                 ))
                 .into());
             }
-            // A group at an older feature level has no conversations.
-            Err(Failure::TooNew { .. }) => {}
             Err(failure) => return Err(failure.into()),
         }
         let (next, left) = (account.address.next, account.address.left.map(|left| left.email));
@@ -642,10 +627,7 @@ impl<'a> AccountService<'a> {
         }
         crate::messaging::scheduled::delete_all_scheduled(self.replica, owner).await?;
         let forget = messages::Command::ForgetAccount { account: owner };
-        match queueing::submit_message_command(self.replica, forget).await {
-            Err(Failure::TooNew { .. }) => Ok(()),
-            answered => answered,
-        }
+        queueing::submit_message_command(self.replica, forget).await
     }
 
     /// Removes an account from all teams. Returns the owner ids of the organizations that end with it.
@@ -726,7 +708,7 @@ impl<'a> AccountService<'a> {
         let account = load_account(self.replica, id)?;
         // This ignores the previous roles, so that saving the roles again repeats it after a failure.
         if !roles.may_act_as(Role::Organizer) {
-            crate::organizations::extended_edits::end_founder_sign_ins(self.replica, &account).await?;
+            crate::organizations::validated_edits::end_founder_sign_ins(self.replica, &account).await?;
         }
         Ok(account)
     }

@@ -120,7 +120,6 @@ impl AccountService<'_> {
             lifetimes: self.lifetimes,
             rehash,
             agent,
-            // A group below feature level 11 rejects a command with a code.
             code: code.filter(|_code| account.has_second_factor),
         };
         match self.replica.submit_accounts(key, Command::OpenSession(open)).await? {

@@ -5,7 +5,7 @@
 
 use marquee_cluster::replica::Replica;
 use marquee_cluster::settings::SettingsError;
-use marquee_cluster::settings::standalone_brand::{RECORD_NAME, fetch, resolve};
+use marquee_cluster::settings::standalone_brand::{RECORD_NAME, apply, fetch, resolve};
 use marquee_config::SharedSettings;
 use serde_json::{Value, json};
 
@@ -21,19 +21,23 @@ pub(super) async fn change(replica: &Replica, set: &SharedSettings, unset: &[Str
         }
     };
     let values = current.merged(set, unset);
-    let settings = resolve(replica.context(), &values)?;
+    let site = resolve(&values)?;
     let encoded = serde_json::to_vec(&values).map_err(|error| Problem::internal(&error))?;
     if !replica.put_named_record(RECORD_NAME, version, encoded.into()).await? {
         return Err(SettingsError::Conflict.into());
     }
-    replica.context().set_extended_settings(settings);
+    apply(replica.context(), site);
     Ok(())
 }
 
 fn configured_values(replica: &Replica) -> Value {
-    let settings = replica.context().extended_settings();
-    let mut values = text_values(&settings.site_name, &settings.site_color, &settings.single_seller);
-    if let Some(logo) = settings.site_logo {
+    let settings = replica.context().settings();
+    let mut values = text_values(
+        &settings.cluster.site.name,
+        &settings.cluster.site.color,
+        &settings.cluster.site.single_seller,
+    );
+    if let Some(logo) = settings.cluster.site.logo {
         values[LOGO_KEY] = json!(logo.to_string());
     }
     values

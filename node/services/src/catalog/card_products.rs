@@ -8,7 +8,7 @@ use marquee_ledger::card_products::{
     CardProduct, CardProductKind, InvalidProduct, NAME_CHARS_MAX, SUGGESTED_AMOUNTS_MAX, VISITS_MAX,
 };
 use marquee_ledger::{PerformanceId, RequestKey, VenueId};
-use marquee_state::catalog::{Action, CreatedEntity, ExtendedCommand, Outcome};
+use marquee_state::catalog::{Action, Command, CreatedEntity, Outcome};
 use marquee_state::organizations::{Permission, Resource};
 
 use super::CatalogWriter;
@@ -65,9 +65,8 @@ pub async fn save_product(
     let product = Arc::new(validate(context, product)?);
     check_against_stored(&list_products(context, venue)?, id, &product)?;
     let writer = CatalogWriter::for_grant(context.replica(), &grant);
-    let command =
-        ExtendedCommand::SaveCardProduct { by: writer.actor(), venue, id, product: Arc::clone(&product) };
-    let outcome = writer.submit_extended(key, command).await??;
+    let command = Command::SaveCardProduct { by: writer.actor(), venue, id, product: Arc::clone(&product) };
+    let outcome = writer.replica.submit(key, command).await??;
     context.replica().context().await_catalog_update(&outcome).await;
     if let Outcome::Created(created) = &outcome
         && let [CreatedEntity::Performance(id)] = created.as_slice()

@@ -88,11 +88,9 @@ impl CatalogWriter {
     pub(super) async fn has_orders(&self, id: PerformanceId) -> Result<bool, Failure> {
         let (context, venue) = (self.replica.context(), Partition::Venue(id.partition()));
         if !context.home_client.is_standalone() {
-            match context.query_extended(self.replica.id(), venue, InventoryQuery::new(vec![id])).await {
-                // An earlier version lacks the query, but still checks for orders on deletion.
-                Err(Failure::TooNew { .. }) => {}
-                answer => return Ok(answer?.iter().flatten().any(|inventory| inventory.has_orders)),
-            }
+            let inventories =
+                context.query_owner(self.replica.id(), venue, InventoryQuery::new(vec![id])).await?;
+            return Ok(inventories.iter().flatten().any(|inventory| inventory.has_orders));
         }
         let Some(replica) = self.replica.replica_for(venue) else { return Ok(false) };
         let performance = replica.snapshot()?.ledger()?.performance(id)?;

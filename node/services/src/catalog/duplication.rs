@@ -6,8 +6,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, RequestKey};
 use marquee_state::catalog::cache::{CatalogUsage, stored_size};
 use marquee_state::catalog::images::{ImageEdit, ImageOwner};
-use marquee_state::catalog::{Action, ExtendedCommand};
-use marquee_state::levels;
+use marquee_state::catalog::{Action, Command};
 use marquee_state::organizations::{Permission, Resource};
 
 use super::terms::{TermsLayer, TermsRequest, TermsScope};
@@ -42,8 +41,8 @@ pub async fn duplicate_event(
     let policy = context.selling().ticket_policy(source);
     let event = writer.create_event_with_policy(key, action, note, Some(policy)).await?;
     if layer.is_some() {
-        let command = ExtendedCommand::SetEventTerms { by: writer.actor(), event, version: 0, layer };
-        writer.submit_extended(step(0), command).await??;
+        let command = Command::SetEventTerms { by: writer.actor(), event, version: 0, layer };
+        writer.replica.submit(step(0), command).await??;
     }
     // All events belong to one group, which therefore has the files already.
     for (nth, image) in (1..).zip(images) {
@@ -55,9 +54,6 @@ pub async fn duplicate_event(
 
 /// Returns the event's terms, or else those that its next performance would take from its last one.
 fn terms_to_copy(writer: &CatalogWriter, event: EventId) -> Option<Arc<TermsLayer>> {
-    if writer.replica.feature_level() < levels::PRICE_LISTS {
-        return None;
-    }
     let catalog = writer.replica.catalog_cache().read();
     let stored = catalog.terms_layer(writer.organization(), TermsScope::Event(event));
     let mut layer = stored.map(|layer| TermsLayer::clone(layer)).unwrap_or_default();

@@ -3,7 +3,7 @@
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, FatalError, RequestKey};
-use marquee_state::catalog::ExtendedCommand;
+use marquee_state::catalog::ActionRequest;
 use marquee_state::catalog::command::{Action, Command, Outcome, Refusal};
 use marquee_state::catalog::terms::{NAME_DEADLINE_HOURS_MAX, TicketPolicy};
 use marquee_state::catalog::validation::FieldFaults;
@@ -52,7 +52,6 @@ impl CatalogWriter {
         } else {
             (0, TicketPolicy::default())
         };
-        // Below feature level 22, an event can still be saved with the default policy.
         if stored_policy.is_default() && policies.iter().all(TicketPolicy::is_default) {
             policies.clear();
         }
@@ -103,17 +102,17 @@ impl CatalogWriter {
     pub(super) async fn submit_events(
         &self,
         key: Option<RequestKey>,
-        command: Command,
+        command: ActionRequest,
         notes: Vec<String>,
         policies: Vec<TicketPolicy>,
     ) -> Result<Result<Outcome, Refusal>, Failure> {
         let command = Box::new(command);
         let command = if policies.is_empty() {
-            ExtendedCommand::WithVisitorNotes { command, notes }
+            Command::WithVisitorNotes { command, notes }
         } else {
-            ExtendedCommand::WithTicketPolicies { command, notes, policies }
+            Command::WithTicketPolicies { command, notes, policies }
         };
-        let answer = self.submit_extended(key, command).await?;
+        let answer = self.replica.submit(key, command).await?;
         if let Ok(outcome) = &answer {
             self.replica.context().await_catalog_update(outcome).await;
         }

@@ -30,21 +30,19 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
 use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey, VenueId};
+use marquee_state::catalog::ActionRequest;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::catalog::command::{
-    Action, Actor, Command, CreatedEntity, Outcome, PerformanceOffer, Refusal,
-};
+use marquee_state::catalog::command::{Action, Actor, CreatedEntity, Outcome, PerformanceOffer, Refusal};
 use marquee_state::catalog::entity::{Performance, Schedule, VenueDetails};
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::rules::{TaxSetting, validate_currency_change};
 use marquee_state::catalog::terms::TicketPolicy;
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
-use marquee_state::catalog::{Catalog, SeatMap};
+use marquee_state::directory;
 use marquee_state::organizations::{Grant, OrganizationId, Resource, is_hall_shared_with};
 use marquee_state::part::Part as _;
 use marquee_state::partition::Partition;
 use marquee_state::sanitize::strip_invisible_in_place;
-use marquee_state::{directory, levels};
 use quotas::QuotaExceeded;
 pub(crate) use restrictions::DecodedWriteError;
 pub use step_keys::derive_idempotency_key;
@@ -187,9 +185,9 @@ impl CatalogWriter {
         let new_venue = self.new_venue_of_event(&action);
         let updated_venue = if let Action::UpdateVenue { venue, .. } = &action { Some(*venue) } else { None };
         let deleted_venue = if let Action::DeleteVenue { venue, .. } = &action { Some(*venue) } else { None };
-        let (context, command) = (self.replica.context(), Command { by, action });
-        let is_own_group =
-            context.owning_group(Catalog::partition(&command), self.replica.id()) == self.replica.id();
+        let (context, command) = (self.replica.context(), ActionRequest { by, action });
+        let partition = command.action.partition().map_or(Partition::Here, Partition::Venue);
+        let is_own_group = context.owning_group(partition, self.replica.id()) == self.replica.id();
         let answer = match extension {
             Some(ActionExtension::Terms(terms)) => self.submit_with_terms(key, command, terms).await?,
             Some(ActionExtension::Events(notes, policies)) => {
@@ -346,20 +344,6 @@ impl CatalogWriter {
         }
     }
 
-    /// Rejects a performance of a draft event if its venue's group does not support drafts yet and would put
-    /// it on sale.
-    async fn check_draft_support(&self, event: EventId, venue: u32) -> Result<(), Failure> {
-        if self.replica.catalog_cache().read().draft(event).is_none() {
-            return Ok(());
-        }
-        let group = self.replica.context().owning_group(Partition::Venue(venue), self.replica.id());
-        let level = match self.replica.replica_for(Partition::Venue(venue)) {
-            Some(replica) => replica.feature_level(),
-            None => self.replica.fetch_group_status(group).await?.level,
-        };
-        if level >= levels::IMAGES_AND_DRAFTS { Ok(()) } else { Err(Failure::TooNew { group, level }) }
-    }
-
     /// Describes the performance that occupies a hall, and its times.
     fn describe_hall_conflict(&self, by: PerformanceId) -> String {
         let index = self.replica.catalog_cache().read();
@@ -385,16 +369,13 @@ impl CatalogWriter {
     fn set_hall_occupancy(
         &self,
         event: Option<EventId>,
-        venue: u32,
         before: Option<&Performance>,
         schedule: &mut Schedule,
     ) {
-        let home = self.replica.replica_for(Partition::Venue(venue));
-        let level = home.as_ref().unwrap_or(&self.replica).feature_level();
         let index = self.replica.catalog_cache().read();
         let event = event.and_then(|event| index.event_or_draft(event));
         let length_ms = event.map_or(DEFAULT_DURATION_MS, |event| event.facts.length_ms());
-        schedule.occupancy = (level >= levels::HALL_OCCUPANCY).then(|| HallOccupancy {
+        schedule.occupancy = Some(HallOccupancy {
             until_ms: schedule.starts_at_ms.saturating_add(length_ms),
             is_shared: schedule.shares_hall(),
             ends_sale: event.is_some_and(|event| event.facts.duration_min.is_some()),
@@ -415,9 +396,8 @@ impl CatalogWriter {
             Action::CreateVenue { number: number @ None, facts, .. } => {
                 *number = Some(self.place_venue(key, facts).await?);
             }
-            Action::CreatePerformance { event, event_owner, hall, offer, .. } => {
-                self.check_draft_support(*event, hall.partition()).await?;
-                self.set_hall_occupancy(Some(*event), hall.partition(), None, &mut offer.schedule);
+            Action::CreatePerformance { event, event_owner, offer, .. } => {
+                self.set_hall_occupancy(Some(*event), None, &mut offer.schedule);
                 let index = self.replica.catalog_cache().read();
                 *event_owner = index.event_or_draft(*event).map(|event| event.stamp.owner);
             }
@@ -425,13 +405,7 @@ impl CatalogWriter {
             | Action::Reschedule { performance, schedule, .. } => {
                 let before = self.replica.catalog_cache().read().performance_or_draft(*performance).cloned();
                 let event = before.as_ref().map(|before| before.event);
-                self.set_hall_occupancy(event, performance.partition(), before.as_deref(), schedule);
-            }
-            Action::CreateHall { venue, seat_map, .. } => {
-                downgrade_seat_map(&self.replica, venue.partition(), seat_map)
-            }
-            Action::PutSeatMap { hall, seat_map, .. } => {
-                downgrade_seat_map(&self.replica, hall.partition(), seat_map)
+                self.set_hall_occupancy(event, before.as_deref(), schedule);
             }
             // The event's performances may be in other groups, which its own group cannot see.
             Action::DeleteEvent { event, version } => {
@@ -450,6 +424,8 @@ impl CatalogWriter {
             | Action::UpdateVenue { .. }
             | Action::EditPictures { .. }
             | Action::DeleteVenue { .. }
+            | Action::CreateHall { .. }
+            | Action::PutSeatMap { .. }
             | Action::RenameHall { .. }
             | Action::DeleteHall { .. }
             | Action::CreateEvents { .. }
@@ -495,16 +471,6 @@ impl CatalogWriter {
                 Err(Failure::Broken(marquee_ledger::FatalError::Contradiction { what }).into())
             }
         }
-    }
-}
-
-/// Removes automatically derived seat map data that the venue's group does not support yet, so that halls can
-/// be edited during a rolling upgrade. An explicitly set focal point is kept, and is rejected until the
-/// upgrade completes.
-pub fn downgrade_seat_map(replica: &Replica, venue: u32, map: &mut SeatMap) {
-    let home = replica.replica_for(Partition::Venue(venue));
-    if home.as_ref().unwrap_or(replica).feature_level() < levels::FOCAL_POINTS {
-        map.best.take_if(|best| best.explicit_focal_point().is_none());
     }
 }
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use marquee_cluster::queries::packages::PackagesQuery;
 use marquee_compile_once::compile_once;
+use marquee_ledger::PerformanceId;
 use marquee_ledger::packages::{OfferPrice, Package};
 use marquee_ledger::terms::{PerformanceStatus, Price, Terms};
-use marquee_ledger::{PerformanceId, levels};
 use marquee_state::catalog::command::{Action, OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{Performance, PriceCategory, Schedule};
 use marquee_state::partition::Partition;
@@ -34,9 +34,6 @@ impl CatalogWriter {
     /// It omits the packages of an unreachable venue, which must not block an edit of the other venues' terms.
     #[compile_once]
     pub async fn package_warnings(&self, texts: Texts, actions: Vec<Action>) -> Vec<String> {
-        if self.replica.feature_level() < levels::PACKAGES {
-            return Vec::new();
-        }
         let edits: BTreeMap<PerformanceId, Edit> =
             actions.into_iter().filter_map(|action| self.edit_of(action)).collect();
         let venues: BTreeSet<u32> = edits.keys().map(|id| id.partition()).collect();

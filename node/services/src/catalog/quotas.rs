@@ -15,20 +15,24 @@ use marquee_state::catalog::publication::PublicationAction;
 use super::terms::RecordExtension;
 use super::{CatalogWriter, WriteError};
 
-/// The quotas that also apply before approval.
-const APPLICANT_QUOTAS: CatalogQuotas = CatalogQuotas {
-    venues: 3,
-    halls: 10,
-    seats: 100_000,
-    events: 20,
-    performances: 200,
-    images: ByteSize::mib(20),
-};
 /// The approximate stored size of one price.
 const PRICE_BYTES: u64 = 8;
 /// How long events and performances count after they took place or were changed. Without this delay, an organizer
 /// could store any amount of data under past dates.
 const COUNTED_PAST_MS: u64 = 30 * 24 * 3_600_000;
+
+/// Returns the quotas that also apply before approval.
+fn applicant_quotas() -> CatalogQuotas {
+    CatalogQuotas {
+        venues: 3,
+        halls: 10,
+        seats: 100_000,
+        events: 20,
+        performances: 200,
+        images: ByteSize::mib(20),
+        ..CatalogQuotas::default()
+    }
+}
 
 /// The error for a write that would exceed a quota.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -92,7 +96,7 @@ impl CatalogWriter {
         used.events = used.events.saturating_sub(past.events);
         used.performances = used.performances.saturating_sub(past.performances);
         if !catalog.organizations().status(self.organization()).is_approved() {
-            check(APPLICANT_QUOTAS, used, added).map_err(|error| QuotaExceeded {
+            check(applicant_quotas(), used, added).map_err(|error| QuotaExceeded {
                 origin: Some("until the organization is approved"),
                 ..error
             })?;
@@ -107,14 +111,15 @@ impl CatalogWriter {
     }
 
     pub(super) fn check_added_bytes(&self, added: u64) -> Result<(), QuotaExceeded> {
-        let (catalog, settings) =
-            (self.replica.catalog_cache().read(), self.replica.context().extended_settings());
+        let (catalog, settings) = (self.replica.catalog_cache().read(), self.replica.context().settings());
         let (quota, configured) = match catalog.organizations().get(self.organization()) {
             Some(record) if !record.status.is_approved() => {
-                ("applicant_size", settings.applicant_catalog_size)
+                ("applicant_size", settings.cluster.catalog.applicant_size)
             }
-            Some(record) if record.is_signed_up() => ("signed_up_size", settings.signed_up_catalog_size),
-            Some(_) | None => ("size", settings.catalog_size),
+            Some(record) if record.is_signed_up() => {
+                ("signed_up_size", settings.cluster.catalog.signed_up_size)
+            }
+            Some(_) | None => ("size", settings.cluster.catalog.size),
         };
         let own = catalog.organizations().extension(self.organization()).controls.catalog_bytes_max;
         let max = own.unwrap_or(configured.as_u64());

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_ledger::capacity::{AreaChange, CapacityChange};
-use marquee_ledger::{ExtendedCommand, PerformanceId, RequestKey};
+use marquee_ledger::{Command, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::Outcome;
 use marquee_state::catalog::entity::Performance;
@@ -115,8 +115,7 @@ impl Repetition {
                 let mut writes = Vec::new();
                 for id in batch.iter().filter_map(created_performance) {
                     let change = CapacityChange::new(id, version, areas.clone());
-                    writes
-                        .push(replica.submit_extended(None, ExtendedCommand::SetCapacity(Box::new(change))));
+                    writes.push(replica.submit(None, Command::SetCapacity(Box::new(change))));
                 }
                 for answer in join_all(writes).await {
                     answer?.result?;

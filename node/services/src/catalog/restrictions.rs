@@ -3,7 +3,6 @@
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Refusal};
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_state::levels;
 use marquee_state::organizations::{Capability, OrganizationId, Resource, Restriction};
 
 use super::{CatalogWriter, WriteError, affected_resources};
@@ -27,12 +26,7 @@ impl CatalogWriter {
 
     pub(super) fn require_editing(&self, resource: Resource) -> Result<(), WriteError> {
         let catalog = self.replica.catalog_cache().read();
-        let is_public = if self.require(Capability::BePublic).is_ok() {
-            !is_draft(&catalog, resource)
-        } else {
-            // Older nodes would display an applicant's venues and preview links.
-            self.replica.feature_level() < levels::EXTENSIONS
-        };
+        let is_public = self.require(Capability::BePublic).is_ok() && !is_draft(&catalog, resource);
         self.require(if is_public { Capability::Publish } else { Capability::Prepare })
     }
 

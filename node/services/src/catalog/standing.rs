@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::capacity::{AreaChange, CAPACITY_MAX, CapacityChange};
-use marquee_ledger::{EventId, ExtendedCommand, HallId, PerformanceId, RequestKey, VenueId, levels};
+use marquee_ledger::{Command, EventId, HallId, RequestKey, VenueId};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer};
 use marquee_state::catalog::entity::{EventDetails, Hall, PriceCategory, VenueDetails};
@@ -16,7 +16,6 @@ use marquee_state::organizations::Capability;
 
 use super::terms::RecordExtension;
 use super::{CatalogWriter, WriteError, derive_idempotency_key};
-use crate::selling::PerformanceDetails;
 use crate::{Problem, kinds};
 
 /// The place of a standing event. A new hall has the given price category, and takes its name.
@@ -113,42 +112,6 @@ pub async fn set_default_capacity(writer: &CatalogWriter, hall: &Hall, capacity:
     Ok(())
 }
 
-/// Returns the seat map version that gives a performance this capacity, based on `version`. Other performances keep
-/// theirs. The writer's replica must have the performance's venue.
-///
-/// From feature level 22 on, use [`change_capacity`](crate::selling::capacity::change_capacity), which adds no version.
-///
-/// # Errors
-/// If more tickets are sold or held, the hall has seats, or the caller may not change it.
-#[compile_once]
-pub async fn resize_for_performance(
-    writer: &CatalogWriter,
-    details: &PerformanceDetails,
-    version: u32,
-    capacity: u32,
-) -> Result<u32, Problem> {
-    if standing_capacity(&writer.replica, &details.hall, details.performance.seat_map_version)
-        == Some(capacity)
-    {
-        return Ok(version);
-    }
-    check_capacity(capacity).map_err(|detail| Problem::invalid("/capacity", &detail))?;
-    let taken = taken_count(&writer.replica, details.performance.id)?;
-    if capacity < taken {
-        return Err(Problem::invalid(
-            "/capacity",
-            &format!("must cover the tickets that are sold or held: {taken}"),
-        ));
-    }
-    version_with_capacity(writer, &details.hall, version, capacity).await
-}
-
-fn taken_count(replica: &Replica, id: PerformanceId) -> Result<u32, Failure> {
-    let performance = replica.snapshot()?.ledger()?.performance(id)?;
-    Ok(performance
-        .map_or(0, |performance| performance.areas.iter().map(|area| area.held + area.booked).sum()))
-}
-
 fn standing_map(replica: &Replica, hall: &Hall, version: u32) -> Option<SeatMap> {
     hall.map_summary(version).filter(|summary| summary.seats == 0 && summary.categories.len() == 1)?;
     replica.seat_map(hall.id, version).ok()?.filter(|map| map.areas.len() == 1)
@@ -213,10 +176,8 @@ async fn schedule_and_publish(
             hall
         }
         StandingPlace::Hall(hall) => {
-            let mut version = hall.latest_map_version();
-            if writer.replica.feature_level() < levels::OWN_CAPACITY {
-                version = version_with_capacity(writer, &hall, version, capacity).await?;
-            } else if standing_capacity(&writer.replica, &hall, version) != Some(capacity) {
+            let version = hall.latest_map_version();
+            if standing_capacity(&writer.replica, &hall, version) != Some(capacity) {
                 override_in_version = Some(version);
             }
             offer.seat_map_version = Some(version);
@@ -232,11 +193,7 @@ async fn schedule_and_publish(
         && let [CreatedEntity::Performance(id)] = created.as_slice()
     {
         let change = CapacityChange::new(*id, version, vec![AreaChange::new(0, Some(capacity), None)]);
-        writer
-            .replica
-            .submit_extended(step(4), ExtendedCommand::SetCapacity(Box::new(change)))
-            .await?
-            .result?;
+        writer.replica.submit(step(4), Command::SetCapacity(Box::new(change))).await?.result?;
     }
     writer.write(step(3), Action::Programme(PublicationAction::Publish([event].into()))).await?;
     Ok(())
@@ -276,26 +233,6 @@ async fn create_hall(
     });
     let created = writer.create(key, Action::CreateHall { venue, key: None, name, seat_map }).await?;
     created.hall().ok_or_else(|| Problem::unexpected(&created))
-}
-
-/// Returns a version that is `base` with this capacity, and adds one if the hall has none. Repeating this adds nothing.
-async fn version_with_capacity(
-    writer: &CatalogWriter,
-    hall: &Hall,
-    base: u32,
-    capacity: u32,
-) -> Result<u32, Problem> {
-    let replica = &writer.replica;
-    let map = map_with_capacity(replica, hall, base, capacity)?;
-    let summary = map.summary();
-    let existing = (1..=hall.latest_map_version()).rfind(|version| {
-        hall.map_summary(*version) == Some(&summary)
-            && standing_map(replica, hall, *version).is_some_and(|other| other.areas == map.areas)
-    });
-    if let Some(version) = existing {
-        return Ok(version);
-    }
-    add_version(writer, hall, map).await
 }
 
 fn map_with_capacity(replica: &Replica, hall: &Hall, base: u32, capacity: u32) -> Result<SeatMap, Problem> {

@@ -9,7 +9,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::workers::Worker;
 use marquee_compile_once::compile_once;
 use marquee_ledger::VenueId;
-use marquee_state::catalog::{ExtendedCommand, ExtendedOutcome, Outcome, VENUE_UPDATE_BATCH_SIZE};
+use marquee_state::catalog::{Command, Outcome, VENUE_UPDATE_BATCH_SIZE};
 
 /// How long a request or a round works on one venue.
 const UPDATE_TIME_MAX: Duration = Duration::from_secs(5);
@@ -65,9 +65,9 @@ async fn continue_all(replica: &Replica) -> Result<bool, Failure> {
 async fn continue_update(replica: &Replica, venue: VenueId) -> Result<bool, Failure> {
     let deadline = tokio::time::Instant::now() + UPDATE_TIME_MAX;
     loop {
-        let batch = replica.submit_extended(None, ExtendedCommand::ContinueVenueUpdate { venue });
+        let batch = replica.submit(None, Command::ContinueVenueUpdate { venue });
         let Ok(answer) = tokio::time::timeout_at(deadline, batch).await else { return Ok(true) };
-        if !matches!(answer?, Ok(ExtendedOutcome::Base(Outcome::Updated { .. }))) {
+        if !matches!(answer?, Ok(Outcome::Updated { .. })) {
             return Ok(false);
         }
     }

@@ -1,123 +1,37 @@
 //! Problems that only one node can observe, such as a failing payment gateway or a full disk.
 //!
 //! Each node publishes its [`Condition`]s to its [`HealthBoard`] and to gossip, so any node reports the whole
-//! cluster without sending a request. A condition has no free text, because it is printed on operators'
-//! terminals.
+//! cluster without sending a request.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use marquee_ledger::OrderId;
 use marquee_replication::NodeId;
 use marquee_replication::membership::Liveness;
 use parking_lot::Mutex;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 
 use super::CLOCK_OFFSET_GOSSIP_KEY;
 use super::backups::check_backup_age;
-use super::extended_conditions::{ExtendedCondition, ExtendedConditionKind};
-use super::health_checks::new_finding;
+use super::condition_kinds::{Condition, ConditionKind};
 use super::status_collection::failing_workers;
 use super::status_types::{ClusterStatusBody, HealthFinding, NodeStatusBody};
 use crate::NodeServices;
-use crate::timestamps::format_timestamp;
 
-/// The gossip key of a node's conditions, as a JSON array. It is absent if there are none.
+/// The gossip key of the conditions that a node's health monitor publishes, as a JSON array. It is absent if there are none.
 const CONDITIONS_GOSSIP_KEY: &str = "conditions";
-/// The same for its extended conditions.
-const EXTENDED_GOSSIP_KEY: &str = "extended-conditions";
+/// The same for those that its workers report.
+const REPORTED_GOSSIP_KEY: &str = "extended-conditions";
 /// The gossip key of the Unix time in milliseconds of the last backup taken on a node.
 const BACKUP_GOSSIP_KEY: &str = "last-backup";
 /// Maximum number of conditions accepted from one node.
 const CONDITIONS_MAX: usize = 64;
-/// Further extended conditions of a kind are only counted, so that they cannot displace the other kinds.
+/// Further reported conditions of a kind are only counted, so that they cannot displace the other kinds.
 const CONDITIONS_PER_KIND_MAX: usize = 10;
 /// The time for which a group that has shrunk to two voters is expected to get a replacement.
 const REPLACEMENT_WINDOW_MS: u64 = 3_600_000;
-
-/// The kinds of [`Condition`]. Their names are gossiped, and a node ignores those that it does not know.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ConditionKind {
-    /// Calls to the payment gateway keep failing.
-    GatewayDown,
-    /// Charges wait a long time for the payment gateway.
-    GatewaySlow,
-    /// E-mails are queued, and no SMTP server is available.
-    EmailDown,
-    /// The disk is nearly full. The amount is the free space in MiB.
-    DiskLow,
-    /// Continuous backup is behind.
-    ArchiveBehind,
-    /// The HTTPS certificate expires soon. The amount is its expiry in Unix milliseconds.
-    HttpsCertificateExpiring,
-    /// The HTTPS certificate has expired. The amount is its expiry in Unix milliseconds.
-    HttpsCertificateExpired,
-    /// The amount is the number of e-mails that are overdue or keep failing.
-    EmailDelayed,
-    /// The amount is the number of payments and refunds that have been pending for a long time.
-    PaymentsStuck,
-    /// The amount is the number of failed refunds that are still owed.
-    RefundsFailed,
-    /// The amount is the number of orders with an open dispute.
-    DisputesOpen,
-}
-
-/// A problem that a node has observed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Condition {
-    /// The problem, which also defines the unit of `amount`.
-    pub kind: ConditionKind,
-    /// The time at which the problem began, in Unix milliseconds.
-    pub since_ms: u64,
-    /// The size of the problem, or 0 if its kind has none.
-    pub amount: u64,
-    /// The number of the affected venue. `None` if the problem is not limited to one venue.
-    pub venue: Option<u32>,
-    /// The order that has been affected the longest.
-    pub order: Option<OrderId>,
-}
-
-impl Condition {
-    /// Creates a condition that concerns no particular venue or order.
-    #[must_use]
-    pub const fn new(kind: ConditionKind, since_ms: u64, amount: u64) -> Self {
-        Self { kind, since_ms, amount, venue: None, order: None }
-    }
-
-    fn to_finding(self, node: &NodeStatusBody) -> HealthFinding {
-        let (code, key) = match self.kind {
-            ConditionKind::GatewayDown => ("gateway-down", "finding-gateway-down"),
-            ConditionKind::GatewaySlow => ("gateway-slow", "finding-gateway-slow"),
-            ConditionKind::EmailDown => ("email-down", "finding-email-down"),
-            ConditionKind::DiskLow => ("disk-low", "finding-disk-low"),
-            ConditionKind::ArchiveBehind => ("archive-behind", "finding-archive-behind"),
-            ConditionKind::HttpsCertificateExpiring => ("https-expiring", "finding-https-expiring"),
-            ConditionKind::HttpsCertificateExpired => ("https-expired", "finding-https-expired"),
-            ConditionKind::EmailDelayed => ("email-delayed", "finding-email-delayed"),
-            ConditionKind::PaymentsStuck => ("payments-stuck", "finding-payments-stuck"),
-            ConditionKind::RefundsFailed => ("refunds-failed", "finding-refunds-failed"),
-            ConditionKind::DisputesOpen => ("disputes-open", "finding-disputes-open"),
-        };
-        let (amount, until) = (self.amount.to_string(), format_timestamp(self.amount));
-        let order = self.order.map(|order| order.to_string()).unwrap_or_default();
-        let named = [
-            ("id", node.id.as_str()),
-            ("name", &node.name),
-            ("amount", &amount),
-            ("until", &until),
-            ("order", &order),
-        ];
-        HealthFinding {
-            node: Some(node.id.clone()),
-            venue: self.venue,
-            since: Some(format_timestamp(self.since_ms)),
-            ..new_finding(code, key, &named)
-        }
-    }
-}
 
 /// A lasting state of a node or group, identified by its id as text. It dates the findings about replication.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -136,7 +50,7 @@ enum Symptom {
 pub struct HealthBoard {
     conditions: Mutex<Vec<Condition>>,
     /// Sorted by kind, so that the order of the reports causes no gossip.
-    extended: Mutex<Vec<ExtendedCondition>>,
+    reported: Mutex<Vec<Condition>>,
     /// The time at which this node first observed each current symptom, in Unix milliseconds.
     onsets: Mutex<BTreeMap<Symptom, u64>>,
     /// The time of the newest backup on any node, or 0. It is kept while that node is down.
@@ -149,22 +63,22 @@ pub struct HealthBoard {
 impl HealthBoard {
     /// Replaces this node's conditions of one kind; an empty list clears them. Other nodes learn of the change with
     /// the next [`Self::publish`], which the health monitor calls every few seconds.
-    pub fn report(&self, kind: ExtendedConditionKind, mut conditions: Vec<ExtendedCondition>) {
+    pub fn report(&self, kind: ConditionKind, mut conditions: Vec<Condition>) {
         debug_assert!(conditions.iter().all(|condition| condition.kind == kind));
         let omitted = conditions.len().saturating_sub(CONDITIONS_PER_KIND_MAX);
         conditions.truncate(CONDITIONS_PER_KIND_MAX);
         if let Some(last) = conditions.last_mut() {
             last.omitted = omitted;
         }
-        let mut extended = self.extended.lock();
+        let mut reported = self.reported.lock();
         for condition in &mut conditions {
-            if let Some(known) = extended.iter().find(|known| known.is_same_problem(condition)) {
+            if let Some(known) = reported.iter().find(|known| known.is_same_problem(condition)) {
                 condition.since_ms = known.since_ms;
             }
         }
-        extended.retain(|known| known.kind != kind);
-        extended.append(&mut conditions);
-        extended.sort_by_key(|condition| condition.kind);
+        reported.retain(|known| known.kind != kind);
+        reported.append(&mut conditions);
+        reported.sort_by_key(|condition| condition.kind);
     }
 
     /// Replaces this node's conditions, and notes which nodes and groups are failing. `last_backup_ms` is the time
@@ -177,9 +91,9 @@ impl HealthBoard {
     ) {
         let now_ms = services.replica().clock_ms();
         let mut backups = Vec::from_iter(last_backup_ms);
-        let extended = self.extended.lock().clone();
+        let reported = self.reported.lock().clone();
         gossip_conditions(services, CONDITIONS_GOSSIP_KEY, &conditions);
-        gossip_conditions(services, EXTENDED_GOSSIP_KEY, &extended);
+        gossip_conditions(services, REPORTED_GOSSIP_KEY, &reported);
         if let Some(net) = services.cluster_network() {
             net.gossip_authenticated(BACKUP_GOSSIP_KEY, &last_backup_ms.unwrap_or(0).to_string());
             let peers = net.authenticated_gossip(BACKUP_GOSSIP_KEY);
@@ -200,11 +114,11 @@ impl HealthBoard {
         self.is_published.load(Ordering::Acquire)
     }
 
-    /// Returns the number of this node's extended conditions for each finding code.
+    /// Returns the number of this node's reported conditions for each finding code.
     #[must_use]
     pub fn condition_counts(&self) -> BTreeMap<&'static str, u64> {
         let mut counts = BTreeMap::<&'static str, u64>::new();
-        for condition in self.extended.lock().iter() {
+        for condition in self.reported.lock().iter() {
             *counts.entry(condition.kind.code_and_key().0).or_default() += 1;
         }
         counts
@@ -236,14 +150,13 @@ impl HealthBoard {
         services: &dyn NodeServices,
         cluster: &ClusterStatusBody,
     ) -> Vec<HealthFinding> {
-        let (conditions, extended) = (self.conditions.lock().clone(), self.extended.lock().clone());
+        let (conditions, reported) = (self.conditions.lock().clone(), self.reported.lock().clone());
         let mut findings = Vec::new();
-        for (node, condition) in collect_conditions(services, cluster, CONDITIONS_GOSSIP_KEY, conditions) {
-            findings.push(condition.to_finding(node));
-        }
-        for (node, condition) in collect_conditions(services, cluster, EXTENDED_GOSSIP_KEY, extended) {
-            findings.push(condition.to_finding(node));
-            findings.extend(condition.omission_finding(node));
+        for (key, own) in [(CONDITIONS_GOSSIP_KEY, conditions), (REPORTED_GOSSIP_KEY, reported)] {
+            for (node, condition) in collect_conditions(services, cluster, key, own) {
+                findings.push(condition.to_finding(node));
+                findings.extend(condition.omission_finding(node));
+            }
         }
         findings.extend(self.backup_finding(services));
         findings
@@ -375,6 +288,8 @@ fn parse_conditions<T: DeserializeOwned>(text: &str) -> Vec<T> {
 
 #[cfg(test)]
 mod tests {
+    use marquee_ledger::OrderId;
+
     use super::*;
 
     #[test]
@@ -382,11 +297,11 @@ mod tests {
         let known = Condition {
             venue: Some(3),
             order: Some(OrderId(1 << 8)),
-            ..Condition::new(ConditionKind::DisputesOpen, 5, 2)
+            ..Condition::new(ConditionKind::DisputesOpen, 5).with_amount(2)
         };
         let entry = serde_json::to_string(&known).unwrap();
         let text = format!(r#"[{{"kind":"later","since_ms":1,"amount":0}}, 7, {entry}]"#);
-        assert_eq!(parse_conditions::<Condition>(&text), [known]);
+        assert_eq!(parse_conditions::<Condition>(&text), std::slice::from_ref(&known));
         assert!(parse_conditions::<Condition>("no JSON").is_empty());
         assert_eq!(
             parse_conditions::<Condition>(&serde_json::to_string(&vec![known; 100]).unwrap()).len(),
@@ -396,12 +311,12 @@ mod tests {
 
     #[test]
     fn conditions_beyond_the_limit_are_counted() {
-        let (board, kind) = (HealthBoard::default(), ExtendedConditionKind::PayoutImportFailing);
+        let (board, kind) = (HealthBoard::default(), ConditionKind::PayoutImportFailing);
         let omissions = |count: usize| -> Vec<HealthFinding> {
-            let condition = |seller: usize| ExtendedCondition::new(kind, 5).with_subject(&seller.to_string());
+            let condition = |seller: usize| Condition::new(kind, 5).with_subject(&seller.to_string());
             board.report(kind, (0..count).map(condition).collect());
-            let gossip = serde_json::to_string(&*board.extended.lock()).unwrap();
-            let received = parse_conditions::<ExtendedCondition>(&gossip);
+            let gossip = serde_json::to_string(&*board.reported.lock()).unwrap();
+            let received = parse_conditions::<Condition>(&gossip);
             received
                 .iter()
                 .filter_map(|condition| condition.omission_finding(&NodeStatusBody::default()))
@@ -414,7 +329,7 @@ mod tests {
 
         let from_older_node =
             r#"[{"kind":"payout-import-failing","since_ms":5,"amount":0,"group":null,"subject":""}]"#;
-        assert_eq!(parse_conditions::<ExtendedCondition>(from_older_node), [ExtendedCondition::new(kind, 5)]);
+        assert_eq!(parse_conditions::<Condition>(from_older_node), [Condition::new(kind, 5)]);
     }
 
     #[test]

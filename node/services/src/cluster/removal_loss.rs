@@ -68,7 +68,7 @@ async fn find_allotments(
 ) -> Vec<(u32, UnreplicatedSales)> {
     let mut venues = BTreeSet::from_iter(query.venues.clone());
     let response =
-        tokio::time::timeout(QUERY_TIMEOUT, context.query_extended(owner, Partition::Here, query)).await;
+        tokio::time::timeout(QUERY_TIMEOUT, context.query_owner(owner, Partition::Here, query)).await;
     let reason = if let Ok(Ok(allotting)) = response {
         venues.retain(|venue| allotting.contains(venue));
         UnreplicatedSales::Allotment

@@ -21,7 +21,6 @@ use marquee_state::accounts::Role;
 use marquee_state::directory::{
     DIRECTORY_GROUP, DirectoryView, GroupKind, GroupRecord, NodeRecord, NodeStatus, Placement, SHARD_COUNT,
 };
-use marquee_state::levels;
 
 use super::health_checks::VoterCounts;
 use super::quorums::GroupQuorum;
@@ -243,8 +242,7 @@ async fn placement_problems(
     if services.cluster_network().is_none() || services.is_confined_box_office() {
         return Vec::new();
     }
-    let can_answer =
-        |group: &&GroupStatusBody| group.told_by == "home" && group.level >= levels::GROUP_HOLDINGS.0;
+    let can_answer = |group: &&GroupStatusBody| group.told_by == "home";
     let id = |group: &GroupStatusBody| group.id.strip_prefix('g')?.parse().ok().map(GroupId);
     let ids: Vec<GroupId> = groups.iter().filter(can_answer).filter_map(id).collect();
     placement_check::check_running_cluster(services.replica().context(), &ids).boxed().await

@@ -29,7 +29,6 @@ use marquee_replication::GroupId;
 use marquee_state::accounts::FollowTarget;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::directory::SHARD_COUNT;
-use marquee_state::levels;
 use marquee_state::messages::waitlist::waitlist_shard;
 use marquee_state::partition::Partition;
 use model::{DemandModel, Signals};
@@ -183,14 +182,8 @@ async fn query_group(
     if replica.context().views.current().is_run_by_office(group) {
         return None;
     }
-    let answer = Box::pin(async {
-        // Older nodes cannot decode the query.
-        if replica.fetch_group_status(group).await.ok()?.level < levels::ON_SALE_RECORDS {
-            return None;
-        }
-        replica.context().query(group, query).await.ok()
-    });
-    Some((group, tokio::time::timeout(QUERY_TIMEOUT, answer).await.ok()??))
+    let answer = Box::pin(replica.context().query(group, query));
+    Some((group, tokio::time::timeout(QUERY_TIMEOUT, answer).await.ok()?.ok()?))
 }
 
 fn find_sources(catalog: &CatalogIndex, sale: &OnSale) -> OnSaleSources {

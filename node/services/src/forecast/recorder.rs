@@ -17,7 +17,6 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::on_sales::OnSaleRecord;
 use marquee_ledger::{Command, Request, VenueId};
-use marquee_state::levels;
 use marquee_state::partition::Partition;
 
 use super::model::{DemandModel, DemandRange, Signals};
@@ -86,7 +85,7 @@ impl OnSaleRecorder {
             let longest = self.longest_queues.entry(sale.key()).or_default();
             *longest = queue.max(*longest);
             let (stored, due) = find_records(replica, &sale, current, now_ms, *longest)?;
-            if let Some(record) = due.filter(|_record| replica.feature_level() >= levels::ON_SALE_RECORDS) {
+            if let Some(record) = due {
                 let command = Command::RecordOnSale(Box::new(record));
                 // A rejection means that the performance was just deleted.
                 let _answer = replica.submit_ledger(Request { key: None, command }).await?;

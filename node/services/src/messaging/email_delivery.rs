@@ -23,11 +23,10 @@ use marquee_ledger::{Order, OrderId};
 use marquee_mail::{Email, Mailer, SendError};
 use marquee_retry::Backoff;
 use marquee_state::accounts::{EmailAddress, shard_of};
-use marquee_state::levels;
 use marquee_state::machine::CommitListener;
 use marquee_state::messages::command::SendResult;
 use marquee_state::messages::{
-    Command, DeliveryFeedback, ExtendedDraft, MailboxId, Message, MessageDraft, MessageId, MessageSubject,
+    Command, DeliveryFeedback, DirectEmail, MailboxId, Message, MessageDraft, MessageId, MessageSubject,
     StoredMessage,
 };
 use marquee_state::partition::Partition;
@@ -92,10 +91,10 @@ pub trait EmailComposer: Send + Sync {
         Box::pin(async move { self.compose(message).await.map(|email| email.map(|email| (email, None))) })
     }
 
-    /// Like [`compose_with_sender`](Self::compose_with_sender), for an extended subject.
-    fn compose_extended<'m>(
+    /// Like [`compose_with_sender`](Self::compose_with_sender), for a direct e-mail.
+    fn compose_direct<'m>(
         &'m self,
-        _draft: &'m ExtendedDraft,
+        _draft: &'m DirectEmail,
     ) -> BoxFuture<'m, Result<Option<EmailWithSender>, ComposeError>> {
         Box::pin(async { Err(ComposeError(UNKNOWN_KIND_REASON.to_owned())) })
     }
@@ -244,7 +243,7 @@ pub async fn run_email_worker(
 
 /// Returns the [pacing](marquee_cluster::pacing) cost of an e-mail that one action can cause by the thousand.
 fn bulk_cost(message: &StoredMessage) -> Option<usize> {
-    let draft = &message.base()?.draft;
+    let draft = &message.listed()?.draft;
     (draft.about.is_audience_notice() || draft.about.topic().is_some()).then_some(SLICE_COST / 2)
 }
 
@@ -269,7 +268,7 @@ async fn send_due(
     let now_ms = replica.now_ms();
     let (account_emails, reached_ms) =
         replica.snapshot()?.messages().due_account_emails(*scanned_ms, now_ms, limit)?;
-    let mut due: Vec<StoredMessage> = account_emails.into_iter().map(StoredMessage::Base).collect();
+    let mut due: Vec<StoredMessage> = account_emails.into_iter().map(StoredMessage::Listed).collect();
     let trickle_len = due.len() + TRICKLE_BATCH_SIZE;
     let (mut others, next_ms) =
         replica.snapshot()?.messages().due_emails(now_ms, limit.saturating_sub(due.len()))?;
@@ -306,10 +305,7 @@ async fn send_due(
         let attempt = async {
             match withhold(replica, &message, now_ms).await {
                 Ok(Some(result)) => result,
-                Ok(None) => {
-                    let has_returns = replica.feature_level() >= levels::EMAIL_BOUNCES;
-                    send_email(post, composer, &message, now_ms, has_returns).await
-                }
+                Ok(None) => send_email(post, composer, &message, now_ms).await,
                 Err(failure) => retry_or_give_up(&message, now_ms, failure.to_string()),
             }
         };
@@ -343,7 +339,7 @@ async fn withhold(
     message: &StoredMessage,
     now_ms: u64,
 ) -> Result<Option<SendResult>, Failure> {
-    if let Some(Message { draft, .. }) = message.base()
+    if let Some(Message { draft, .. }) = message.listed()
         && member_notices::is_forged(replica, draft).await?
     {
         tracing::warn!(email_id = %draft.id, "discarded a box office's notice: it is not for an owner of its venue");
@@ -359,7 +355,7 @@ async fn withhold(
         let next_ms = now_ms + RETRY_BACKOFF.delay_ms(message.failures().into());
         return Ok(Some(SendResult::Later { next_ms, because: "the box office is offline".to_owned() }));
     }
-    let Some(message) = message.base() else { return Ok(None) };
+    let Some(message) = message.listed() else { return Ok(None) };
     Ok(is_unsubscribed(replica, message).await?.then_some(SendResult::Unwanted))
 }
 
@@ -391,7 +387,6 @@ async fn send_email(
     composer: &dyn EmailComposer,
     message: &StoredMessage,
     now_ms: u64,
-    has_returns: bool,
 ) -> SendResult {
     if let Some(rest) = post.domain_cooldown(message.recipient().as_str()) {
         let from_ms = now_ms + u64::try_from(rest.as_millis()).unwrap_or_default();
@@ -402,8 +397,8 @@ async fn send_email(
         );
     }
     let rendering = match message {
-        StoredMessage::Base(base) => composer.compose_with_sender(base),
-        StoredMessage::Extended(extended) => composer.compose_extended(&extended.draft),
+        StoredMessage::Listed(base) => composer.compose_with_sender(base),
+        StoredMessage::Direct(direct) => composer.compose_direct(&direct.draft),
     };
     let composed = match rendering.await {
         Ok(Some((email, sender_name))) => post.send_as(&email, sender_name.as_deref()).await,
@@ -416,10 +411,8 @@ async fn send_email(
     };
     let result = match composed {
         Ok(()) => SendResult::Sent,
-        Err(SendError::NoMailbox { because }) if has_returns => SendResult::NoMailbox { because },
-        Err(SendError::Never { because } | SendError::NoMailbox { because }) => {
-            SendResult::GivenUp { because }
-        }
+        Err(SendError::NoMailbox { because }) => SendResult::NoMailbox { because },
+        Err(SendError::Never { because }) => SendResult::GivenUp { because },
         Err(SendError::Now { because }) => retry_or_give_up(message, now_ms, because),
     };
     let order = message.order().map(tracing::field::display);
@@ -564,7 +557,7 @@ mod tests {
         let eve = await_first_attempt(&replica, &sample_message("eve@example.org")).await;
         assert!(matches!(eve.state, MessageStatus::Waiting { next_ms, .. } if next_ms >= 30_000), "{eve:?}");
         gone.abort();
-        let message = StoredMessage::Base(Message { written_ms: 0, ..eve });
+        let message = StoredMessage::Listed(Message { written_ms: 0, ..eve });
         assert!(matches!(
             retry_or_give_up(&message, RETRY_WINDOW_MS + 1, String::new()),
             SendResult::GivenUp { .. }
@@ -580,7 +573,7 @@ mod tests {
         let performance = Some(PerformanceId::from_parts(1, 5, 1));
         let draft = MessageDraft { performance, ..sample_message("ann@example.org") };
         let state = MessageStatus::Waiting { next_ms: 0, because: String::new() };
-        let message = StoredMessage::Base(Message { draft, written_ms: 0, failures: 20, state });
+        let message = StoredMessage::Listed(Message { draft, written_ms: 0, failures: 20, state });
         assert!(withhold(&replica, &message, 9 * DAY_MS).await.unwrap().is_none());
         let (group, node) = (GroupId(3), NodeId(3));
         replica.context().views.apply_changes(&[
@@ -604,13 +597,13 @@ mod tests {
         let mailer = test_mailer(server.url.clone());
         let state = MessageStatus::Waiting { next_ms: 0, because: String::new() };
         let message = Message { draft: sample_message("ann@example.org"), written_ms: 0, failures: 0, state };
-        let message = StoredMessage::Base(message);
+        let message = StoredMessage::Listed(message);
         for now_ms in [0, 2 * DAY_MS] {
-            let result = send_email(&mailer, &FixedTextComposer, &message, now_ms, true).await;
+            let result = send_email(&mailer, &FixedTextComposer, &message, now_ms).await;
             assert!(matches!(result, SendResult::Later { .. }), "{result:?}");
         }
         server.accept_next(1);
-        let result = send_email(&mailer, &FixedTextComposer, &message, 2 * DAY_MS, true).await;
+        let result = send_email(&mailer, &FixedTextComposer, &message, 2 * DAY_MS).await;
         assert!(matches!(result, SendResult::Sent), "{result:?}");
     }
 
@@ -768,7 +761,7 @@ mod tests {
         let (server, slot) = (MockSmtpServer::start(100).await, Arc::<MessageSignal>::default());
         let (first, _next_ms) =
             replica.snapshot().unwrap().messages().due_emails(u64::MAX >> 2, 500).unwrap();
-        let first: Vec<_> = first.into_iter().filter_map(StoredMessage::into_base).collect();
+        let first: Vec<_> = first.into_iter().filter_map(StoredMessage::into_listed).collect();
         let sends = tokio::spawn(run_email_worker(
             replica.clone(),
             test_mailer(server.url),

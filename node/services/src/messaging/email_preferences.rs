@@ -15,12 +15,11 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::keys::SecretKey;
-use marquee_state::levels;
 use marquee_state::messages::{Command, MailboxId, MessageDraft, OptOutScope, OptOuts, Topic};
 use marquee_state::partition::Partition;
 use subtle::ConstantTimeEq;
 
-use crate::messaging::queueing::{is_feature_level_error, submit_message_command};
+use crate::messaging::queueing::submit_message_command;
 use crate::organizations::payment_blocks::seller_id;
 
 /// The topics that a recipient can stop for one seller.
@@ -86,12 +85,11 @@ fn mac(secret: &SecretKey, body: &[u8; PAYLOAD_BYTES]) -> [u8; MAC_BYTES] {
     mac
 }
 
-/// Returns a message's seller, and the link that covers only that seller. Returns `None` outside [`SELLER_TOPICS`],
-/// and below feature level 18, where an older leader would ignore the opt-out.
+/// Returns a message's seller, and the link that covers only that seller. Returns `None` outside [`SELLER_TOPICS`].
 #[must_use]
 pub fn seller_link(replica: &Replica, draft: &MessageDraft) -> Option<(OrganizationId, UnsubscribeLink)> {
     let topic = draft.about.topic()?;
-    if !SELLER_TOPICS.contains(&topic) || replica.feature_level() < levels::STOREFRONTS {
+    if !SELLER_TOPICS.contains(&topic) {
         return None;
     }
     let seller = seller_id(&replica.catalog_cache().read(), draft.performance?)?;
@@ -166,13 +164,7 @@ pub async fn set_opt_outs(
     unwanted: OptOuts,
 ) -> Result<(), Failure> {
     let choose = |unwanted| submit_message_command(replica, Command::Choose { at, by, unwanted });
-    match choose(unwanted).await {
-        // A group at an older feature level has no waitlist e-mails, so omit that topic.
-        Err(failure) if unwanted.has(Topic::Returns) && is_feature_level_error(&failure) => {
-            choose(unwanted.with(Topic::Returns, false)).await
-        }
-        answered => answered,
-    }
+    choose(unwanted).await
 }
 
 /// Unsubscribes everyone at a mailbox from a topic.

@@ -193,7 +193,7 @@ impl ShardProgress {
             async move {
                 let Some(asked) = asked else { return (shard, Err(Failure::OutcomeUnknown)) };
                 let result = asked.await;
-                if result.as_ref().is_err_and(|failure| !is_feature_level_error(failure)) {
+                if result.is_err() {
                     silence.insert(shard);
                 }
                 (shard, result)
@@ -226,7 +226,7 @@ async fn with_timeout(
 
 async fn store_messages(replica: &Replica, shard: u32, drafts: Vec<MessageDraft>) -> Result<(), Failure> {
     for some in drafts.chunks(MESSAGE_BATCH_MAX) {
-        store_message_batch(replica, shard, some.to_vec()).await?;
+        submit_message_command(replica, Command::Write { shard, messages: some.to_vec() }).await?;
     }
     Ok(())
 }
@@ -237,46 +237,9 @@ pub(crate) async fn store_notifications(
     notes: Vec<NewNotification>,
 ) -> Result<(), Failure> {
     for some in notes.chunks(MESSAGE_BATCH_MAX) {
-        match submit_message_command(replica, Command::Tell { shard, notes: some.to_vec() }).await {
-            Err(failure) if some.iter().any(|note| note.noted.about.waits_for_upgrade()) => {
-                return Err(failure);
-            }
-            // A group at an older feature level has no account notifications.
-            Err(failure) if is_feature_level_error(&failure) => {}
-            answered => answered?,
-        }
+        submit_message_command(replica, Command::Tell { shard, notes: some.to_vec() }).await?;
     }
     Ok(())
-}
-
-async fn store_message_batch(
-    replica: &Replica,
-    shard: u32,
-    messages: Vec<MessageDraft>,
-) -> Result<(), Failure> {
-    let is_plain = |draft: &MessageDraft| draft.about.topic().is_none();
-    match submit_message_command(replica, Command::Write { shard, messages: messages.clone() }).await {
-        Err(failure) if messages.iter().any(|draft| draft.about.waits_for_upgrade()) => Err(failure),
-        // A group at an older feature level supports only messages to buyers.
-        Err(failure)
-            if is_feature_level_error(&failure)
-                && !messages.iter().all(|draft| draft.about.is_storable_at_level_5()) =>
-        {
-            let known = messages.into_iter().filter(|draft| draft.about.is_storable_at_level_5()).collect();
-            Box::pin(store_message_batch(replica, shard, known)).await
-        }
-        // During a rolling upgrade, omit the newer field so that the message is still sent.
-        Err(failure) if is_feature_level_error(&failure) && messages.iter().all(is_plain) => {
-            let plain = messages.into_iter().map(|draft| MessageDraft { performance: None, ..draft });
-            submit_message_command(replica, Command::Write { shard, messages: plain.collect() }).await
-        }
-        answered => answered,
-    }
-}
-
-/// Returns whether a command failed because the group is at an older feature level.
-pub(crate) const fn is_feature_level_error(failure: &Failure) -> bool {
-    matches!(failure, Failure::TooNew { .. })
 }
 
 /// Marks an account's notifications up to `until_ms` as read.
@@ -308,11 +271,7 @@ pub async fn delete_account_messages(
         Command::ForgetAccount { account }
     };
     for command in [Command::Forget { to, account }, forget] {
-        match submit_message_command(replica, command).await {
-            // A group at an older feature level has no such data.
-            Err(Failure::TooNew { .. }) => {}
-            answered => answered?,
-        }
+        submit_message_command(replica, command).await?;
     }
     Ok(())
 }
@@ -326,37 +285,8 @@ pub(crate) async fn submit_message_command(replica: &Replica, command: Command) 
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::OrderId;
-    use marquee_ledger::change::{OrderNotice, TicketNotice};
-    use marquee_state::messages::{MessageId, MessageSubject};
 
     use super::*;
-
-    #[tokio::test]
-    async fn message_waits_for_the_upgrade_without_blocking_its_shard() {
-        let (replica, _store) = Replica::in_memory_at_first_level(Arc::new(|| 1)).await;
-        let to: EmailAddress = "gus@example.org".parse().unwrap();
-        let notice = OrderNotice::Ticket { ticket: 0, what: TicketNotice::Blocked };
-        let draft = MessageDraft {
-            id: MessageId::from_cause(&to, &[b"blocked"]),
-            to,
-            account: None,
-            language: "en".to_owned(),
-            about: MessageSubject::Order { order: OrderId(7), notice },
-            performance: None,
-        };
-        assert!(draft.about.waits_for_upgrade());
-        let silence = UnresponsiveShards::default();
-        let mut before = MessageFanout::with_unresponsive_shards(&silence);
-        before.enqueue(&replica, vec![draft.clone()]).await;
-        assert!(!before.is_queued(&draft));
-        assert!(!silence.contains(shard_of(&draft.to)), "other messages to the shard are not skipped");
-
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
-        queue_messages(&replica, vec![draft.clone()]).await.unwrap();
-        let stored = replica.snapshot().unwrap().messages().message(shard_of(&draft.to), draft.id).unwrap();
-        assert!(stored.is_some());
-    }
 
     #[tokio::test]
     async fn unresponsive_shard_does_not_block_others() {

@@ -1,13 +1,12 @@
 //! Counts actions in the replicated [quota counters](marquee_state::messages::quotas).
 //!
-//! If the counters' group does not respond or is below feature level 9, the action is allowed. A quota must not
+//! If the counters' group does not respond, the action is allowed. A quota must not
 //! stop sales while another group has no leader, or while a box office is offline.
 
 use std::time::Duration;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_state::levels;
 use marquee_state::messages::quotas::QuotaCharge;
 use marquee_state::messages::{Command, Outcome, Refusal};
 
@@ -50,13 +49,9 @@ pub(crate) async fn uncount(replica: &Replica, action: u128, charges: Vec<QuotaC
 }
 
 async fn submit(replica: &Replica, command: Command) -> Option<Result<Outcome, Refusal>> {
-    if replica.feature_level() < levels::MESSAGE_QUOTAS {
-        return None;
-    }
     let answer = tokio::time::timeout(SHARD_TIMEOUT, replica.submit_messages(command)).await;
     match answer.unwrap_or(Err(Failure::OutcomeUnknown)) {
         Ok(answer) => Some(answer),
-        Err(Failure::TooNew { .. }) => None,
         Err(failure) => {
             tracing::warn!(%failure, "failed to update the quota counters; continuing without them");
             None

@@ -22,7 +22,6 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, Order, PerformanceId};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::REMINDER_HOURS_RANGE;
-use marquee_state::levels;
 use marquee_state::messages::preferences::ReminderLeadTime;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject, reminder_recipients};
 use marquee_state::partition::Partition;
@@ -163,8 +162,7 @@ fn find_due_reminders(replica: &Replica, now_ms: u64) -> Vec<DueReminder> {
             DueReminder { performance: performance.id, lead, on: starts.date(), starts_at_ms, since_ms };
         (since_ms <= now_ms && is_day && !is_needless).then_some(due)
     };
-    let has_further = replica.feature_level() >= levels::SMS_AND_PUSH;
-    let further = ReminderLeadTime::ALL.into_iter().filter(|_lead| has_further).map(Some);
+    let further = ReminderLeadTime::ALL.into_iter().map(Some);
     let coming: Vec<_> = coming.collect();
     let leads = [None].into_iter().chain(further);
     leads.flat_map(|lead| coming.iter().filter_map(move |performance| due(performance, lead))).collect()
@@ -260,13 +258,7 @@ async fn opted_in_accounts(
         } else if shards.iter().any(|shard| silence.contains(*shard)) {
             Err(Failure::OutcomeUnknown)
         } else {
-            let asked = tokio::time::timeout(SHARD_TIMEOUT, async {
-                // Older nodes do not support this query, and no account in their groups has opted in.
-                if replica.fetch_group_status(group).await?.level < levels::SMS_AND_PUSH {
-                    return Ok(Vec::new());
-                }
-                replica.context().query(group, query).await
-            });
+            let asked = tokio::time::timeout(SHARD_TIMEOUT, replica.context().query(group, query));
             asked.await.unwrap_or_else(|_elapsed| {
                 shards.iter().for_each(|shard| silence.insert(*shard));
                 Err(Failure::OutcomeUnknown)

@@ -73,11 +73,7 @@ pub async fn delete_scheduled_message(replica: &Replica, by: AccountId, id: u128
 /// Deletes an organizer's scheduled messages in paced steps, so that [`Command::ForgetAccount`] finds none.
 pub(crate) async fn delete_all_scheduled(replica: &Replica, by: AccountId) -> Result<(), Failure> {
     let query = replica.query_nearest(Partition::Shard(by.partition()), ScheduledMessageIdsQuery(by));
-    let ids = match Box::pin(query).await {
-        // The leader runs an earlier version, and deletes the messages in one step.
-        Err(Failure::TooNew { .. }) => return Ok(()),
-        ids => ids?,
-    };
+    let ids = Box::pin(query).await?;
     for id in ids {
         replica.context().pacer.admit(Lane::Commands, SLICE_COST).await;
         Box::pin(delete_scheduled_message(replica, by, id)).await?;

@@ -6,7 +6,7 @@
 //! | Payment problem | A decision about [`PAYMENTS_BLOCKED_MARKER`] |
 //! | Dismissal | A reserved ticket notice; see [`MessageSubject::dismissed_order`] |
 //!
-//! This list is closed. New subjects are variants of [`ExtendedSubject`](marquee_state::messages::ExtendedSubject).
+//! This list is closed. New subjects are variants of [`DirectSubject`](marquee_state::messages::DirectSubject).
 
 use marquee_ledger::{OrderId, OrganizationId};
 use marquee_state::messages::{MessageDraft, MessageSubject};

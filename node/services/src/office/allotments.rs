@@ -9,7 +9,6 @@ use marquee_ledger::{AllotmentId, OfficeId, OrderId, PerformanceId, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::directory;
 
-use super::branches::return_allotment_action;
 use super::submit_action;
 use crate::selling::{SalesError, unexpected_outcome};
 
@@ -88,9 +87,7 @@ pub async fn recall(replica: &Replica, id: AllotmentId, how: Recall) -> Result<(
 
 /// Stops a branch from selling an allotment, and returns the unsold seats to the venue.
 pub async fn give_back(replica: &Replica, branch: OfficeId, id: AllotmentId) -> Result<(), SalesError> {
-    submit_action(replica, None, branch, OfficeCommand::Branch(return_allotment_action(replica, id)))
-        .await
-        .map(drop)
+    submit_action(replica, None, branch, OfficeCommand::Branch(BranchCommand::GiveBack(id))).await.map(drop)
 }
 
 /// Sells allotted seats for a reseller.

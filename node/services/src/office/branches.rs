@@ -19,8 +19,7 @@ use marquee_ledger::office::allotment::{
     AllotmentCommand, AutoAllotmentRule, BranchCommand, BranchRequest, Consignment,
 };
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{AllotmentId, ExtendedCommand, OfficeId, OrderId, PerformanceId};
-use marquee_state::levels;
+use marquee_ledger::{AllotmentId, Command, OfficeId, OrderId, PerformanceId};
 use tokio::time::{sleep, timeout};
 
 use super::read_ledger;
@@ -56,16 +55,6 @@ async fn sync_branches(worker: &Worker, replica: &Replica) {
             Some(()) = tending.next() => {}
             () = sleep(2 * SYNC_INTERVAL) => {}
         }
-    }
-}
-
-/// Returns the action for an orderly return of an allotment at this group's feature level.
-#[must_use]
-pub(crate) fn return_allotment_action(replica: &Replica, id: AllotmentId) -> BranchCommand {
-    if replica.feature_level() >= levels::COUNTER_SALES {
-        BranchCommand::GiveBack(id)
-    } else {
-        BranchCommand::Relinquish(id)
     }
 }
 
@@ -129,11 +118,7 @@ impl BranchSyncer<'_> {
             offline_copy::save(replica).await;
         }
         for grant in grants {
-            match self.submit_to_branch(BranchCommand::Accept(Box::new(grant))).await {
-                // Terms that need a higher feature level than the branch has must not block its reports.
-                Err(too_new @ SalesError::Failed(Failure::TooNew { .. })) => refused = Err(too_new),
-                accepted => accepted?,
-            }
+            self.submit_to_branch(BranchCommand::Accept(Box::new(grant))).await?;
         }
         let mut all: BTreeMap<_, _> = held.iter().map(|held| (held.id, (0, true))).collect();
         all.extend(
@@ -143,8 +128,6 @@ impl BranchSyncer<'_> {
             match self.sync_allotment(id, reported, is_wanted).await {
                 // One rejected allotment must not block the others.
                 Err(SalesError::Refused(refusal)) => refused = Err(refusal.into()),
-                // A split or rounded sale waits until the venue's group has the feature level for it.
-                Err(too_new @ SalesError::Failed(Failure::TooNew { .. })) => refused = Err(too_new),
                 tended => tended?,
             }
         }
@@ -175,11 +158,7 @@ impl BranchSyncer<'_> {
         }
         if !held.is_relinquished && (has_forgotten || self.should_return_allotment(&held, is_wanted)?) {
             // A later round sees that the allotment is relinquished, and reports its final sales.
-            let act = if has_forgotten {
-                BranchCommand::Relinquish(id)
-            } else {
-                return_allotment_action(self.replica, id)
-            };
+            let act = if has_forgotten { BranchCommand::Relinquish(id) } else { BranchCommand::GiveBack(id) };
             self.submit_to_branch(act).await?;
         }
         let end = if reported < held.entries {
@@ -218,16 +197,9 @@ impl BranchSyncer<'_> {
         open: Vec<OrderId>,
         decided: u32,
     ) -> Result<(), Failure> {
-        if self.replica.feature_level() < marquee_ledger::levels::OPEN_CARDS {
-            return Ok(());
-        }
-        let command = ExtendedCommand::ReportOpenCards { branch: self.branch, allotment, open, decided };
-        let submitted = timeout(REQUEST_TIMEOUT, self.replica.submit_extended(None, command)).await;
-        match submitted.unwrap_or(Err(Failure::OutcomeUnknown)) {
-            // A venue that rejects the allotment also rejects its report, and an older one blocks no sale.
-            Ok(_) | Err(Failure::TooNew { .. }) => Ok(()),
-            Err(failure) => Err(failure),
-        }
+        let command = Command::ReportOpenCards { branch: self.branch, allotment, open, decided };
+        let submitted = timeout(REQUEST_TIMEOUT, self.replica.submit(None, command)).await;
+        submitted.unwrap_or(Err(Failure::OutcomeUnknown)).map(drop)
     }
 
     /// Returns whether to take the next step in returning an allotment. Sales stop as soon as the venue wants

@@ -11,11 +11,11 @@ use marquee_ledger::customers::{
     CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef, MAX_LISTED_RECORDS, is_same_text,
 };
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{CustomerId, OfficeId, OrganizationId, PerformanceId, RequestKey, levels};
+use marquee_ledger::{CustomerId, OfficeId, OrganizationId, PerformanceId, RequestKey};
 use marquee_state::organizations::Resource;
 
+use super::read_ledger;
 use super::staff::office_venue;
-use super::{office_level, read_ledger};
 use crate::Problem;
 use crate::selling::contacts::submit_commands;
 use crate::selling::customer_actions::parse_reference;
@@ -90,7 +90,7 @@ pub async fn resolve_pick(
         return Err(unknown());
     };
     let seller = picked.query.seller();
-    let has_record = office_level(replica, office) >= levels::CUSTOMERS && picked.query.is_linkable();
+    let has_record = picked.query.is_linkable();
     let mut is_linkable = has_record;
     let mut is_same_seller = true;
     for performance in performances {

@@ -15,13 +15,12 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{FatalError, OfficeId, OrderId, PerformanceId, RequestKey, TicketId};
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::program_day;
-use marquee_state::levels;
 use marquee_state::organizations::{Permission, Resource};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::digest::{SHA256, digest};
 
 use super::tills::Clerk;
-use super::{has_after_sales_rules, office_level, read_ledger, staff, submit_action};
+use super::{office_level, read_ledger, staff, submit_action};
 use crate::selling::codes::{TicketClaims, TicketKeys};
 use crate::selling::{SalesError, unexpected_outcome};
 use crate::{Problem, RequestContext};
@@ -36,9 +35,7 @@ pub fn rules(
     office: OfficeId,
     performance: Option<PerformanceId>,
 ) -> Result<AdmissionRules, Failure> {
-    let mut rules = read_ledger(replica, |ledger| ledger.door_rules(office, performance))?;
-    rules.has_default_closing &= office_level(replica, office) >= levels::END_BASED_WINDOWS;
-    Ok(rules)
+    read_ledger(replica, |ledger| ledger.door_rules(office, performance))
 }
 
 /// Replaces the door rules of a performance, or the venue's default rules for `None`.
@@ -46,9 +43,8 @@ pub async fn set_rules(
     replica: &Replica,
     office: OfficeId,
     performance: Option<PerformanceId>,
-    mut rules: AdmissionRules,
+    rules: AdmissionRules,
 ) -> Result<(), SalesError> {
-    rules.has_default_closing &= office_level(replica, office) >= levels::END_BASED_WINDOWS;
     submit_action(replica, None, office, OfficeCommand::Door(DoorCommand::SetRules(performance, rules)))
         .await
         .map(drop)
@@ -62,11 +58,7 @@ pub async fn set_note(
     clerk: Clerk,
 ) -> Result<(), SalesError> {
     let office = OfficeId::for_venue(order.partition());
-    let command = if has_after_sales_rules(replica, office) {
-        DeskCommand::SetNote { order, note, clerk: clerk.name, permissions: clerk.permissions }
-    } else {
-        DeskCommand::Note(order, note)
-    };
+    let command = DeskCommand::SetNote { order, note, clerk: clerk.name, permissions: clerk.permissions };
     submit_action(replica, None, office, OfficeCommand::Desk(command)).await.map(drop)
 }
 
@@ -104,7 +96,6 @@ pub fn admits_performance(replica: &Replica, named: &[PerformanceId], performanc
     let is_today = |schedule: &Schedule| {
         schedule.starts_at_ms.abs_diff(now_ms) <= ADMISSION_WINDOW_MS
             || (schedule.known_end_ms().is_some()
-                && level >= levels::END_BASED_WINDOWS
                 && (schedule.starts_at_ms..=schedule.default_closing_ms(level)).contains(&now_ms))
     };
     let schedule =
@@ -138,18 +129,13 @@ pub fn venue_time_zone(replica: &Replica, performance: PerformanceId) -> TimeZon
     catalog.performance_or_draft(performance).map_or(TimeZone::UTC, |known| catalog.time_zone(known.venue))
 }
 
-/// Submits a scan to the ledger and returns its verdict. Sets [`Scan::day`], and omits the fields that the
-/// venue's group cannot store yet.
+/// Submits a scan to the ledger and returns its verdict. Sets [`Scan::day`].
 #[compile_once]
 pub async fn submit_scan(replica: &Replica, mut scan: Scan) -> Result<ScanResult, SalesError> {
     let office = scan.performance.office();
-    if office_level(replica, office) >= levels::END_BASED_WINDOWS {
-        let at_ms = scan.passed_at_ms.unwrap_or(u64::MAX).min(replica.now_ms());
-        let starts = day_starts_ms(&venue_time_zone(replica, scan.performance), at_ms, 2);
-        scan.day = starts.first().copied().zip(starts.get(1).copied());
-    } else {
-        (scan.by, scan.day) = (String::new(), None);
-    }
+    let at_ms = scan.passed_at_ms.unwrap_or(u64::MAX).min(replica.now_ms());
+    let starts = day_starts_ms(&venue_time_zone(replica, scan.performance), at_ms, 2);
+    scan.day = starts.first().copied().zip(starts.get(1).copied());
     submit_door_command(replica, None, office, DoorCommand::Scan(scan)).await
 }
 

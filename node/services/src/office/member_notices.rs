@@ -11,7 +11,6 @@ use marquee_cluster::public_cache::offline_copy;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{OfficeId, OrganizationId};
-use marquee_state::levels;
 use marquee_state::messages::{MessageDraft, MessageSubject};
 use marquee_state::organizations::Permission;
 
@@ -36,7 +35,7 @@ pub(super) async fn notify_owners(
     let (replica, cause) = (node.replica(), format!("{office} {number}"));
     if !offline_copy::is_enabled(replica) {
         OwnerNotice::OfficeMemberAdded.send(node, host, cause.as_bytes()).await;
-    } else if replica.context().queues_email() && replica.feature_level() >= levels::EXTENSIONS {
+    } else if replica.context().queues_email() {
         let notice: PendingNotice = (host, office.venue(), cause);
         let (records, name) =
             (LocalRecords::of_node(replica.context()), format!("{RECORD_PREFIX}{office}-{number}"));

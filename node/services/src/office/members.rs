@@ -8,9 +8,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::office::member::{ClerkPermissions, Member, MemberCommand, OfficeRole};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
-use marquee_ledger::{
-    AccountId, ExtendedCommand, ExtendedOutcome, OfficeId, OrganizationId, Outcome, Refusal, RequestKey,
-};
+use marquee_ledger::{AccountId, Command, OfficeId, OrganizationId, Outcome, Refusal, RequestKey};
 use marquee_state::organizations::{Permission, Resource};
 
 use super::staff::{MemberKey, active_member, hash_secret, is_revoked, office_venue};
@@ -64,9 +62,9 @@ pub async fn enroll(
     let detail = format!("added {} \"{name}\"", role_name(&duty));
     let can_sell = !matches!(duty, OfficeRole::Scanner { .. });
     let command = MemberCommand::Enrol { name, duty, invitation: invitation.map(hash_secret), permissions };
-    let command = ExtendedCommand::WithCreator { office, command, creator, team_version };
-    let result = replica.submit_extended(key, command).await?.result?;
-    let ExtendedOutcome::Base(Outcome::Office(outcome)) = result else {
+    let command = Command::WithCreator { office, command, creator, team_version };
+    let result = replica.submit(key, command).await?.result?;
+    let Outcome::Office(outcome) = result else {
         return Err(unexpected_outcome(&result).into());
     };
     let OfficeOutcome::Member(number) = *outcome else { return Err(unexpected_outcome(&outcome).into()) };

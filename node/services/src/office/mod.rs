@@ -37,16 +37,13 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::read::Reader;
-use marquee_ledger::{
-    Command, ExtendedCommand, ExtendedOutcome, FatalError, OfficeId, Outcome, Request, RequestKey,
-};
+use marquee_ledger::{Command, FatalError, OfficeId, Outcome, Request, RequestKey};
 use marquee_replication::Level;
-use marquee_state::levels;
 use marquee_state::partition::Partition;
 
 use self::customer_picks::SaleCustomer;
 use crate::organizations::suspension;
-use crate::selling::{SalesError, unexpected_outcome};
+use crate::selling::SalesError;
 
 /// Executes an office action on the leader of the office's group, and returns its outcome if it has one.
 #[compile_once]
@@ -73,18 +70,12 @@ async fn submit_with_customer(
         Box::pin(suspension::refuse_unless_retry(replica, key, office.partition())).await?;
     }
     let command = Command::Office(office, Box::new(act));
-    let outcome = if id.is_none() && contact.is_empty() {
-        replica.submit_ledger(Request { key, command }).await?.result?
-    } else {
-        let command = Box::new(command);
-        let command = match id {
-            Some(customer) => ExtendedCommand::WithCustomer { command, customer, contact },
-            None => ExtendedCommand::WithContact { command, contact },
-        };
-        let result = Box::pin(replica.submit_extended(key, command)).await?.result?;
-        let ExtendedOutcome::Base(outcome) = result else { return Err(unexpected_outcome(&result)) };
-        outcome
+    let command = match id {
+        Some(customer) => Command::WithCustomer { command: Box::new(command), customer, contact },
+        None if contact.is_empty() => command,
+        None => Command::WithContact { command: Box::new(command), contact },
     };
+    let outcome = replica.submit_ledger(Request { key, command }).await?.result?;
     Ok(if let Outcome::Office(outcome) = outcome { Some(*outcome) } else { None })
 }
 
@@ -93,19 +84,6 @@ async fn submit_with_customer(
 pub fn office_level(replica: &Replica, office: OfficeId) -> Level {
     let home = replica.replica_for(Partition::Venue(office.partition()));
     home.as_ref().unwrap_or(replica).feature_level()
-}
-
-/// Returns whether an office's group checks clerks' permissions and the use of returned tickets. Until it does,
-/// commands must leave those fields at their defaults.
-#[must_use]
-pub fn has_after_sales_rules(replica: &Replica, office: OfficeId) -> bool {
-    office_level(replica, office) >= levels::AFTER_SALES
-}
-
-/// Returns whether the office's group has the feature level that exchanges need.
-#[must_use]
-pub fn has_exchanges(replica: &Replica, office: OfficeId) -> bool {
-    office_level(replica, office) >= levels::ORDER_LINES
 }
 
 /// Runs a query against a consistent snapshot of a replica's ledger.

@@ -10,9 +10,9 @@ use marquee_ledger::office::OfficeOutcome;
 use marquee_ledger::office::phone_orders::{PaymentLinkRequest, PhoneOrder};
 use marquee_ledger::office::till_basket::TillBasket;
 use marquee_ledger::packages::{Renewal, RenewalStatus};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, HoldId, Outcome, PackageId, RenewalId, RequestKey};
+use marquee_ledger::{Command, HoldId, Outcome, PackageId, RenewalId, RequestKey};
 use marquee_state::accounts::EmailAddress;
-use marquee_state::messages::{self, ExtendedDraft, ExtendedSubject};
+use marquee_state::messages::{self, DirectEmail, DirectSubject};
 
 use super::{read_ledger, till_baskets};
 use crate::messaging::queueing::SHARD_TIMEOUT;
@@ -35,7 +35,7 @@ pub async fn send_payment_link(
     let cause = request.secret;
     let to = parse_recipient(&request.email)?;
     let order = link_quotas(node, id.partition(), &to).enforce(key, issue_link(node, key, request)).await?;
-    Ok((order, queue_link(node, to, language, ExtendedSubject::PaymentLink(id), cause).await))
+    Ok((order, queue_link(node, to, language, DirectSubject::PaymentLink(id), cause).await))
 }
 
 /// Reserves a till's basket, and queues the e-mail with its payment link. Returns the first reservation.
@@ -55,15 +55,11 @@ pub async fn send_basket_link(
     let quotas = link_quotas(node, basket.till.partition(), &to);
     let outcome =
         quotas.enforce(key, till_baskets::submit(node.selling(), node.replica(), key, basket)).await?;
-    if let ExtendedOutcome::Base(Outcome::Office(outcome)) = &outcome
+    if let Outcome::Office(outcome) = &outcome
         && let OfficeOutcome::Reserved(id) = **outcome
     {
         let order = read_phone_order(node, id)?;
-        return Ok((
-            id,
-            order,
-            queue_link(node, to, language, ExtendedSubject::PaymentLink(id), cause).await,
-        ));
+        return Ok((id, order, queue_link(node, to, language, DirectSubject::PaymentLink(id), cause).await));
     }
     Err(Problem::unexpected(&outcome))
 }
@@ -98,7 +94,7 @@ pub async fn send_renewal_link(
     let until_ms = package.definition.renewal.map_or(0, |terms| terms.until_ms);
     let Ok(to) = parse_recipient(&renewal.buyer.email) else { return Ok((renewal, until_ms, false)) };
     link_quotas(node, package.id.partition(), &to).count(key).await?;
-    let about = ExtendedSubject::RenewalInvitation(package.id, id);
+    let about = DirectSubject::RenewalInvitation(package.id, id);
     let is_queued = queue_link(node, to, &renewal.buyer.language, about, cause).await;
     Ok((renewal, until_ms, is_queued))
 }
@@ -120,15 +116,15 @@ async fn queue_link(
     node: &dyn NodeServices,
     to: EmailAddress,
     language: &str,
-    about: ExtendedSubject,
+    about: DirectSubject,
     cause: Secret,
 ) -> bool {
     if !node.outbox().providers().sends_email {
         return false;
     }
     let venue = about.venue();
-    let draft = ExtendedDraft::new(to, language, about, &[b"payment-link", &cause.0.to_be_bytes()]);
-    let queued = node.replica().submit_extended(None, messages::ExtendedCommand::Queue(Box::new(draft)));
+    let draft = DirectEmail::new(to, language, about, &[b"payment-link", &cause.0.to_be_bytes()]);
+    let queued = node.replica().submit(None, messages::Command::Queue(Box::new(draft)));
     let result = tokio::time::timeout(SHARD_TIMEOUT, queued).await.unwrap_or(Err(Failure::OutcomeUnknown));
     if let Err(failure) = &result {
         tracing::warn!(?venue, %failure, "failed to queue a payment link; the clerk can send it again");
@@ -147,8 +143,8 @@ async fn issue_link(
     if reservation.is_some_and(|hold| !node.selling().accepts_payment_link(&[hold.performance])) {
         return Err(Problem::new(kinds::NO_PAYMENT_GATEWAY));
     }
-    let command = ExtendedCommand::IssuePaymentLink(Box::new(request));
-    node.replica().submit_extended(key, command).await?.result?;
+    let command = Command::IssuePaymentLink(Box::new(request));
+    node.replica().submit(key, command).await?.result?;
     read_phone_order(node, id)
 }
 

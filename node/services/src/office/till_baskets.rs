@@ -5,7 +5,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::office::OfficeOutcome;
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::office::till_basket::{BasketAmounts, BasketItem, BasketTrade, TillBasket};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, OrderId, Outcome, PerformanceId, RequestKey};
+use marquee_ledger::{Command, OrderId, Outcome, PerformanceId, RequestKey};
 
 use super::read_ledger;
 use crate::organizations::shares::{lacks_comp_consent, lacks_refund_consent};
@@ -23,7 +23,7 @@ pub async fn submit_basket(
     basket: TillBasket,
 ) -> Result<u64, Problem> {
     let outcome = submit(selling, replica, key, basket).await?;
-    if let ExtendedOutcome::Base(Outcome::Office(outcome)) = &outcome
+    if let Outcome::Office(outcome) = &outcome
         && let OfficeOutcome::Receipt(number) = **outcome
     {
         return Ok(number);
@@ -40,7 +40,7 @@ pub async fn quote_basket(
 ) -> Result<BasketAmounts, Problem> {
     basket.is_quote = true;
     let outcome = submit(selling, replica, None, basket).await?;
-    let ExtendedOutcome::TillQuote(amounts) = outcome else { return Err(Problem::unexpected(&outcome)) };
+    let Outcome::TillQuote(amounts) = outcome else { return Err(Problem::unexpected(&outcome)) };
     Ok(*amounts)
 }
 
@@ -49,7 +49,7 @@ pub(super) async fn submit(
     replica: &Replica,
     key: Option<RequestKey>,
     basket: TillBasket,
-) -> Result<ExtendedOutcome, Problem> {
+) -> Result<Outcome, Problem> {
     let returned = returned_order(replica, &basket)?;
     let is_void = matches!(basket.trade, BasketTrade::Void { .. });
     if let Some(problem) = find_obstacle(selling, replica, &basket, returned)? {
@@ -59,7 +59,7 @@ pub(super) async fn submit(
         }
     }
     replica
-        .submit_extended(key, ExtendedCommand::TradeAtTill(Box::new(basket)))
+        .submit(key, Command::TradeAtTill(Box::new(basket)))
         .await?
         .result
         .map_err(|refusal| explain_used_card(replica, returned, is_void, refusal.into()))

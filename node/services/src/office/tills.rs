@@ -8,11 +8,11 @@ use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions};
 use marquee_ledger::office::till::{DeviceJob, Operation, Receipt, ReceiptAnnotations, TillCommand};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, Money, Outcome, RequestKey, TillId};
+use marquee_ledger::{Command, Money, Outcome, RequestKey, TillId};
 
 use super::customer_picks::SaleCustomer;
 use super::terminal::{self, CardResult};
-use super::{has_after_sales_rules, read_ledger, submit_action, submit_with_customer};
+use super::{read_ledger, submit_action, submit_with_customer};
 use crate::organizations::shares::{lacks_refund_consent, withheld_permissions};
 use crate::selling::{SalesError, unexpected_outcome};
 
@@ -75,7 +75,7 @@ pub async fn submit_for_pick(
     key: Option<RequestKey>,
     till: TillId,
     mut clerk: Clerk,
-    mut operation: Operation,
+    operation: Operation,
     job: DeviceJob,
     customer: SaleCustomer,
 ) -> Result<u64, SalesError> {
@@ -83,14 +83,6 @@ pub async fn submit_for_pick(
     let withheld = withheld_permissions(replica, till.office(), &operation)?;
     clerk.permissions =
         clerk.permissions.iter().filter(|permission| !withheld.contains(permission)).collect();
-    if !has_after_sales_rules(replica, till.office()) {
-        clerk.permissions = ClerkPermissions::default();
-        if let Operation::Trade(trade) = &mut operation
-            && let Some(back) = &mut trade.back
-        {
-            back.frees_used_seats = false;
-        }
-    }
     let ring = TillCommand::Ring { clerk: clerk.name, operation, job, permissions: clerk.permissions };
     let action = OfficeCommand::Till(till.number(), ring);
     let outcome = submit_with_customer(replica, key, till.office(), action, customer).await?;
@@ -116,8 +108,8 @@ pub async fn submit_settlement(
             .filter(|permission| *permission != ClerkPermission::Refund)
             .collect();
     }
-    let result = replica.submit_extended(key, ExtendedCommand::SettleAtTill(settlement)).await?.result?;
-    if let ExtendedOutcome::Base(Outcome::Office(outcome)) = &result
+    let result = replica.submit(key, Command::SettleAtTill(settlement)).await?.result?;
+    if let Outcome::Office(outcome) = &result
         && let OfficeOutcome::Receipt(number) = **outcome
     {
         return Ok(number);

@@ -7,7 +7,7 @@ use marquee_ledger::accounting::{Account, TaxClass};
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{
-    AccountMapping, AccountingProgram, DatevClient, ExtendedEdit, Permission, RateMapping,
+    AccountMapping, AccountingProgram, DatevClient, Edit, Permission, RateMapping,
 };
 use marquee_state::sanitize::{normalize_text, parse_percent};
 use serde::{Deserialize, Serialize};
@@ -116,10 +116,10 @@ pub async fn save_mapping(
     form: &AccountMappingForm,
 ) -> Result<(), Problem> {
     load(context, id, Permission::SettleBalances).await?;
-    let edit = ExtendedEdit::AccountMapping(form.validate()?);
+    let edit = Edit::AccountMapping(form.validate()?);
     context
         .organizations()
-        .apply_extended(key, context.account()?, id, edit, "account mapping".to_owned())
+        .apply_validated(key, context.account()?, id, edit, "account mapping".to_owned())
         .await?;
     Ok(())
 }

@@ -5,7 +5,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId, RequestKey};
 use marquee_state::accounts::Claims;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::organizations::{ApiKey, Edit, ExtendedEdit, Membership, Refusal};
+use marquee_state::organizations::{ApiKey, Edit, Membership, Refusal};
 
 use super::audit_detail::describe_edit;
 use super::{Error, OrganizationService};
@@ -87,8 +87,8 @@ impl OrganizationService<'_> {
             Edit::CreateApiKey { name, hash: blake3::hash(secret.as_bytes()).into(), membership, expires_ms };
         self.validate(organization, &mut edit)?;
         let detail = describe_edit(&edit);
-        let edit = ExtendedEdit::WithCreator { edit: Box::new(edit), creator: by.account };
-        let outcome = self.apply_extended(key, by, organization, edit, detail).await?;
+        let edit = Edit::WithCreator { edit: Box::new(edit), creator: by.account };
+        let outcome = self.apply_validated(key, by, organization, edit, detail).await?;
         let record = self.changed_record(&outcome)?;
         let created = record.api_keys.iter().find(|known| Some(known.id) == outcome.api_key);
         let created = created.ok_or(Refusal::UnknownApiKey)?.clone();

@@ -12,9 +12,8 @@ use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::catalog::command::Action;
-use marquee_state::levels;
 use marquee_state::organizations::{
-    Capability, Command, Edit, ExtendedCommand, Organization, OrganizationStatus, Organizations,
+    Capability, Command, Edit, Organization, OrganizationStatus, Organizations,
 };
 use tokio::time::Instant;
 
@@ -40,9 +39,6 @@ pub async fn run_application_worker(replica: Replica, sends_email: bool) {
             let started = Instant::now();
             let sends_email = replica.context().setting_or(sends_email, |cluster| cluster.mail.is_enabled());
             let round = async {
-                if replica.feature_level() < levels::EXTENSIONS {
-                    return Ok(());
-                }
                 if next_cleanup <= started {
                     next_cleanup = started + CLEANUP_INTERVAL;
                     end_abandoned(&replica, replica.now_ms(), sends_email).await?;
@@ -185,7 +181,7 @@ async fn end_if_abandoned(
         return Ok(());
     }
     // Deleting the record first lets the log decide between this and a simultaneous approval.
-    if replica.submit_extended(None, ExtendedCommand::DeleteApplication(id)).await?.is_err() {
+    if replica.submit(None, Command::DeleteApplication(id)).await?.is_err() {
         return Ok(());
     }
     delete_catalog(replica, id).await

@@ -9,6 +9,7 @@ pub(super) fn describe(command: &Command) -> String {
         Command::Create { status, .. } => format!("created status={}", status.name()),
         Command::Change { edit, .. } => describe_edit(edit),
         Command::Accept { account, .. } => format!("joined member={account}"),
+        Command::DeleteApplication(_) => "deleted application".to_owned(),
         Command::ForgetAccount(account) => format!("removed member={account}"),
     }
 }
@@ -41,6 +42,26 @@ pub(super) fn describe_edit(edit: &Edit) -> String {
             format!("payout_account={} ready={}", payout.account, payout.is_ready)
         }
         Edit::PayoutAccount(None) => "payout_account=none".to_owned(),
+        // Their use cases pass their own summaries.
+        Edit::WithCreator { .. }
+        | Edit::Controls(_)
+        | Edit::Invoicing(_)
+        | Edit::AccountMapping(_)
+        | Edit::Terms { .. }
+        | Edit::Slug(_)
+        | Edit::Takedown(..)
+        | Edit::RevokeAccess(..)
+        | Edit::ConfirmPayoutAccount
+        | Edit::StartPayoutReplacement(..)
+        | Edit::FinishPayoutReplacement(_)
+        | Edit::PayoutVenue(_)
+        | Edit::ImportOperatorAccount(_)
+        | Edit::AllowOverlap(..)
+        | Edit::TillConsent(..)
+        | Edit::EndSignIns(_)
+        | Edit::HostName(_)
+        | Edit::HostCheck { .. }
+        | Edit::PaymentBlock(_) => "changed settings".to_owned(),
     }
 }
 

@@ -237,7 +237,7 @@ pub(super) async fn collect(replica: &Replica, record: &Organization) -> Credent
 }
 
 async fn webhooks(replica: &Replica, owner: AccountId) -> CredentialList {
-    let query = replica.context().query_extended(
+    let query = replica.context().query_owner(
         replica.id(),
         Partition::Shard(owner.partition()),
         EndpointCreatorsQuery(owner),
@@ -266,7 +266,7 @@ async fn at_venue(replica: &Replica, venue: VenueId) -> CredentialList {
 }
 
 async fn at_office(replica: &Replica, venue: VenueId, office: OfficeId) -> CredentialList {
-    let query = replica.context().query_extended(
+    let query = replica.context().query_owner(
         replica.id(),
         Partition::Venue(office.partition()),
         OfficeMembersQuery(office),

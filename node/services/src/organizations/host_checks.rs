@@ -8,8 +8,8 @@ use http::Uri;
 use jiff::Timestamp;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
-use marquee_state::messages::{ExtendedSubject, HostNotice};
-use marquee_state::organizations::{ExtendedEdit, HostCheck, HostClaim};
+use marquee_state::messages::{DirectSubject, HostNotice};
+use marquee_state::organizations::{Edit, HostCheck, HostClaim};
 use serde::Serialize;
 use tokio::time::timeout;
 use utoipa::ToSchema;
@@ -95,8 +95,8 @@ pub async fn record_check(
     let updated = claim.after(check, node.replica().clock_ms());
     if updated != *claim {
         let previous_owner = seller_of_host(node.replica(), &claim.name);
-        let edit = ExtendedEdit::HostCheck { name: claim.name.clone(), claimed_ms: claim.claimed_ms, check };
-        let outcome = node.organizations().submit_extended(None, None, id, edit).await?;
+        let edit = Edit::HostCheck { name: claim.name.clone(), claimed_ms: claim.claimed_ms, check };
+        let outcome = node.organizations().submit_validated(None, None, id, edit).await?;
         tracing::info!(organization = %id, host = claim.name.as_str(), ?check, "a seller's host name changed its state");
         await_outcome(node.replica(), &outcome).await;
         if updated.is_verified && !claim.is_verified {
@@ -124,7 +124,7 @@ pub(super) async fn report_change(
     notice: HostNotice,
     cause: u64,
 ) {
-    let about = ExtendedSubject::HostName(id, host.to_owned(), notice);
+    let about = DirectSubject::HostName(id, host.to_owned(), notice);
     notify_owners(node, id, about, &format!("{host} {} {cause}", notice.name())).await;
 }
 
@@ -143,7 +143,7 @@ pub async fn report_failing_renewal(node: &dyn NodeServices, host: &str, expires
 /// # Errors
 /// If port 0 disables the lookups. See also [`DnsResolver::new`].
 pub fn resolver(node: &dyn NodeServices) -> Result<DnsResolver, LookupError> {
-    let server = node.replica().context().extended_settings().dns_resolver;
+    let server = node.replica().context().settings().node.dns_resolver;
     if server.is_some_and(|server| server.port() == 0) {
         return Err(LookupError("lookups are disabled, because node.dns_resolver has port 0".to_owned()));
     }

@@ -4,7 +4,7 @@ use marquee_compile_once::compile_once;
 use marquee_config::DomainName;
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_state::messages::HostNotice;
-use marquee_state::organizations::{Capability, ExtendedEdit, HostClaim, HostNames, Permission};
+use marquee_state::organizations::{Capability, Edit, HostClaim, HostNames, Permission};
 
 use super::host_checks::{DnsRecord, TXT_PREFIX, check_dns, cluster_hosts, report_change};
 use super::host_names::{shares_cookies, url_of_seller};
@@ -77,8 +77,8 @@ pub async fn claim(
     }
     confirm(context, key).await?;
     let detail = format!("claimed host={name}");
-    let edit = ExtendedEdit::HostName(Some(name));
-    context.organizations().apply_extended(key, context.account()?, id, edit, detail).await?;
+    let edit = Edit::HostName(Some(name));
+    context.organizations().apply_validated(key, context.account()?, id, edit, detail).await?;
     Ok(())
 }
 
@@ -115,7 +115,7 @@ pub async fn remove(
     let detail = format!("removed host={}", claim.name);
     context
         .organizations()
-        .apply_extended(key, context.account()?, id, ExtendedEdit::HostName(None), detail)
+        .apply_validated(key, context.account()?, id, Edit::HostName(None), detail)
         .await?;
     if claim.is_verified {
         report_change(context.node(), id, &claim.name, HostNotice::Removed, claim.claimed_ms).await;

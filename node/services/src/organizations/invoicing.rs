@@ -6,7 +6,7 @@ use marquee_ledger::iban::Iban;
 use marquee_ledger::pricing::Percent;
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_state::catalog::validation::FieldFaults;
-use marquee_state::organizations::{ExtendedEdit, Permission};
+use marquee_state::organizations::{Edit, Permission};
 use marquee_state::sanitize::{normalize_text, parse_percent};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -131,7 +131,7 @@ pub async fn save_settings(
     let detail = if changes_bank { format!("invoicing iban={iban}") } else { "invoicing".to_owned() };
     context
         .organizations()
-        .apply_extended(key, context.account()?, id, ExtendedEdit::Invoicing(settings), detail)
+        .apply_validated(key, context.account()?, id, Edit::Invoicing(settings), detail)
         .await?;
     if changes_bank {
         let cause = context.replica().now_ms().to_be_bytes();

@@ -9,7 +9,6 @@ pub mod applications;
 mod audit_detail;
 pub mod credentials;
 mod decisions;
-pub(crate) mod extended_edits;
 pub mod host_checks;
 pub mod host_claims;
 pub mod host_names;
@@ -26,6 +25,7 @@ pub mod storefronts;
 pub mod suspension;
 pub mod team;
 pub mod use_cases;
+pub(crate) mod validated_edits;
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -41,8 +41,8 @@ use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::catalog::validation::{FieldFault, FieldFaults};
 use marquee_state::organizations::command::MEMBER_VENUES_MAX;
 use marquee_state::organizations::{
-    Command, Edit, Membership, Organization, OrganizationStatus, Organizations, Outcome, Permission,
-    PlatformFee, ProfileField, Refusal,
+    Command, Edit, Membership, Organization, OrganizationStatus, Outcome, Permission, PlatformFee,
+    ProfileField, Refusal,
 };
 use marquee_state::sanitize::normalize_text;
 
@@ -105,7 +105,7 @@ pub(crate) async fn submit(
 ) -> Result<Result<Outcome, Refusal>, Failure> {
     // An account's deletion can change several organizations, and is not an action within one of them.
     let detail = (!matches!(command, Command::ForgetAccount(_))).then(|| audit_detail::describe(&command));
-    let result = Box::pin(replica.submit::<Organizations>(key, command)).await?;
+    let result = Box::pin(replica.submit(key, command)).await?;
     if let Ok(outcome) = &result {
         if let Some(detail) = detail {
             audit_notes::note_change(outcome.versions.first().map(|(id, _version)| *id), detail);
@@ -305,6 +305,26 @@ impl<'a> OrganizationService<'a> {
             | Edit::Status(_)
             | Edit::Fee(_)
             | Edit::PayoutAccount(_) => {}
+            // Their use cases validate these.
+            Edit::WithCreator { .. }
+            | Edit::Controls(_)
+            | Edit::Invoicing(_)
+            | Edit::AccountMapping(_)
+            | Edit::Terms { .. }
+            | Edit::Slug(_)
+            | Edit::Takedown(..)
+            | Edit::RevokeAccess(..)
+            | Edit::ConfirmPayoutAccount
+            | Edit::StartPayoutReplacement(..)
+            | Edit::FinishPayoutReplacement(_)
+            | Edit::PayoutVenue(_)
+            | Edit::ImportOperatorAccount(_)
+            | Edit::AllowOverlap(..)
+            | Edit::TillConsent(..)
+            | Edit::EndSignIns(_)
+            | Edit::HostName(_)
+            | Edit::HostCheck { .. }
+            | Edit::PaymentBlock(_) => {}
         }
         faults.finish().map_err(Error::Invalid)
     }

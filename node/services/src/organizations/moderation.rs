@@ -1,12 +1,10 @@
 //! The operator's measures for one organization: takedowns, freezes, its quota and its use of the operator's account.
 
-use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, OrganizationId};
 use marquee_state::accounts::Role;
-use marquee_state::organizations::{ExtendedEdit, OperatorControls, Resource};
+use marquee_state::organizations::{Edit, OperatorControls, Resource};
 
-use super::Error;
 use crate::{Problem, RequestContext, kinds};
 
 /// Hides an event and stops its sales and announcements, or restores it. Its tickets stay valid.
@@ -25,7 +23,7 @@ pub async fn set_takedown(
     submit(
         context,
         id,
-        ExtendedEdit::Takedown(event, is_taken_down),
+        Edit::Takedown(event, is_taken_down),
         format!("event={event} taken_down={is_taken_down}"),
     )
     .await
@@ -50,33 +48,32 @@ pub async fn set_controls(
         controls.catalog_bytes_max.map_or_else(|| "default".to_owned(), |bytes| bytes.to_string()),
         controls.imported_emails_max.map_or_else(|| "default".to_owned(), |max| max.to_string())
     );
-    submit(context, id, ExtendedEdit::Controls(controls), detail).await
+    submit(context, id, Edit::Controls(controls), detail).await
 }
 
-/// Lets an operator's own new organization sell on the operator's account, from feature level 13 on.
+/// Lets an operator's own new organization sell on the operator's account.
 pub(super) async fn exempt_if_operator(context: &RequestContext, id: OrganizationId) -> Result<(), Problem> {
-    let is_required = context.replica().context().extended_settings().require_connected_account;
+    let is_required = context.replica().context().settings().cluster.organizations.require_connected_account;
     if !is_required || !context.account()?.roles.contains(Role::Operator) {
         return Ok(());
     }
     let mut controls = context.replica().catalog_cache().read().organizations().extension(id).controls;
     controls.may_use_operator_account = true;
-    let (edit, detail) = (ExtendedEdit::Controls(controls), "may_use_operator_account=true".to_owned());
-    match context.organizations().apply_extended(None, context.account()?, id, edit, detail).await {
-        Err(Error::Replica(Failure::TooNew { .. })) => {
-            tracing::warn!(organization = %id, "cannot exempt a new organization from require_connected_account below feature level 13; exempt it after the upgrade");
-            Ok(())
-        }
-        result => result.map(drop).map_err(Problem::from),
-    }
+    let (edit, detail) = (Edit::Controls(controls), "may_use_operator_account=true".to_owned());
+    context
+        .organizations()
+        .apply_validated(None, context.account()?, id, edit, detail)
+        .await
+        .map(drop)
+        .map_err(Problem::from)
 }
 
 async fn submit(
     context: &RequestContext,
     id: OrganizationId,
-    edit: ExtendedEdit,
+    edit: Edit,
     detail: String,
 ) -> Result<(), Problem> {
-    context.organizations().apply_extended(None, context.account()?, id, edit, detail).await?;
+    context.organizations().apply_validated(None, context.account()?, id, edit, detail).await?;
     Ok(())
 }

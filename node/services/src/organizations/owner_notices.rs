@@ -4,16 +4,15 @@
 //! account, and the last byte of its id holds the kind. A box office's notice names its venue in the partition of the
 //! message's performance.
 //!
-//! That list of kinds is closed. A new notice is an [`ExtendedSubject`], and is sent with `notify_owners`.
+//! That list of kinds is closed. A new notice is a [`DirectSubject`], and is sent with `notify_owners`.
 
 use futures_util::future::join_all;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId, PerformanceId};
-use marquee_state::levels;
 use marquee_state::messages::{
-    ExtendedCommand, ExtendedDraft, ExtendedSubject, MessageDraft, MessageId, MessageSubject,
-    NewNotification, NotificationContent,
+    Command, DirectEmail, DirectSubject, MessageDraft, MessageId, MessageSubject, NewNotification,
+    NotificationContent,
 };
 use marquee_state::organizations::{OrganizationStatus, Permission};
 
@@ -104,7 +103,7 @@ impl OwnerNotice {
     #[compile_once]
     pub(crate) async fn send(self, node: &dyn NodeServices, organization: OrganizationId, cause: &[u8]) {
         let replica = node.replica();
-        if !node.settings().cluster.mail.is_enabled() || replica.feature_level() < levels::EXTENSIONS {
+        if !node.settings().cluster.mail.is_enabled() {
             return;
         }
         let mut sends = Vec::new();
@@ -141,7 +140,7 @@ impl OwnerNotice {
 pub(crate) async fn notify_owners(
     node: &dyn NodeServices,
     organization: OrganizationId,
-    about: ExtendedSubject,
+    about: DirectSubject,
     cause: &str,
 ) {
     if !node.settings().cluster.mail.is_enabled() {
@@ -153,8 +152,8 @@ pub(crate) async fn notify_owners(
         let cause = format!("owner notice {organization} {cause}");
         let attempt = move |replica: Replica| async move {
             let Some((to, language)) = account_contact(&replica, owner).await? else { return Ok(()) };
-            let draft = ExtendedDraft::new(to, &language, about, &[cause.as_bytes()]);
-            replica.submit_extended(None, ExtendedCommand::Queue(Box::new(draft))).await.map(drop)
+            let draft = DirectEmail::new(to, &language, about, &[cause.as_bytes()]);
+            replica.submit(None, Command::Queue(Box::new(draft))).await.map(drop)
         };
         sends.push(queue_notice(node.replica().clone(), owner, "owner notice", attempt));
     }

@@ -11,14 +11,13 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::directory::DIRECTORY_GROUP;
-use marquee_state::levels;
-use marquee_state::organizations::{ExtendedEdit, Organization, PaymentBlock, PlatformFee};
+use marquee_state::organizations::{Edit, Organization, PaymentBlock, PlatformFee};
 use tokio::time::{Instant, sleep};
 
 use super::owner_notices::{OwnerNotice, notify_payment_problem};
 use super::payment_blocks::{blocked_sellers, top_prices};
 use super::{fee_for, record_or_implicit};
-use crate::cluster::{ExtendedCondition, ExtendedConditionKind};
+use crate::cluster::{Condition, ConditionKind};
 use crate::selling::payouts::ready_account;
 use crate::{NodeServices, Problem};
 
@@ -136,7 +135,7 @@ impl Schedule {
 
 /// Reports the accounts that keep rejecting charges without being blocked.
 fn report_rejections(node: &dyn NodeServices) {
-    let (replica, kind) = (node.replica(), ExtendedConditionKind::PaymentsRejected);
+    let (replica, kind) = (node.replica(), ConditionKind::PaymentsRejected);
     let signals = &replica.context().merchants;
     for block in replica.catalog_cache().read().organizations().payment_blocks() {
         // One seller's block of a currency does not explain the other rejections on the operator's account.
@@ -145,18 +144,18 @@ fn report_rejections(node: &dyn NodeServices) {
         }
     }
     let conditions = signals.rejecting_accounts().into_iter().map(|(account, count)| {
-        ExtendedCondition::new(kind, replica.clock_ms()).with_subject(&account).with_amount(count)
+        Condition::new(kind, replica.clock_ms()).with_subject(&account).with_amount(count)
     });
     node.health().report(kind, conditions.collect());
 }
 
 fn report_card_testing(node: &dyn NodeServices) {
     let replica = node.replica();
-    let kind = ExtendedConditionKind::CardTesting;
+    let kind = ConditionKind::CardTesting;
     let venues = replica.context().merchants.card_testing.suspected_venues(replica.clock_ms());
     let conditions = venues.into_iter().filter_map(|number| {
         let venue = replica.catalog_cache().read().venue_by_number(number)?.id;
-        Some(ExtendedCondition::new(kind, replica.clock_ms()).with_subject(&venue.to_string()))
+        Some(Condition::new(kind, replica.clock_ms()).with_subject(&venue.to_string()))
     });
     node.health().report(kind, conditions.collect());
 }
@@ -180,11 +179,7 @@ async fn check_seller(
     let found = outbox.probe_merchant(gateway, account, &prices, has_fee, is_suspect).await?;
     if found.clone().map(|block| block.continuing(stored.as_ref(), now_ms)) == stored {
         // The check confirms no payment, so it misses an account that rejects only the confirmation.
-        if is_suspect
-            && stored.is_none()
-            && node.replica().context().merchants.keeps_failing(account, id)
-            && node.replica().group().level() >= levels::CLUSTER_CONTROL
-        {
+        if is_suspect && stored.is_none() && node.replica().context().merchants.keeps_failing(account, id) {
             notify_payment_problem(node, OwnerNotice::PaymentsRejected, id, now_ms / NOTICE_PERIOD_MS).await;
         }
         return Ok(());
@@ -195,9 +190,9 @@ async fn check_seller(
             return Ok(());
         }
     }
-    let edit = ExtendedEdit::PaymentBlock(found.clone());
+    let edit = Edit::PaymentBlock(found.clone());
     // The owners are notified even if the response is lost, provided that the block has arrived.
-    let result = node.organizations().submit_extended(None, None, id, edit).await;
+    let result = node.organizations().submit_validated(None, None, id, edit).await;
     if stored.is_none() {
         let has_block =
             |catalog: &CatalogIndex| catalog.organizations().extension(id).payment_block.is_some();

@@ -7,11 +7,8 @@ use marquee_ledger::{OrganizationId, RequestKey, VenueId};
 use marquee_payments::{AccountOptions, GatewayError};
 use marquee_search::places::Country;
 use marquee_state::accounts::Role;
-use marquee_state::levels;
-use marquee_state::messages::ExtendedSubject;
-use marquee_state::organizations::{
-    Capability, Edit, ExtendedEdit, Organization, PayoutAccount, PayoutOrigin, Permission,
-};
+use marquee_state::messages::DirectSubject;
+use marquee_state::organizations::{Capability, Edit, Organization, PayoutAccount, PayoutOrigin, Permission};
 
 use super::audit_detail::describe_edit;
 use super::owner_notices::{OwnerNotice, notify_owners};
@@ -69,9 +66,9 @@ pub async fn check_payouts(context: &RequestContext, id: OrganizationId) -> Resu
     if let Some((next, _owner)) = payout_origin(context.node(), id).replacement
         && matches!(context.outbox().is_account_ready(&next.gateway, &next.account).await, Ok(true))
     {
-        let edit = ExtendedEdit::FinishPayoutReplacement(next.account.clone());
+        let edit = Edit::FinishPayoutReplacement(next.account.clone());
         let detail = format!("payout_account={} ready=true", next.account);
-        context.organizations().apply_extended(None, context.account()?, id, edit, detail).await?;
+        context.organizations().apply_validated(None, context.account()?, id, edit, detail).await?;
         announce_account(context.node(), id, &next).await;
         return Ok(PayoutStatus::Ready);
     }
@@ -123,8 +120,8 @@ pub async fn start_onboarding(
             .await?;
     let edit = Edit::PayoutAccount(Some(payout.clone()));
     let detail = describe_edit(&edit);
-    let edit = ExtendedEdit::WithCreator { edit: Box::new(edit), creator: by.account };
-    let record = service.changed_record(&service.apply_extended(None, by, id, edit, detail).await?)?;
+    let edit = Edit::WithCreator { edit: Box::new(edit), creator: by.account };
+    let record = service.changed_record(&service.apply_validated(None, by, id, edit, detail).await?)?;
     if record.payout_account.as_ref().is_none_or(|stored| stored.account != payout.account) {
         return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
             .detail("another member has just started onboarding; try again to resume it"));
@@ -157,8 +154,8 @@ pub async fn start_replacement(
         .and_then(|(payout, owner)| (owner == by.account).then_some(payout));
     let (payout, url) = open_gateway_form(context, &record, pending.as_ref(), return_url, country).await?;
     let detail = format!("replacement payout_account={}", payout.account);
-    let edit = ExtendedEdit::StartPayoutReplacement(payout, by.account);
-    let changed = service.changed_record(&service.apply_extended(None, by, id, edit, detail).await?)?;
+    let edit = Edit::StartPayoutReplacement(payout, by.account);
+    let changed = service.changed_record(&service.apply_validated(None, by, id, edit, detail).await?)?;
     OwnerNotice::PayoutChanged.send(context.node(), id, &changed.version.to_be_bytes()).await;
     Ok(url)
 }
@@ -178,7 +175,7 @@ pub async fn confirm_account(
     confirm(context, key).await?;
     context
         .organizations()
-        .apply_extended(key, context.account()?, id, ExtendedEdit::ConfirmPayoutAccount, detail)
+        .apply_validated(key, context.account()?, id, Edit::ConfirmPayoutAccount, detail)
         .await?;
     Ok(())
 }
@@ -221,13 +218,13 @@ pub async fn request_import(
         if Books::of_seller(context.replica(), id).venues.iter().all(|listed| listed.id != venue) {
             return Err(Problem::not_found("venue"));
         }
-        let (edit, detail) = (ExtendedEdit::PayoutVenue(venue), format!("payout_venue={venue}"));
-        context.organizations().apply_extended(key, context.account()?, id, edit, detail).await?;
+        let (edit, detail) = (Edit::PayoutVenue(venue), format!("payout_venue={venue}"));
+        context.organizations().apply_validated(key, context.account()?, id, edit, detail).await?;
     }
     if let Some(is_on) = operator_account {
         let (edit, detail) =
-            (ExtendedEdit::ImportOperatorAccount(is_on), format!("imports_operator_account={is_on}"));
-        context.organizations().apply_extended(None, context.account()?, id, edit, detail).await?;
+            (Edit::ImportOperatorAccount(is_on), format!("imports_operator_account={is_on}"));
+        context.organizations().apply_validated(None, context.account()?, id, edit, detail).await?;
     }
     Ok(context.outbox().request_payout_import(id).await?)
 }
@@ -323,12 +320,7 @@ pub async fn activate_account(
 
 /// Notifies the owners of a ready account, and registers the domains for its payment wallets.
 async fn announce_account(node: &dyn NodeServices, organization: OrganizationId, payout: &PayoutAccount) {
-    if node.replica().feature_level() >= levels::SETUP_NOTICES {
-        notify_owners(node, organization, ExtendedSubject::PayoutConnected(organization), &payout.account)
-            .await;
-    } else {
-        OwnerNotice::PayoutChanged.send(node, organization, payout.account.as_bytes()).await;
-    }
+    notify_owners(node, organization, DirectSubject::PayoutConnected(organization), &payout.account).await;
     tracing::info!(%organization, account = %payout.account, "payout account is ready");
     let mut calls = Vec::new();
     for domain in wallet_domains(node) {

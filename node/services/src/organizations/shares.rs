@@ -11,7 +11,7 @@ use marquee_state::catalog::command::{Action, PerformanceOffer};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{
-    ExtendedEdit, Permission, Resource, ShareTerms, TillConsent, VenueShare, share_terms,
+    Edit, Permission, Resource, ShareTerms, TillConsent, VenueShare, share_terms,
 };
 
 use super::use_cases::load;
@@ -56,8 +56,8 @@ pub async fn allow_overlap(
         return Err(Problem::not_found("share"));
     }
     let detail = format!("venue={} guest={} allows_overlap={allows}", share.venue, share.guest);
-    let edit = ExtendedEdit::AllowOverlap(share, allows);
-    context.organizations().apply_extended(None, context.account()?, id, edit, detail).await?;
+    let edit = Edit::AllowOverlap(share, allows);
+    context.organizations().apply_validated(None, context.account()?, id, edit, detail).await?;
     Ok(())
 }
 
@@ -77,8 +77,8 @@ pub async fn set_till_consent(
         return Err(Problem::not_found("share"));
     }
     let detail = format!("venue={venue} till_refunds={} till_comps={}", consent.refunds, consent.comps);
-    let edit = ExtendedEdit::TillConsent(venue, consent);
-    context.organizations().apply_extended(None, context.account()?, id, edit, detail).await?;
+    let edit = Edit::TillConsent(venue, consent);
+    context.organizations().apply_validated(None, context.account()?, id, edit, detail).await?;
     Ok(())
 }
 

@@ -4,9 +4,7 @@ use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_state::accounts::Role;
-use marquee_state::organizations::{
-    Capability, ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, Permission, SLUGS_MAX,
-};
+use marquee_state::organizations::{Capability, Command, Edit, Permission, Refusal, SLUGS_MAX};
 use marquee_state::slugs::{SLUG_CHARS, is_well_formed};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -80,24 +78,23 @@ pub async fn set_slug(
         let detail = format!("must have {least} to {most} characters: a-z, 0-9 and hyphens between words");
         return Err(Problem::invalid("/slug", &detail));
     }
-    let command = ExtendedCommand::Change {
+    let command = Command::Change {
         organization: id,
         implicit_name: (record.version == 0).then(|| record.profile.name.clone()),
         by: (!caller.roles.contains(Role::Operator)).then_some(caller.account),
-        edit: Box::new(ExtendedEdit::Slug(slug.to_owned())),
+        edit: Box::new(Edit::Slug(slug.to_owned())),
     };
     let conflict =
         |detail: &str| Problem::new(kinds::ORGANIZATION_CONFLICT).with_field_error("/slug", detail);
-    let outcome = match replica.submit_extended(key, command).await? {
-        Ok(ExtendedOutcome::Base(outcome)) => outcome,
-        Err(ExtendedRefusal::Base(refusal)) => return Err(Error::Refused(refusal).into()),
-        Err(ExtendedRefusal::SlugTaken) => return Err(conflict("is reserved for another storefront")),
-        Err(ExtendedRefusal::TooManySlugs) => {
+    let outcome = match replica.submit(key, command).await? {
+        Ok(outcome) => outcome,
+        Err(Refusal::SlugTaken) => return Err(conflict("is reserved for another storefront")),
+        Err(Refusal::TooManySlugs) => {
             return Err(conflict(&format!(
                 "must be a former slug: a storefront can have at most {SLUGS_MAX}"
             )));
         }
-        other => return Err(Problem::unexpected(&other)),
+        Err(refusal) => return Err(Error::Refused(refusal).into()),
     };
     audit_notes::note_change(Some(id), format!("storefront slug={slug}"));
     await_outcome(replica, &outcome).await;

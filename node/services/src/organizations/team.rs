@@ -7,7 +7,7 @@ use marquee_cluster::audit_notes::note_change;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OfficeId, OrganizationId, RequestKey};
 use marquee_state::keys::random_bytes;
-use marquee_state::organizations::{Edit, ExtendedEdit, Membership, Organization, Permission};
+use marquee_state::organizations::{Edit, Membership, Organization, Permission};
 use marquee_state::webhooks::{EndpointId, Secret};
 
 use super::audit_detail::describe_edit;
@@ -44,8 +44,8 @@ pub async fn set_access(
         if let Edit::SetMembership(_member, normalized) = edit {
             access = Some(normalized);
         }
-        let edit = ExtendedEdit::RevokeAccess(member, access);
-        service.changed_record(&service.apply_extended(key, by, id, edit, detail).await?)?
+        let edit = Edit::RevokeAccess(member, access);
+        service.changed_record(&service.apply_validated(key, by, id, edit, detail).await?)?
     } else {
         service.change(key, Some(by), id, edit).await?
     };

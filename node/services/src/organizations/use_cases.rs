@@ -89,12 +89,30 @@ pub async fn change(
             let sends_email = context.settings().cluster.mail.is_enabled();
             return Ok(service.set_status(by, id, *status, sends_email).await?);
         }
+        // Every other edit has its own use case.
         Edit::Invite { .. }
         | Edit::CreateApiKey { .. }
         | Edit::RecordKeyUse(_)
-        | Edit::PayoutAccount(Some(_)) => {
-            return Err(Problem::forbidden("this edit cannot be made directly"));
-        }
+        | Edit::PayoutAccount(Some(_))
+        | Edit::WithCreator { .. }
+        | Edit::Controls(_)
+        | Edit::Invoicing(_)
+        | Edit::AccountMapping(_)
+        | Edit::Terms { .. }
+        | Edit::Slug(_)
+        | Edit::Takedown(..)
+        | Edit::RevokeAccess(..)
+        | Edit::ConfirmPayoutAccount
+        | Edit::StartPayoutReplacement(..)
+        | Edit::FinishPayoutReplacement(_)
+        | Edit::PayoutVenue(_)
+        | Edit::ImportOperatorAccount(_)
+        | Edit::AllowOverlap(..)
+        | Edit::TillConsent(..)
+        | Edit::EndSignIns(_)
+        | Edit::HostName(_)
+        | Edit::HostCheck { .. }
+        | Edit::PaymentBlock(_) => return Err(Problem::forbidden("this edit cannot be made directly")),
     }
     Ok(service.change(key, Some(by), id, edit).await?)
 }

@@ -12,7 +12,6 @@ use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::order::RefundId;
 use marquee_ledger::{Command, OrderId, Request};
 use marquee_payments::{EventId, IntentStatus, RefundStatus};
-use marquee_state::levels;
 
 use super::{Outbox, RetryBackoff};
 
@@ -86,7 +85,7 @@ impl Outbox {
 
     async fn append_call_log(&self, order: OrderId, call: GatewayCall) {
         let mut pause = RetryBackoff::new();
-        while self.0.replica.feature_level() >= levels::GATEWAY_CALL_LOG {
+        loop {
             let command = Command::NoteCall { order, call: call.clone() };
             match self.0.replica.submit_ledger(Request { key: None, command }).await {
                 Ok(answer) => {
@@ -95,8 +94,8 @@ impl Outbox {
                     }
                     return;
                 }
-                // The order's group is at an older feature level, or is broken.
-                Err(failure @ (Failure::TooNew { .. } | Failure::Broken(_))) => {
+                // The order's group is broken.
+                Err(failure @ Failure::Broken(_)) => {
                     return tracing::debug!(%order, %failure, "failed to log a gateway call; dropping the entry");
                 }
                 Err(failure) => tracing::debug!(%order, %failure, "failed to log a gateway call; will retry"),

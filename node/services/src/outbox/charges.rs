@@ -23,7 +23,6 @@ use marquee_payments::{
     ChargeRequest, FailureOutcome, GatewayError, HOSTED_PAGE_METHOD, Intent, IntentId, IntentStatus,
     PaymentGateway, PollSubject, PurchaseDetails,
 };
-use marquee_state::levels;
 use marquee_state::partition::Partition;
 use tokio::time::Instant;
 
@@ -283,9 +282,6 @@ impl Outbox {
         gateway: &dyn PaymentGateway,
         order: OrderId,
     ) -> Option<Arc<dyn PaymentGateway>> {
-        if self.0.replica.feature_level() < levels::GATEWAY_TRACKING {
-            return None;
-        }
         gateway.with_description(&BookingNumber::from(order).to_string())
     }
 
@@ -309,10 +305,8 @@ impl Outbox {
     ) -> Option<Box<PurchaseDetails>> {
         let catalog = self.0.replica.catalog_cache().read();
         let performance = catalog.performance_or_draft(order.performance)?;
-        // During an upgrade, a node of the previous release may have to repeat the charge with the same title.
-        let names_packages = self.0.replica.feature_level() >= levels::WHOLE_PURCHASES;
         let (title, named) = match order.package_name() {
-            Some(name) if names_packages && order.replacement().is_none() => (name.to_owned(), in_package),
+            Some(name) if order.replacement().is_none() => (name.to_owned(), in_package),
             Some(_) | None => (catalog.event_or_draft(performance.event)?.facts.title.clone(), 1),
         };
         Some(Box::new(PurchaseDetails {

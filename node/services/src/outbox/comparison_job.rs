@@ -6,7 +6,7 @@ use std::ops::Range;
 use jiff::tz::TimeZone;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::{Currency, OrganizationId, levels};
+use marquee_ledger::{Currency, OrganizationId};
 use marquee_payments::GatewayError;
 use serde::{Deserialize, Serialize};
 
@@ -187,7 +187,7 @@ impl ComparisonJob {
 /// Returns `None` if there is nothing to compare, or this node cannot start jobs.
 fn job_scope(node: &dyn NodeServices, books: &Books) -> Option<Scope> {
     let scope = node.outbox().comparison_scope(node.selling().gateway_name(), books);
-    let has_jobs = books.replica.feature_level() >= levels::TRANSACTIONS && !node.is_confined_box_office();
+    let has_jobs = !node.is_confined_box_office();
     (has_jobs && !scope.times.is_empty()).then_some(scope)
 }
 

@@ -8,12 +8,11 @@ use std::sync::atomic::Ordering;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::{AccountId, Order, OrderId};
-use marquee_state::levels;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use marquee_state::organizations::{OrganizationId, Permission, is_notified_about};
 
 use super::Outbox;
-use crate::messaging::queueing::{account_contact, is_feature_level_error, queue_messages};
+use crate::messaging::queueing::{account_contact, queue_messages};
 use crate::organizations::recipients;
 
 impl Outbox {
@@ -27,17 +26,14 @@ impl Outbox {
             GatewayRefundState::DisputeWon => 3,
             GatewayRefundState::Refunded | GatewayRefundState::RefundFailed => return true,
         };
-        let is_early = self.0.replica.feature_level() < levels::DISPUTE_NOTIFICATIONS;
-        if is_early || !self.0.writes.load(Ordering::Relaxed) {
+        if !self.0.writes.load(Ordering::Relaxed) {
             return true;
         }
         match self.queue_dispute_email(order, name, act, stage).await {
             Ok(()) => true,
             Err(failure) => {
                 tracing::warn!(%order, %failure, "failed to queue a dispute e-mail to the organizer");
-                // Do not retry if the organizer's group is at an older feature level. The dispute is still
-                // visible in the ledger.
-                is_feature_level_error(&failure)
+                false
             }
         }
     }

@@ -85,7 +85,6 @@ impl Outbox {
         }
         match context.named_record(name).await {
             Ok(record) => Ok(record.version > 0),
-            Err(Failure::TooNew { .. }) => Ok(false),
             Err(failure) => Err(failure),
         }
     }

@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use marquee_cluster::load::WorkClass;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::{FatalError, OrganizationId, levels};
+use marquee_ledger::{FatalError, OrganizationId};
 use marquee_payments::{FailureOutcome, GatewayError};
 use marquee_state::directory::{DIRECTORY_GROUP, NamedRecord};
 use serde::de::DeserializeOwned;
@@ -21,7 +21,7 @@ use tokio::time::Instant;
 
 use super::ComparisonError;
 use crate::NodeServices;
-use crate::cluster::{ExtendedCondition, ExtendedConditionKind};
+use crate::cluster::{Condition, ConditionKind};
 
 const QUEUE_RECORD: &str = "gateway-jobs";
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);
@@ -82,7 +82,7 @@ pub async fn run_gateway_jobs(node: &dyn NodeServices) {
         let directory = context
             .replica(DIRECTORY_GROUP)
             .filter(|_directory| context.has_gateway())
-            .filter(|directory| directory.is_leader() && directory.feature_level() >= levels::TRANSACTIONS);
+            .filter(|directory| directory.is_leader());
         if directory.is_none() {
             schedule.failing.clear();
         }
@@ -144,11 +144,9 @@ impl Schedule {
     }
 
     fn report_failures(&self, node: &dyn NodeServices) {
-        let (kind, now_ms) = (ExtendedConditionKind::PayoutImportFailing, node.replica().clock_ms());
-        let conditions = self
-            .failing
-            .iter()
-            .map(|seller| ExtendedCondition::new(kind, now_ms).with_subject(&seller.to_string()));
+        let (kind, now_ms) = (ConditionKind::PayoutImportFailing, node.replica().clock_ms());
+        let conditions =
+            self.failing.iter().map(|seller| Condition::new(kind, now_ms).with_subject(&seller.to_string()));
         node.health().report(kind, conditions.collect());
     }
 

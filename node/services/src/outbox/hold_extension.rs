@@ -7,7 +7,6 @@ use std::time::Duration;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::{Command, OrderId, Request};
 use marquee_payments::GatewayError;
-use marquee_state::levels;
 
 use super::Outbox;
 
@@ -44,8 +43,7 @@ impl Outbox {
 
     async fn extend_hold_if_needed(&self, order: OrderId) {
         let replica = &self.0.replica;
-        if replica.feature_level() >= levels::PAYMENT_QUEUE
-            && self.hold_expires_soon(order).unwrap_or(false)
+        if self.hold_expires_soon(order).unwrap_or(false)
             && let Err(failure) =
                 replica.submit_ledger(Request { key: None, command: Command::AwaitTurn { order } }).await
         {

@@ -5,7 +5,7 @@ use marquee_cluster::replica::Failure;
 use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::lost_payments::{ExchangeHistory, PaymentRecovery, PurchaseHistory, RecoveryCommand};
 use marquee_ledger::order::RefundId;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, Money, OrderId, Refusal};
+use marquee_ledger::{Command, Money, OrderId, Refusal};
 use marquee_payments::IntentId;
 
 use super::lost_payments::{LostPayment, RecoveryError};
@@ -180,15 +180,8 @@ impl Outbox {
         &self,
         command: RecoveryCommand,
     ) -> Result<Result<(), Refusal>, Failure> {
-        let answer =
-            self.0.replica.submit_extended(None, ExtendedCommand::Recovery(Box::new(command))).await?;
-        Ok(answer.result.map(drop).map_err(|refusal| {
-            if let ExtendedRefusal::Base(base) = refusal {
-                base
-            } else {
-                Refusal::Invalid(refusal.to_string())
-            }
-        }))
+        let answer = self.0.replica.submit(None, Command::Recovery(Box::new(command))).await?;
+        Ok(answer.result.map(drop))
     }
 
     /// Looks up the payment of an exchange's difference. Without one, the ledger accepts only an exchange that was free.

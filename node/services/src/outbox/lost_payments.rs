@@ -22,7 +22,7 @@ use marquee_payments::{
     RefundRequest, RefundStatus,
 };
 use marquee_state::accounts::EmailAddress;
-use marquee_state::messages::{ExtendedCommand, ExtendedDraft, ExtendedSubject};
+use marquee_state::messages::{self, DirectEmail, DirectSubject};
 use marquee_state::partition::Partition;
 
 use super::merchants::{Merchant, is_unknown_to_gateway};
@@ -101,7 +101,7 @@ pub(super) enum RefundRecovery {
     Complete,
     /// The refunds are booked, but one does not name its tickets, and tickets remain valid.
     TicketsUnknown,
-    /// The gateway does not list refunds, or the group is below feature level 9. A retry would not help.
+    /// The gateway does not list refunds. A retry would not help.
     Unsupported,
     /// The refunds are not booked, because the ledger rejected an exchange that preceded them.
     ExchangeRejected(Refusal),
@@ -175,7 +175,7 @@ impl Outbox {
     /// Returns `false` if e-mail is off, or if the payment is not fully refunded or names no buyer who gets e-mails.
     ///
     /// # Errors
-    /// If the gateway or a group does not respond, or below feature level 20.
+    /// If the gateway or a group does not respond.
     pub async fn announce_direct_refund(
         &self,
         gateway: &str,
@@ -192,10 +192,10 @@ impl Outbox {
         if lost.holds_money() || buyer.language.is_empty() || !self.providers().sends_email {
             return Ok(false);
         }
-        let about = ExtendedSubject::LostPaymentRefunded(lost.order, *performance, lost.paid);
+        let about = DirectSubject::LostPaymentRefunded(lost.order, *performance, lost.paid);
         let draft =
-            ExtendedDraft::new(to, &buyer.language, about, &[b"lost payment", &lost.order.0.to_be_bytes()]);
-        Ok(self.0.replica.submit_extended(None, ExtendedCommand::Queue(Box::new(draft))).await?.is_ok())
+            DirectEmail::new(to, &buyer.language, about, &[b"lost payment", &lost.order.0.to_be_bytes()]);
+        Ok(self.0.replica.submit(None, messages::Command::Queue(Box::new(draft))).await?.is_ok())
     }
 
     /// Tries a lost refund's exchange again. Without `rebooks`, a rejection no longer stops the refund from being booked.
@@ -304,10 +304,6 @@ impl Outbox {
             Ok(recovery) => recovery,
             Err(RecoveryError::Gateway(error)) if is_unknown_to_gateway(&error) => {
                 tracing::warn!(order = %id, %error, "the gateway does not list the payment's refunds; lost refunds are not booked");
-                RefundRecovery::Unsupported
-            }
-            Err(RecoveryError::Ledger(Failure::TooNew { .. })) => {
-                tracing::warn!(order = %id, "the feature level is too low to book lost refunds; review them at the gateway");
                 RefundRecovery::Unsupported
             }
             Err(error) => {
@@ -441,12 +437,7 @@ impl Outbox {
             return Ok(false);
         };
         let (replica, venue) = (&self.0.replica, Partition::Venue(order.partition()));
-        match replica.context().query_extended(replica.id(), venue, IsDiscardedOrderQuery::from(order)).await
-        {
-            // An older leader cannot have stored a change.
-            Err(Failure::TooNew { .. }) => Ok(false),
-            result => Ok(result?),
-        }
+        Ok(replica.context().query_owner(replica.id(), venue, IsDiscardedOrderQuery::from(order)).await?)
     }
 
     async fn is_booked(&self, id: OrderId) -> Result<bool, Failure> {

@@ -16,7 +16,6 @@ use marquee_config::{GatewayKind, Payments};
 use marquee_ledger::OrderId;
 use marquee_payments::{EventKind, GatewayError, GatewayEvent};
 use marquee_state::directory::DIRECTORY_GROUP;
-use marquee_state::levels;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -26,7 +25,7 @@ use super::gateway_jobs::{CALL_INTERVAL, Checkpoint};
 use super::merchants::Merchant;
 use super::reconciliation::is_event_recorded;
 use crate::NodeServices;
-use crate::cluster::{ExtendedCondition, ExtendedConditionKind};
+use crate::cluster::{Condition, ConditionKind};
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 /// Further accounts wait for the next round, and the most overdue go first.
@@ -136,9 +135,7 @@ pub async fn run_event_polling(node: &dyn NodeServices) {
     let mut accounts = Accounts::new();
     let mut former = FormerAccounts::default();
     loop {
-        let is_responsible = context.replica(DIRECTORY_GROUP).is_some_and(|directory| {
-            directory.is_leader() && directory.feature_level() >= levels::GATEWAY_TRACKING
-        });
+        let is_responsible = context.replica(DIRECTORY_GROUP).is_some_and(|directory| directory.is_leader());
         if !is_responsible || !context.has_gateway() || !is_configured(&node.settings().cluster.payments) {
             accounts.clear();
         } else if !context.load.is_shedding(WorkClass::Background) && !context.rush.is_rush(Instant::now()) {
@@ -188,16 +185,16 @@ fn report(node: &dyn NodeServices, accounts: &Accounts) {
     let mut unread = Vec::new();
     for (account, state) in accounts {
         let subject = account.as_deref().unwrap_or("operator");
-        let condition = |kind| ExtendedCondition::new(kind, now_ms).with_subject(subject);
+        let condition = |kind| Condition::new(kind, now_ms).with_subject(subject);
         if state.has_missed_webhooks(now_ms) {
-            missed.push(condition(ExtendedConditionKind::WebhooksMissed));
+            missed.push(condition(ConditionKind::WebhooksMissed));
         }
         if state.is_unread() {
-            unread.push(condition(ExtendedConditionKind::GatewayEventsUnread));
+            unread.push(condition(ConditionKind::GatewayEventsUnread));
         }
     }
-    node.health().report(ExtendedConditionKind::WebhooksMissed, missed);
-    node.health().report(ExtendedConditionKind::GatewayEventsUnread, unread);
+    node.health().report(ConditionKind::WebhooksMissed, missed);
+    node.health().report(ConditionKind::GatewayEventsUnread, unread);
 }
 
 impl Outbox {

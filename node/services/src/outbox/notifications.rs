@@ -232,20 +232,11 @@ impl Outbox {
             tracing::error!(%error, "failed to read the purchases for notifications; will retry");
             return self.0.notices_left.store(true, Ordering::Release);
         }
-        // A group rejects a batch as a whole, so messages that may have to wait for its upgrade go separately.
-        let (newer, older): (Vec<MessageDraft>, Vec<MessageDraft>) = drafted
-            .iter()
-            .filter_map(|(_noticed, draft)| draft.clone())
-            .partition(|draft| draft.about.waits_for_upgrade());
-        let mut older_fanout = MessageFanout::with_unresponsive_shards(silence);
-        older_fanout.enqueue(&self.0.replica, older).await;
-        let mut newer_fanout = MessageFanout::with_unresponsive_shards(silence);
-        newer_fanout.enqueue(&self.0.replica, newer).await;
-        let is_queued = |draft: &MessageDraft| {
-            let fanout = if draft.about.waits_for_upgrade() { &newer_fanout } else { &older_fanout };
-            fanout.is_queued(draft)
-        };
-        let is_told = |draft: &Option<MessageDraft>| draft.as_ref().is_none_or(is_queued);
+        let drafts = drafted.iter().filter_map(|(_noticed, draft)| draft.clone()).collect();
+        let mut fanout = MessageFanout::with_unresponsive_shards(silence);
+        fanout.enqueue(&self.0.replica, drafts).await;
+        let is_told =
+            |draft: &Option<MessageDraft>| draft.as_ref().is_none_or(|draft| fanout.is_queued(draft));
         let told =
             drafted.iter().filter(|(_noticed, draft)| is_told(draft)).map(|(noticed, _draft)| *noticed);
         let told: Vec<&NotificationTask> = told.collect();

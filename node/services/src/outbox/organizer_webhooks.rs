@@ -15,12 +15,9 @@ use marquee_ledger::change::{OrderNotice, SellerEvent};
 use marquee_ledger::order::{PaymentStatus, RefundId};
 use marquee_ledger::{AccountId, EventId, Money, Order, OrderId, PerformanceId};
 use marquee_state::catalog::CatalogCache;
-use marquee_state::levels;
 use marquee_state::partition::Partition;
 use marquee_state::webhooks::command::DELIVERY_BATCH_MAX;
-use marquee_state::webhooks::{
-    Command, DeliveryId, ExtendedEventType, WebhookEvent, WebhookEventType, WebhookEventTypes,
-};
+use marquee_state::webhooks::{Command, DeliveryId, WebhookEvent, WebhookEventType, WebhookEventTypes};
 
 use super::Outbox;
 use super::notifications::{NotificationContent, NotificationTask};
@@ -109,7 +106,7 @@ impl Outbox {
         mut events: Vec<EventWithId>,
     ) -> Result<(), Failure> {
         let wanted = self.subscribed_event_types(account).await?;
-        events.retain(|(id, event)| wanted.contains(ExtendedEventType::of(*id, event)));
+        events.retain(|(id, event)| wanted.has(WebhookEventType::of(*id, event)));
         for batch in events.chunks(DELIVERY_BATCH_MAX) {
             let command = Command::Tell { account, told: batch.to_vec() };
             if let Err(refusal) = self.0.replica.submit_webhooks(command).await? {
@@ -130,14 +127,7 @@ impl Outbox {
                 return SubscribedEventsQuery(account).read(&home, &state);
             }
         }
-        match replica.context().query(group, SubscribedEventsQuery(account)).await {
-            // Older nodes do not support this query, and their groups have no endpoints.
-            Err(failure) => match replica.fetch_group_status(group).await {
-                Ok(status) if status.level < levels::WEBHOOKS => Ok(WebhookEventTypes::default()),
-                _ => Err(failure),
-            },
-            answered => answered,
-        }
+        replica.context().query(group, SubscribedEventsQuery(account)).await
     }
 }
 
@@ -178,10 +168,10 @@ fn find_seller(webhook: &mut WebhookEvent, cache: &CatalogCache) -> SellerLookup
 /// `position` counts the order's payment events.
 fn event_from_payment(order: &Order, position: u32, payment: PaymentEvent) -> Option<EventWithId> {
     let kind = match payment.kind {
-        PaymentEventKind::Requested => ExtendedEventType::PaymentRequested,
-        PaymentEventKind::Recorded(_value_date) => ExtendedEventType::PaymentRecorded,
-        PaymentEventKind::Ended => ExtendedEventType::BookingExpired,
-        PaymentEventKind::Reversed => ExtendedEventType::PaymentReversed,
+        PaymentEventKind::Requested => WebhookEventType::PaymentRequested,
+        PaymentEventKind::Recorded(_value_date) => WebhookEventType::PaymentRecorded,
+        PaymentEventKind::Ended => WebhookEventType::BookingExpired,
+        PaymentEventKind::Reversed => WebhookEventType::PaymentReversed,
     };
     let id = DeliveryId::from_cause(&[
         &order.id.0.to_be_bytes(),

@@ -57,8 +57,7 @@ impl Outbox {
         // Every group returned its first page, so the overall first page is among the results.
         orders.sort_by_key(|order| order.id);
         let next = orders.get(PAGE_SIZE - 1).map(|last| EventId::new(last.id.to_string()));
-        let next =
-            next.or_else(|| self.0.replica.can_query_debts().then(|| legacy_faults::cursor(OrderId(0))));
+        let next = next.or_else(|| Some(legacy_faults::cursor(OrderId(0))));
         orders.truncate(PAGE_SIZE);
         orders.retain(|order| order.choice.gateway == gateway);
         let count = orders.len();

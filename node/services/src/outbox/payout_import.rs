@@ -14,7 +14,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::commerce::{
     Initiator, StatementCommand, StatementItem, StatementItemKind, StatementRefusal,
 };
-use marquee_ledger::{Currency, ExtendedCommand, ExtendedRefusal, Money, OrganizationId, VenueId};
+use marquee_ledger::{Command, Currency, Money, OrganizationId, Refusal, VenueId};
 use marquee_payments::{BalanceKind, BalanceTransaction, GatewayError, PaymentGateway};
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
@@ -288,10 +288,9 @@ async fn has_entry(books: &Books, reference: &str) -> Result<bool, Failure> {
     for venue in &books.venues {
         let (replica, number) = (&books.replica, venue.id.partition());
         let query = HasStatementQuery::new(number, books.seller, reference.to_owned());
-        let answer = replica.context().query_extended(replica.id(), Partition::Venue(number), query);
+        let answer = replica.context().query_owner(replica.id(), Partition::Venue(number), query);
         match tokio::time::timeout(QUERY_TIMEOUT, answer).await.map_err(|_elapsed| Failure::Overloaded)? {
-            // A leader of an older version has no entries.
-            Ok(false) | Err(Failure::TooNew { .. }) => {}
+            Ok(false) => {}
             result => return result,
         }
     }
@@ -318,9 +317,9 @@ async fn record(books: &Books, venue: &VenueBooks, entry: Entry) -> Result<(), C
         value_at_ms,
         items,
     );
-    match books.replica.submit_extended(None, ExtendedCommand::Statement(Box::new(command))).await?.result {
+    match books.replica.submit(None, Command::Statement(Box::new(command))).await?.result {
         // An entry that staff recorded or reversed stands.
-        Ok(_) | Err(ExtendedRefusal::Statement(StatementRefusal::ReferenceInUse)) => Ok(()),
+        Ok(_) | Err(Refusal::Statement(StatementRefusal::ReferenceInUse)) => Ok(()),
         Err(refusal) => Err(invalid_balance(format!("the ledger rejected {reference}: {refusal}")).into()),
     }
 }

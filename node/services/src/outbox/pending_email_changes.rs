@@ -12,7 +12,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::customers::{AccountEmailChange, MAX_LISTED_RECORDS};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, OrderId, Request, levels};
+use marquee_ledger::{AccountId, Command, OrderId, Request};
 use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::directory::PENDING_EMAIL_CHANGES_RECORD;
 use marquee_state::messages;
@@ -53,14 +53,14 @@ struct Progress {
 }
 
 /// Stores that the account's records must follow once it has confirmed another e-mail address. Call it before the change
-/// to `new_email`, so that a crash between the two loses nothing. Does nothing below feature level 22.
+/// to `new_email`, so that a crash between the two loses nothing.
 #[compile_once]
 pub(crate) async fn store_email_change(
     replica: &Replica,
     account: &Account,
     new_email: &EmailAddress,
 ) -> Result<(), Failure> {
-    if account.email.folded() == new_email.folded() || replica.feature_level() < levels::CUSTOMERS {
+    if account.email.folded() == new_email.folded() {
         return Ok(());
     }
     let change = PendingEmailChange {
@@ -189,12 +189,9 @@ impl PendingEmailChange {
         // This comes first, because a retry no longer finds the orders that have changed. It is never rejected.
         for record in &found.records {
             let Some(order) = record.order() else { continue };
-            let register = messages::ExtendedCommand::RegisterOrder {
-                to: new_email.clone(),
-                order,
-                account: Some(account),
-            };
-            _ = replica.submit_extended(None, register).await?;
+            let register =
+                messages::Command::RegisterOrder { to: new_email.clone(), order, account: Some(account) };
+            _ = replica.submit(None, register).await?;
         }
         found
             .records
@@ -209,10 +206,7 @@ impl PendingEmailChange {
             );
             change.was_confirmed = self.was_confirmed;
             change.records = records.split_off(records.len().saturating_sub(MAX_LISTED_RECORDS));
-            replica
-                .submit_extended(None, ExtendedCommand::ChangeAccountEmail(Box::new(change)))
-                .await?
-                .result?;
+            replica.submit(None, Command::ChangeAccountEmail(Box::new(change))).await?.result?;
             if records.is_empty() {
                 return Ok(());
             }
@@ -221,9 +215,6 @@ impl PendingEmailChange {
 }
 
 async fn advance_account(replica: &Replica, account: AccountId) -> Result<(), Failure> {
-    if replica.feature_level() < levels::CUSTOMERS {
-        return Ok(());
-    }
     let name = PENDING_EMAIL_CHANGES_RECORD.to_owned();
     let mut changes = Checkpoint::<Vec<PendingEmailChange>>::load(replica, name).await?.value;
     changes.retain(|change| change.account == account);

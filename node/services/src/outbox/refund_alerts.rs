@@ -11,7 +11,6 @@ use marquee_ledger::change::OrderNotice;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_state::accounts::EmailAddress;
-use marquee_state::levels;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject, RefundAlert};
 
 use super::Outbox;
@@ -36,7 +35,7 @@ impl Outbox {
         unresponsive: &UnresponsiveShards,
     ) -> BTreeSet<u64> {
         let (replica, mut left) = (&self.0.replica, BTreeSet::new());
-        if replica.feature_level() < levels::AFTER_SALES || !self.0.writes.load(Ordering::Relaxed) {
+        if !self.0.writes.load(Ordering::Relaxed) {
             return left;
         }
         let mut linked = Vec::new();

@@ -21,7 +21,7 @@ use marquee_ledger::lost_payments::GatewayRefund;
 use marquee_ledger::order::{OrderStatus, RefundId};
 use marquee_ledger::purchase::MAX_BASKET_ORDERS;
 use marquee_ledger::rollback::Rollback;
-use marquee_ledger::{Command, Order, OrderId, Request, levels};
+use marquee_ledger::{Command, Order, OrderId, Request};
 use marquee_payments::{GatewayError, IntentId, PaymentRecord, RefundStatus};
 use marquee_state::partition::Partition;
 
@@ -152,12 +152,8 @@ impl Outbox {
         }
         let replica = &self.0.replica;
         let query = OrderRecordsQuery::new(vec![order.id]);
-        match replica
-            .context()
-            .query_extended(replica.id(), Partition::Venue(order.id.partition()), query)
-            .await
+        match replica.context().query_owner(replica.id(), Partition::Venue(order.id.partition()), query).await
         {
-            Err(Failure::TooNew { .. }) => Ok(None),
             answer => {
                 Ok(answer?.pop().flatten().and_then(|records| records.state).map(|state| state.purchase))
             }
@@ -204,9 +200,6 @@ impl Outbox {
     /// takeover's conflict, because this ledger has lost nothing.
     fn read_rolled_back_purchase(&self, id: OrderId) -> Result<Option<(Rollback, Vec<Order>)>, Failure> {
         let (replica, venue) = (&self.0.replica, id.partition());
-        if replica.feature_level() < levels::REFUND_RECOVERY {
-            return Ok(None);
-        }
         let state = replica.snapshot()?;
         let ledger = state.ledger()?;
         let Some(rollback) = ledger.rollbacks(venue)?.pop() else { return Ok(None) };

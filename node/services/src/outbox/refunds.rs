@@ -3,7 +3,7 @@
 //! A refund can be pending for days, longer than the gateway keeps its idempotency key. If the outcome of an
 //! earlier call is unknown, the task therefore searches for the refund before requesting it again.
 //!
-//! A dispute can open after a refund was requested. From feature level 9 on, the task then reports the refund as
+//! A dispute can open after a refund was requested. The task then reports the refund as
 //! failed instead of sending it, and the ledger holds it under a new id or drops it. A new id means a new
 //! idempotency key, so the task first makes sure that the gateway has no refund under the old one.
 //!
@@ -26,7 +26,6 @@ use marquee_ledger::{Money, Order, OrderId};
 use marquee_payments::{
     FailureOutcome, GatewayError, IntentId, PaymentGateway, PollSubject, Refund, RefundRequest, RefundStatus,
 };
-use marquee_state::levels;
 use tokio::time::Instant;
 
 use super::call_log::{CallAttempts, format_refund_status};
@@ -279,8 +278,7 @@ impl Outbox {
     /// Returns `false` if the gateway may have paid the refund, and the ledger would give it a new idempotency key.
     fn may_report(&self, order: OrderId, refund: RefundId, failure: &str) -> bool {
         !failure.starts_with(UNCONFIRMED_REFUND)
-            || (self.0.replica.feature_level() >= levels::TRANSACTIONS
-                && self.dispute_effect(order, refund) == DisputeEffect::Unaffected)
+            || self.dispute_effect(order, refund) == DisputeEffect::Unaffected
     }
 
     /// Returns whether a webhook has already settled the refund.
@@ -295,9 +293,6 @@ impl Outbox {
     }
 
     fn dispute_effect(&self, order: OrderId, refund: RefundId) -> DisputeEffect {
-        if self.0.replica.feature_level() < levels::AFTER_SALES {
-            return DisputeEffect::Unaffected;
-        }
         let order = self.read_order_of_refund(order).ok().flatten();
         order.map_or(DisputeEffect::Unaffected, |order| DisputeEffect::new(&order, refund))
     }

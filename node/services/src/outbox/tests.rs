@@ -14,7 +14,7 @@ use marquee_payments::{
     ChargeRequest, EventPage, GatewayError, GatewayEvent, GatewayFuture, Intent, IntentId, IntentStatus,
     PaymentRecord, PurchaseDetails, Refund, RefundId, RefundRequest, RefundStatus, WebhookError,
 };
-use marquee_state::machine::CommitListener as _;
+use marquee_state::machine::{CommitListener as _, RegisteredCommand};
 use parking_lot::Mutex;
 
 use super::merchants::Merchant;
@@ -356,7 +356,7 @@ struct OutboxFixture<G> {
 impl<G: PaymentGateway + Default> OutboxFixture<G> {
     async fn new() -> Self {
         let stage = Self::at_first_level().await;
-        stage.replica.raise_feature_level(stage.replica.initial_limits()).await.unwrap();
+        stage.replica.raise_feature_level().await.unwrap();
         stage
     }
 
@@ -408,8 +408,10 @@ impl<G: PaymentGateway + Default> OutboxFixture<G> {
         stage
     }
 
+    /// Bypasses the barrier that raises the feature level, so that a test can create old data.
     async fn submit(&self, command: Command) -> Outcome {
-        self.replica.submit_ledger(Request { key: None, command }).await.unwrap().result.unwrap()
+        let answer = self.replica.propose_locally(command.with_key(None).encode()).await.unwrap();
+        Command::answer(answer).unwrap().result.unwrap()
     }
 
     async fn buy_both_seats(&self) -> OrderId {

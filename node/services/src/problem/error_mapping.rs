@@ -10,6 +10,7 @@ use marquee_cluster::divergence_resolution::ReconcileError;
 use marquee_cluster::planning::PlanError;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::Refusal;
+use marquee_ledger::attendees::NamingRefusal;
 use marquee_ledger::bank_transfer::BankTransferRefusal;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::pricing::PricingRefusal;
@@ -281,6 +282,31 @@ impl From<Refusal> for Problem {
             Refusal::InConflict => Self::new(kinds::IN_CONFLICT).detail(detail),
             Refusal::NoConflict => Self::new(kinds::UNKNOWN_CONFLICT),
             Refusal::Judged => Self::new(kinds::CONFLICT_DECIDED),
+            Refusal::Basket(refusal) => refusal.into(),
+            Refusal::Package(refusal) => refusal.into(),
+            Refusal::Statement(refusal) => refusal.into(),
+            Refusal::Customer(refusal) => refusal.into(),
+            Refusal::Contact(invalid) => invalid.into(),
+            Refusal::Card { index, reason } => Self::from(reason).with_extension("index", index),
+            Refusal::Import(refusal) => Self::new(kinds::IMPORT_CONFLICT).detail(refusal.to_string()),
+            Refusal::InvalidValueDate => Self::new(kinds::VALUE_DATE_OUT_OF_RANGE),
+            Refusal::InvalidReversal(0) => {
+                Self::new(kinds::NO_DEBT).detail("The booking has no recorded payment that can be reversed.")
+            }
+            Refusal::InvalidReversal(max) => Self::invalid("/amount", &format!("must be from 1 to {max}")),
+            Refusal::Naming(NamingRefusal::TooManyNames) => Self::invalid("/attendees", &detail),
+            Refusal::Naming(reason) => Self::new(kinds::NAME_LOCKED).detail(reason.to_string()),
+            Refusal::NoBuyer => Self::invalid("/answers", &detail),
+            Refusal::PeriodTooLong => Self::new(kinds::INVALID).detail(detail),
+            // The only callers that can get these treat them as results, or name a field of their own request.
+            Refusal::IncompleteInvoice(_)
+            | Refusal::Discarded(_)
+            | Refusal::InvalidCardProduct
+            | Refusal::UnexpectedCreator
+            | Refusal::UnexpectedCampaign
+            | Refusal::Capacity(_)
+            | Refusal::SeatMove(_)
+            | Refusal::OrdersClash(_) => Self::unexpected(&refusal),
         }
     }
 }
@@ -342,6 +368,10 @@ impl From<directory::Refusal> for Problem {
             | Of::UnfitSuccessor
             | Of::InvalidShardMove
             | Of::ShardNotMoving
+            | Of::VersionConflict
+            | Of::OfficeNotRestored
+            | Of::UnconfirmedVenues(_)
+            | Of::NoRestoredVenue
             | Of::OtherBase { .. } => Self::new(kinds::CLUSTER_REFUSES).detail(detail),
         }
     }

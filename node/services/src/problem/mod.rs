@@ -4,7 +4,7 @@
 //! body, and extension members such as the list of unavailable seats.
 
 mod error_mapping;
-mod extended_refusals;
+mod feature_refusals;
 pub mod hashed_text;
 pub mod kinds;
 mod service_errors;

@@ -60,6 +60,7 @@ impl From<organizations::Error> for Problem {
         };
         Self::new(match refusal {
             Refusal::LimitedOwner => return Self::invalid("/venues", &detail),
+            Refusal::UnexpectedCreator => return Self::unexpected(&refusal),
             Refusal::UnknownOrganization => kinds::UNKNOWN_ORGANIZATION,
             Refusal::UnknownMember | Refusal::UnknownApiKey | Refusal::UnknownInvitation => kinds::NOT_FOUND,
             Refusal::InvitationOver => kinds::LINK_OVER,
@@ -69,11 +70,14 @@ impl From<organizations::Error> for Problem {
             Refusal::AlreadyMember
             | Refusal::NotApproved
             | Refusal::AlreadyApproved
-            | Refusal::PayoutAccountTaken => kinds::ORGANIZATION_CONFLICT,
+            | Refusal::PayoutAccountTaken
+            | Refusal::SlugTaken
+            | Refusal::Terms(_) => kinds::ORGANIZATION_CONFLICT,
             Refusal::TooManyMembers
             | Refusal::TooManyInvitations
             | Refusal::TooManyApiKeys
             | Refusal::TooManyShares
+            | Refusal::TooManySlugs
             | Refusal::TooManyOrganizations => kinds::ORGANIZATION_LIMIT,
         })
         .detail(detail)
@@ -268,6 +272,7 @@ impl From<webhooks::Error> for Problem {
             Error::Refused(refusal @ (Refusal::TooManyEndpoints | Refusal::TooMuch)) => {
                 Self::new(kinds::INVALID).detail(refusal.to_string())
             }
+            Error::Refused(refusal @ Refusal::UnexpectedCreator) => Self::unexpected(&refusal),
             Error::Replica(failure) => failure.into(),
         }
     }

@@ -211,7 +211,7 @@ impl Indexer {
     fn put_document(&mut self, document: &Document) -> Result<(), IndexError> {
         self.put.extend(document_grid_square(document));
         let extension = self.extension(document);
-        self.writer()?.put_extended(document, &extension)
+        self.writer()?.put_with(document, &extension)
     }
 
     fn commit(&mut self) -> Result<(), IndexError> {
@@ -295,8 +295,7 @@ impl Indexer {
         self.people = PerformerIndex::default();
         self.writer()?;
         self.for_each_document(false, |worker, document| {
-            if held.remove(&document.key) != Some(document.fingerprint_extended(&worker.extension(document)))
-            {
+            if held.remove(&document.key) != Some(document.fingerprint_with(&worker.extension(document))) {
                 changed += 1;
                 worker.put_document(document)?;
             }
@@ -321,7 +320,7 @@ impl Indexer {
         let mut rebuild: IndexRebuild = self.finder.index.rebuild(|_documents| {})?;
         self.for_each_document(true, |worker, document| {
             worker.put.extend(document_grid_square(document));
-            rebuild.put_extended(document, &worker.extension(document))
+            rebuild.put_with(document, &worker.extension(document))
         })?;
         self.writer = Some(rebuild.finish(&[])?);
         self.publish_commit();

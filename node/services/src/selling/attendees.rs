@@ -6,7 +6,7 @@ use marquee_cluster::queries::order_list::OrderFilter;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::attendees::NameChange;
-use marquee_ledger::{EventId, ExtendedCommand, Order, OrderId, TicketId, levels};
+use marquee_ledger::{Command, EventId, Order, OrderId, TicketId};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::terms::TicketPolicy;
 
@@ -15,7 +15,6 @@ use super::erasure::GuestErasure;
 use super::remote_records::RemoteRecords;
 use super::reports::scope::OrganizerScope;
 use crate::Problem;
-use crate::office::office_level;
 
 /// The number of orders per query of an erasure.
 const READ_BATCH_SIZE: usize = 200;
@@ -28,13 +27,11 @@ impl SalesService {
     }
 
     /// Returns the time until which buyers can change the names on a performance's tickets, in Unix milliseconds. It is
-    /// `None` if the event asks for no names, or if its venue cannot store them yet.
+    /// `None` if the event asks for no names.
     #[must_use]
     pub fn name_deadline_ms(&self, performance: &Performance) -> Option<u64> {
         let policy = self.ticket_policy(performance.event);
-        let deadline_ms = policy.name_deadline_ms(performance.schedule.starts_at_ms)?;
-        (office_level(&self.0.replica, performance.id.office()) >= levels::NAMED_TICKETS)
-            .then_some(deadline_ms)
+        policy.name_deadline_ms(performance.schedule.starts_at_ms)
     }
 
     /// Removes a name from all tickets that have it, in any letter case, and erases the comps' guests who have that name
@@ -58,11 +55,7 @@ impl SalesService {
         }
         for (order, removals) in found {
             let change = NameChange::new(order.partition(), removals, true);
-            self.0
-                .replica
-                .submit_extended(None, ExtendedCommand::NameTickets(Box::new(change)))
-                .await?
-                .result?;
+            self.0.replica.submit(None, Command::NameTickets(Box::new(change))).await?.result?;
             if !erasure.erased.contains(&order) {
                 erasure.erased.push(order);
             }

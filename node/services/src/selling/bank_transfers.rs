@@ -5,7 +5,6 @@ use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::documents::BankDetails;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::{OrganizationId, PerformanceId, Refusal};
-use marquee_state::levels;
 use marquee_state::messages::has_email;
 
 use super::sales_totals::utc_offset_table;
@@ -17,9 +16,6 @@ impl SalesService {
     pub fn transfer_due_at_ms(&self, details: &PerformanceDetails) -> Option<u64> {
         let rule = details.performance.rules().pay_later.as_ref()?;
         let (now_ms, starts_at_ms) = (self.0.replica.now_ms(), details.performance.schedule.starts_at_ms);
-        if self.0.replica.feature_level() < levels::TRANSACTIONS {
-            return rule.due_at_ms(now_ms, starts_at_ms);
-        }
         TransferDeadlines::new(utc_offset_table(&details.zone, now_ms), starts_at_ms).due_at_ms(rule, now_ms)
     }
 
@@ -38,9 +34,6 @@ impl SalesService {
         payment: &mut PaymentChoice,
         buyer: &Buyer,
     ) -> Result<(), SalesError> {
-        if !self.has_order_lines() {
-            return Err(Refusal::from(BankTransferRefusal::NotOffered).into());
-        }
         let replica = &self.0.replica;
         let account = match buyer.account {
             Some(id) => replica.context().account(replica.id(), id).await?,

@@ -2,7 +2,7 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::basket::{BasketOrder, BasketRefusal, MAX_HOLDS, MAX_TICKETS};
-use marquee_ledger::{HoldId, Order, OrderId, levels};
+use marquee_ledger::{HoldId, Order, OrderId};
 
 use super::SalesService;
 use super::orders::OrderWithReceipt;
@@ -11,12 +11,6 @@ use crate::organizations::payment_blocks::seller_id;
 use crate::{Problem, kinds};
 
 impl SalesService {
-    /// Returns whether this group's feature level can order several holds together.
-    #[must_use]
-    pub fn has_baskets(&self) -> bool {
-        self.0.replica.feature_level() >= levels::BASKETS
-    }
-
     /// Sorts orders by the start of their performances.
     pub fn sort_by_start(&self, orders: &mut [Order]) {
         orders.sort_by_cached_key(|order| {

@@ -11,7 +11,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::capacity::{AreaChange, AreaCount, CAPACITY_MAX, CapacityChange, CapacityRefusal};
 use marquee_ledger::plural::counted;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, PerformanceId, RequestKey, levels};
+use marquee_ledger::{Command, PerformanceId, Refusal, RequestKey};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::StandingArea;
 use marquee_state::organizations::{Capability, Permission, Resource};
@@ -129,7 +129,7 @@ pub async fn fetch_inventories(
     for of_venue in ids.chunk_by(|one, other| one.partition() == other.partition()) {
         for batch in of_venue.chunks(MAX_PERFORMANCES_PER_QUERY) {
             let venue = Partition::Venue(batch[0].partition());
-            queries.push(replica.context().query_extended(
+            queries.push(replica.context().query_owner(
                 replica.id(),
                 venue,
                 InventoryQuery::new(batch.to_vec()),
@@ -171,9 +171,6 @@ impl CapacityPlan {
             return Err(Problem::invalid("/area", "must be a general admission area of the performances"));
         }
         let replica = context.replica();
-        if replica.feature_level() < levels::OWN_CAPACITY {
-            return Err(Problem::new(kinds::UPDATE_UNFINISHED));
-        }
         let ids: Vec<PerformanceId> = wanted.iter().map(|(performance, _change)| performance.id).collect();
         let inventories = fetch_inventories(replica, &ids).await?;
         let mut plan = Self { count: wanted.len(), changes: Vec::new(), edits };
@@ -209,15 +206,13 @@ impl CapacityPlan {
         for batch in self.changes.chunks(IN_FLIGHT_MAX) {
             let mut writes = Vec::new();
             for (performance, change) in batch {
-                let command = ExtendedCommand::SetCapacity(Box::new(change.clone()));
-                writes.push(
-                    context.replica().submit_extended(derive_key(key, [performance.id.0, 0, 2]), command),
-                );
+                let command = Command::SetCapacity(Box::new(change.clone()));
+                writes.push(context.replica().submit(derive_key(key, [performance.id.0, 0, 2]), command));
             }
             for ((performance, _change), answer) in batch.iter().zip(join_all(writes).await) {
                 match answer?.result {
                     Ok(_done) => {}
-                    Err(ExtendedRefusal::Capacity(refusal)) => {
+                    Err(Refusal::Capacity(refusal)) => {
                         return Err(self.add_refusal(
                             Problem::new(kinds::INVALID),
                             context,
@@ -273,7 +268,7 @@ fn resolve_edits(
     let grant = context.authorize(Permission::EditCatalog, Resource::Performance(performance.id))?;
     context.require_capability(Capability::SetUp, grant.organization)?;
     if performance.status != PerformanceStatus::Scheduled {
-        return Err(marquee_ledger::Refusal::PerformanceCancelled.into());
+        return Err(Refusal::PerformanceCancelled.into());
     }
     let map = context.selling().seat_map(performance)?;
     let mut areas = Vec::new();

@@ -6,13 +6,9 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
-use marquee_ledger::order_extension::OrderExtension;
 use marquee_ledger::placement::{OrderPlacement, OrderSeats};
 use marquee_ledger::pricing::PricingRefusal;
-use marquee_ledger::{
-    Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, OrderId, Outcome, PerformanceId,
-    Refusal, RequestKey, levels,
-};
+use marquee_ledger::{Command, HoldId, OrderId, Outcome, PerformanceId, Refusal, RequestKey};
 
 use super::baskets::{about_hold, basket_limit};
 use super::documents::has_billing_address;
@@ -59,11 +55,10 @@ impl SalesService {
 
         let secret = placement.seats.secret();
         let pending = self.0.replica.context().traces.begin_order(secret);
-        let extended = placement.extended_command(self.0.replica.feature_level()).map(Box::new);
-        let command = placement.into_base_command();
+        let command = placement.into_command();
         let result = match hold {
-            Some(_) => self.submit_sale(key, command, extended).await,
-            None => self.submit_counted(counted.as_ref(), key, command, extended).await,
+            Some(_) => self.submit(key, command).await,
+            None => self.submit_counted(counted.as_ref(), key, command).await,
         };
         let outcome = match (result, hold) {
             // A retry with a different idempotency key learns whether the first attempt created an order.
@@ -102,26 +97,22 @@ impl SalesService {
         let prepared =
             self.prepare_payment(key, &seats, &basket.buyer, &mut basket.payment, has_cards).await?;
         let forbids_rest = self.require_cards_to_pay_all(&mut basket);
-        if self.0.replica.feature_level() < levels::WHOLE_PURCHASES {
-            basket.extension = OrderExtension::default();
-        }
 
         let pending = self.0.replica.context().traces.begin_order(secret);
-        let command = ExtendedCommand::OrderHolds(Box::new(basket));
-        let placed = match self.0.replica.submit_extended(key, command).await?.result {
-            Ok(ExtendedOutcome::BasketOrdered(placed)) => placed,
+        let command = Command::OrderHolds(Box::new(basket));
+        let placed = match self.0.replica.submit(key, command).await?.result {
+            Ok(Outcome::BasketOrdered(placed)) => placed,
             Ok(other) => return Err(Problem::unexpected(&other)),
-            Err(ExtendedRefusal::Base(Refusal::Pricing(PricingRefusal::TotalChanged(_)))) if forbids_rest => {
+            Err(Refusal::Pricing(PricingRefusal::TotalChanged(_))) if forbids_rest => {
                 return Err(Problem::new(kinds::NO_PAYMENT_GATEWAY));
             }
-            Err(ExtendedRefusal::Base(refusal)) => {
-                return Err((prepared.explain)(SalesError::Refused(refusal)).into());
-            }
             // A retry with a different idempotency key learns whether the first attempt created the orders.
-            Err(ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal: Refusal::UnknownHold })) => {
+            Err(Refusal::Basket(BasketRefusal::Hold { hold, refusal }))
+                if *refusal == Refusal::UnknownHold =>
+            {
                 return Err(about_hold(self.missing_hold_refusal(hold, Some(secret), None)?.into(), hold));
             }
-            Err(refusal) => return Err(refusal.into()),
+            Err(refusal) => return Err((prepared.explain)(SalesError::Refused(refusal)).into()),
         };
         pending.finish(placed.first_order);
         self.0.replica.context().rooms.record_purchase();
@@ -130,20 +121,6 @@ impl SalesService {
             self.finish_order(&prepared, Some(hold), order).await?;
         }
         Ok(placed)
-    }
-
-    /// Submits a command, or its [extended form](OrderPlacement::extended_command) if it has one.
-    pub(super) async fn submit_sale(
-        &self,
-        key: Option<RequestKey>,
-        command: Command,
-        extended: Option<Box<ExtendedCommand>>,
-    ) -> Result<Outcome, SalesError> {
-        let Some(extended) = extended else { return self.submit(key, command).await };
-        // Boxed, so that other orders do not carry this future.
-        let outcome = Box::pin(self.0.replica.submit_extended(key, *extended)).await?.result?;
-        let ExtendedOutcome::Base(outcome) = outcome else { return Err(unexpected_outcome(&outcome)) };
-        Ok(outcome)
     }
 
     /// Checks that the seller of `seats` may sell, and sets the parts of a payment that the node decides: the account,

@@ -12,7 +12,7 @@ use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::queries::people::PersonQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::ExtendedCommand;
+use marquee_ledger::Command;
 use marquee_ledger::contact::{
     ContactDetails, ContactInput, InvalidContact, MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS,
 };
@@ -224,7 +224,7 @@ impl CustomerProfile {
     /// Returns `None` if the venue has no [commands](CustomerRecords::commands). The caller checks the permission.
     ///
     /// # Errors
-    /// If the venue does not respond, is below feature level 22, or refuses the action.
+    /// If the venue does not respond, or refuses the action.
     pub(crate) async fn change_at(
         &self,
         replica: &Replica,
@@ -248,10 +248,7 @@ impl CustomerProfile {
         records.retain(|record| record.partition() == venue);
         for batch in records.chunks(MAX_CORRECTED_RECORDS) {
             let correction = ContactCorrection::new(venue, batch.to_vec(), self.email.clone(), input.clone());
-            replica
-                .submit_extended(None, ExtendedCommand::CorrectContact(Box::new(correction)))
-                .await?
-                .result?;
+            replica.submit(None, Command::CorrectContact(Box::new(correction))).await?.result?;
         }
         Ok(())
     }

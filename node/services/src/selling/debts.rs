@@ -16,7 +16,7 @@ impl SalesService {
     /// the new refund's reason, which the buyer sees; if it is empty, the failed refund's reason is used.
     ///
     /// # Errors
-    /// If the group is below feature level 9, or the ledger rejects the command or does not respond.
+    /// If the ledger rejects the command or does not respond.
     #[compile_once]
     pub async fn settle_debt(
         &self,

@@ -16,11 +16,9 @@ use marquee_ledger::order::OrderStatus;
 use marquee_ledger::pricing::LineKind;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{
-    ExtendedCommand, ExtendedRefusal, FatalError, Order, OrderId, OrganizationId, Refusal, RequestKey,
-    TillId, VenueId,
+    Command, FatalError, Order, OrderId, OrganizationId, Refusal, RequestKey, TillId, VenueId,
 };
 use marquee_replication::DivergenceStatus;
-use marquee_state::levels;
 use marquee_texts::Locale;
 
 use super::hall::HallMap;
@@ -41,7 +39,7 @@ impl SalesService {
     /// makes it an invoice, and replaces a document with another recipient. This node must have the order's group.
     ///
     /// # Errors
-    /// If the group is below feature level 12, or the ledger rejects the command or does not respond.
+    /// If the ledger rejects the command or does not respond.
     pub async fn issue_document(
         &self,
         order: OrderId,
@@ -71,15 +69,13 @@ impl SalesService {
     }
 
     /// Issues the invoice of a new order now, or once it is paid, so that the buyer sees it at once. The order stands if
-    /// that fails, and from feature level 15 on the outbox retries.
+    /// that fails, and the outbox retries.
     pub(super) async fn invoice_new_order(&self, id: OrderId) {
-        let is_supported = self.0.replica.feature_level() >= levels::TRANSACTIONS;
         let issued = match self.order_with_receipt(id) {
-            Ok(Some(found)) if found.order.awaits_transfer() || (is_supported && found.order.total > 0) => {
-                self.request_invoice(None, IssueMode::Automatic, &found.order, String::new(), "")
-                    .await
-                    .map(drop)
-            }
+            Ok(Some(found)) if found.order.awaits_transfer() || found.order.total > 0 => self
+                .request_invoice(None, IssueMode::Automatic, &found.order, String::new(), "")
+                .await
+                .map(drop),
             Ok(_free_or_unknown) => Ok(()),
             Err(failure) => Err(failure.into()),
         };
@@ -110,10 +106,7 @@ impl SalesService {
     fn lacks_invoice(&self, order: &Order) -> Result<bool, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
-        if self.0.replica.feature_level() < levels::TRANSACTIONS
-            || ledger.current_document(order.id)?.is_some()
-            || ledger.waiting_invoice(order.id)?.is_some()
-        {
+        if ledger.current_document(order.id)?.is_some() || ledger.waiting_invoice(order.id)?.is_some() {
             return Ok(false);
         }
         let replaced = match order.completed_replacement() {
@@ -169,9 +162,9 @@ impl SalesService {
         request.has_legal_name = has_legal_name;
         request.donation_note = self.donation_note(order);
         request.is_in_eu = EU_COUNTRIES.contains(&details.venue.facts.country.as_str());
-        match self.0.replica.submit_extended(key, ExtendedCommand::Invoice(Box::new(request))).await?.result {
+        match self.0.replica.submit(key, Command::Invoice(Box::new(request))).await?.result {
             Ok(_done) => Ok(Vec::new()),
-            Err(ExtendedRefusal::IncompleteInvoice(missing)) => Ok(missing),
+            Err(Refusal::IncompleteInvoice(missing)) => Ok(missing),
             Err(refusal) => Err(refusal.into()),
         }
     }

@@ -12,9 +12,7 @@ use std::collections::HashSet;
 use futures_util::FutureExt as _;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::{
-    Command, ExtendedCommand, HoldPreview, Outcome, PerformanceId, Refusal, Request, RequestKey,
-};
+use marquee_ledger::{Command, HoldPreview, Outcome, PerformanceId, Refusal, Request, RequestKey};
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 
@@ -44,12 +42,11 @@ impl SalesService {
         &self,
         key: Option<RequestKey>,
         command: Command,
-        extended: Option<Box<ExtendedCommand>>,
     ) -> Result<Outcome, SalesError> {
         if self.needs_preview(&command).unwrap_or(false) {
-            return self.submit_after_preview(Request { key, command }, extended).boxed().await;
+            return self.submit_after_preview(Request { key, command }).boxed().await;
         }
-        self.submit_sale(key, command, extended).await
+        self.submit(key, command).await
     }
 
     /// Returns whether no earlier request with `key` has taken effect or still can, so that a request for seats of
@@ -81,18 +78,14 @@ impl SalesService {
             && command.partition().is_some_and(|venue| self.leads_venue(venue)))
     }
 
-    async fn submit_after_preview(
-        &self,
-        request: Request,
-        extended: Option<Box<ExtendedCommand>>,
-    ) -> Result<Outcome, SalesError> {
+    async fn submit_after_preview(&self, request: Request) -> Result<Outcome, SalesError> {
         let claim = request.key.and_then(|key| self.0.previews.claim(key.id));
         // An earlier attempt that is still being previewed may yet reach the log, so its retry must go there too.
         let is_concurrent_retry = request.key.is_some() && claim.is_none();
         if !is_concurrent_retry && let Some(refusal) = self.certain_refusal(&request).await {
             return Err(refusal.into());
         }
-        self.submit_sale(request.key, request.command, extended).await
+        self.submit(request.key, request.command).await
     }
 
     async fn certain_refusal(&self, request: &Request) -> Option<Refusal> {

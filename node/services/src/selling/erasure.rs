@@ -12,7 +12,7 @@ use marquee_cluster::reports::order_search::{Keywords, OrderSearchQuery, START_C
 use marquee_compile_once::compile_once;
 use marquee_ledger::erasure::{Erasure, ErasureObstacle, ErasureScope};
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, Refusal, VenueId, levels};
+use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, Refusal, VenueId};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::{self, has_email};
@@ -91,18 +91,14 @@ impl SalesService {
 
     /// Erases a guest from all orders, as buyer, ticket holder or recipient of a transfer, and deletes their support
     /// conversations, season ticket renewals and customer records. Orders are found through the e-mails sent about them.
-    /// All orders are searched as well with `scans_all`, if e-mail is disabled, and from feature level 18 on, because
+    /// All orders are searched as well, because
     /// an import sends no e-mail. A venue that does not respond is skipped, which sets [`GuestErasure::has_more`].
     ///
     /// # Errors
     /// If the e-mail address's group does not respond, or a venue fails during the erasure. Each order is erased
     /// completely or not at all, and a retry does the rest.
-    pub async fn erase_guest(
-        &self,
-        email: &EmailAddress,
-        scans_all: bool,
-    ) -> Result<GuestErasure, SalesError> {
-        Ok(self.erase_guest_with_report(email, scans_all).await?.erasure)
+    pub async fn erase_guest(&self, email: &EmailAddress) -> Result<GuestErasure, SalesError> {
+        Ok(self.erase_guest_with_report(email).await?.erasure)
     }
 
     /// Like [`erase_guest`](Self::erase_guest), but also returns the venues that were skipped.
@@ -110,16 +106,12 @@ impl SalesService {
     pub(crate) async fn erase_guest_with_report(
         &self,
         email: &EmailAddress,
-        scans_all: bool,
     ) -> Result<GuestErasureReport, SalesError> {
         let (replica, context) = (&self.0.replica, self.0.replica.context());
         let shard = context.owning_group(Partition::Shard(shard_of(email)), replica.id());
         let query = GuestOrdersQuery { of: email.clone(), limit: usize::MAX };
         let mut found = Candidates { orders: context.query(shard, query).await?, ..Candidates::default() };
-        let may_have_imports = replica.feature_level() >= levels::IMPORTED_ORDERS;
-        if scans_all || may_have_imports || !self.0.settings.load().writes {
-            Box::pin(self.search_for_email(email, &mut found)).await;
-        }
+        Box::pin(self.search_for_email(email, &mut found)).await;
         let Candidates { orders: mut ids, mut unavailable } = found;
         ids.sort_unstable();
         ids.dedup();

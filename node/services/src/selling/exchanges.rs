@@ -34,7 +34,7 @@ impl SalesService {
         self.check_on_sale(key, performance).await?;
         let counted = self.count_unpaid_seats(from, key, &request.hold)?;
         let outcome =
-            self.submit_counted(counted.as_ref(), key, Command::Exchange(Box::new(request)), None).await?;
+            self.submit_counted(counted.as_ref(), key, Command::Exchange(Box::new(request))).await?;
         let Outcome::Held(held) = outcome else { return Err(unexpected_outcome(&outcome)) };
         if let Some(counted) = &counted {
             self.0.unpaid.record_grant(counted, held.hold.0, held.expires_at_ms, self.0.replica.now_ms());

@@ -65,18 +65,7 @@ impl SalesService {
     /// that do not respond or have its renewals or customers. After an error, the account must not be deleted, because bookings could
     /// be missed.
     #[compile_once]
-    pub(crate) async fn link_before_deletion(&self, account: AccountId) -> Result<(), Failure> {
-        match self.try_link_before_deletion(account).await {
-            // A group at an older feature level cannot link bookings, or cannot store the pending erasure.
-            Err(failure @ Failure::TooNew { .. }) => {
-                tracing::warn!(%account, %failure, "failed to link guest bookings before deleting an account; they keep their personal data");
-                Ok(())
-            }
-            result => result,
-        }
-    }
-
-    async fn try_link_before_deletion(&self, id: AccountId) -> Result<(), Failure> {
+    pub(crate) async fn link_before_deletion(&self, id: AccountId) -> Result<(), Failure> {
         if !self.0.settings.load().writes {
             return Ok(());
         }

@@ -10,10 +10,7 @@ use marquee_ledger::guest_list::{
 };
 use marquee_ledger::order::Buyer;
 use marquee_ledger::read::Reader;
-use marquee_ledger::{
-    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, FatalError, Order, OrderId, PerformanceId, RequestKey,
-    TicketId,
-};
+use marquee_ledger::{Command, FatalError, Order, OrderId, Outcome, PerformanceId, RequestKey, TicketId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::Permission;
 
@@ -257,14 +254,11 @@ pub async fn add(
     }
     let quotas = Quotas::for_guests(context.node(), by, &addition.guests).await?;
     let submit = async {
-        let command = ExtendedCommand::AddGuests(Box::new(addition));
-        match context.replica().submit_extended(key, command).await?.result {
-            Ok(ExtendedOutcome::GuestsAdded(orders)) => Ok(orders),
+        let command = Command::AddGuests(Box::new(addition));
+        match context.replica().submit(key, command).await?.result {
+            Ok(Outcome::GuestsAdded(orders)) => Ok(orders),
             Ok(other) => Err(Problem::unexpected(&other)),
-            Err(ExtendedRefusal::Base(refusal)) => {
-                Err(seat_problem(context.selling(), performance, SalesError::Refused(refusal)))
-            }
-            Err(refusal) => Err(refusal.into()),
+            Err(refusal) => Err(seat_problem(context.selling(), performance, SalesError::Refused(refusal))),
         }
     };
     quotas.enforce(key, submit).await
@@ -328,7 +322,7 @@ fn to_person(context: &RequestContext, line: &GuestLine) -> Buyer {
     let mut person = Buyer { name: line.name.clone(), ..Buyer::default() };
     if let Ok(email) = line.email.parse::<EmailAddress>() {
         email.as_str().clone_into(&mut person.email);
-        person.language = context.selling().order_language(context.locale().tag());
+        person.language = context.locale().tag().to_owned();
     }
     person
 }

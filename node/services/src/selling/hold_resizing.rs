@@ -3,7 +3,7 @@
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::HoldResize;
-use marquee_ledger::{ExtendedCommand, Hold, HoldId, levels};
+use marquee_ledger::{Command, Hold, HoldId};
 use tokio::sync::{RwLock, RwLockReadGuard};
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
@@ -13,12 +13,6 @@ use super::{SalesError, SalesService};
 pub(super) const SIZE_LOCKS: usize = 61;
 
 impl SalesService {
-    /// Returns whether this group's feature level supports [`resize_hold`](Self::resize_hold).
-    #[must_use]
-    pub fn can_resize_holds(&self) -> bool {
-        self.0.replica.feature_level() >= levels::HOLD_RESIZING
-    }
-
     /// Changes a hold's standing tickets and options, or nothing. The hold counts toward the unpaid-seat limit with
     /// the largest size that it has had. `from` is `None` for exempt clients.
     ///
@@ -62,8 +56,7 @@ impl SalesService {
         let hold = self.admit_change(&resize.repricing)?;
         self.check_reprice_guess(&resize.repricing)?;
         let counted = self.count_growth(from, id, &hold, size)?;
-        let answer =
-            self.0.replica.submit_extended(None, ExtendedCommand::ResizeHold(Box::new(resize))).await;
+        let answer = self.0.replica.submit(None, Command::ResizeHold(Box::new(resize))).await;
         let result = match answer.map(|answer| answer.result) {
             Ok(Ok(_held)) => Ok(()),
             Ok(Err(refusal)) => Err(SalesError::from(refusal)),

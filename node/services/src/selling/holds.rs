@@ -4,9 +4,7 @@ use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::{HoldRequest, Holder, PlacedHold, Secret, Selection};
 use marquee_ledger::waiting_room::RoomPass;
-use marquee_ledger::{
-    AccountId, Command, ExtendedCommand, Hold, HoldId, Order, Outcome, PerformanceId, Refusal, RequestKey,
-};
+use marquee_ledger::{AccountId, Command, Hold, HoldId, Order, Outcome, PerformanceId, Refusal, RequestKey};
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
 use super::{SalesError, SalesService, unexpected_outcome};
@@ -42,7 +40,7 @@ impl SalesService {
         self.check_on_sale(key, request.performance).await?;
         let asked = self.count_unpaid_seats(from, key, &request)?;
         let outcome =
-            self.submit_counted(asked.as_ref(), key, Command::Hold(request).with_pass(pass), None).await?;
+            self.submit_counted(asked.as_ref(), key, Command::Hold(request).with_pass(pass)).await?;
         let Outcome::Held(held) = outcome else { return Err(unexpected_outcome(&outcome)) };
         if let Some(asked) = &asked {
             self.0.unpaid.record_grant(asked, held.hold.0, held.expires_at_ms, self.0.replica.now_ms());
@@ -194,9 +192,8 @@ impl SalesService {
         asked: Option<&CountedRequest>,
         key: Option<RequestKey>,
         command: Command,
-        extended: Option<Box<ExtendedCommand>>,
     ) -> Result<Outcome, SalesError> {
-        let answered = self.submit_hold(key, command, extended).await;
+        let answered = self.submit_hold(key, command).await;
         if answered.is_ok() {
             self.0.replica.context().rooms.record_hold();
         }

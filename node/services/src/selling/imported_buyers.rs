@@ -4,7 +4,7 @@ use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::queries::order_list::{OrderFilter, OrderListQuery};
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::{OrderId, levels};
+use marquee_ledger::OrderId;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::has_email;
 
@@ -22,9 +22,6 @@ pub async fn find_imported_orders(
     includes_undone: bool,
 ) -> (Vec<OrderId>, Gaps) {
     let (mut found, mut gaps) = (Vec::new(), Gaps::default());
-    if replica.feature_level() < levels::IMPORTED_ORDERS {
-        return (found, gaps);
-    }
     let mut selection = OrganizerScope::All.selection(&replica.catalog_cache().read());
     let (mut filter, mut cursor) = (OrderFilter::matching(email.as_str()), None);
     filter.is_imported = true;

@@ -3,7 +3,6 @@
 
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, Order};
-use marquee_state::levels;
 use marquee_state::organizations::{Permission, Resource};
 
 use super::SalesService;
@@ -11,12 +10,11 @@ use crate::organizations::record_or_implicit;
 
 impl SalesService {
     /// Returns the token of the booking link for a member, or `None` if the account may not edit the order as a member.
-    /// Below [`levels::MEMBER_LINKS`], it is the buyer's token, because an older node may become the leader.
     #[must_use]
     pub fn member_link_token(&self, order: &Order, account: AccountId) -> Option<Secret> {
         let (_member, token) =
             self.member_tokens(order).into_iter().find(|(member, _token)| *member == account)?;
-        Some(if self.0.replica.feature_level() >= levels::MEMBER_LINKS { token } else { order.secret })
+        Some(token)
     }
 
     /// Returns whether a token is a current member's, and not the buyer's own.

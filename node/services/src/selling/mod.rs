@@ -101,7 +101,6 @@ use marquee_ledger::{
 };
 use marquee_replication::GroupId;
 use marquee_state::catalog::entity::{Event, Hall, Performance, Venue};
-use marquee_state::levels;
 use marquee_state::organizations::{Capability, Resource};
 use marquee_state::partition::Partition;
 pub use sellers::LegalSeller;
@@ -273,22 +272,10 @@ impl SalesService {
         self.0.settings.store(Arc::new(SalesSettings { gateway, ..SalesSettings::new(settings) }));
     }
 
-    /// Returns the buyer's language to store on an order. An order without one never gets e-mails, so it is stored
-    /// even while e-mail is disabled. It is empty if this group's feature level does not support it.
-    #[must_use]
-    pub fn order_language(&self, tag: &str) -> String {
-        if self.0.replica.feature_level() >= levels::EMAIL_MESSAGES { tag.to_owned() } else { String::new() }
-    }
-
-    /// Returns the seller's name to store on an order. It is empty if this group's feature level does not
-    /// support it.
+    /// Returns the seller's name to store on an order.
     #[must_use]
     pub fn seller_name(&self) -> String {
-        if self.0.replica.feature_level() >= levels::ORDER_SELLERS {
-            self.0.settings.load().seller.clone()
-        } else {
-            String::new()
-        }
+        self.0.settings.load().seller.clone()
     }
 
     /// Returns the replica through which the service reads and writes.
@@ -306,6 +293,7 @@ impl SalesService {
         match self.0.settings.load().gateway {
             GatewayKind::Sandbox => "sandbox",
             GatewayKind::Stripe => "stripe",
+            GatewayKind::None => NO_GATEWAY,
         }
     }
 

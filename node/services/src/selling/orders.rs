@@ -8,11 +8,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty};
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::order::{Buyer, OrderStatus, PaymentStatus};
-use marquee_ledger::rules::{Action, Party, Prohibition};
-use marquee_ledger::{
-    AccountId, BookingNumber, Command, Order, OrderId, Outcome, Refusal, RequestKey, TicketId,
-};
-use marquee_state::levels;
+use marquee_ledger::{AccountId, BookingNumber, Command, Order, OrderId, Outcome, RequestKey, TicketId};
 use tokio::time::Instant;
 
 use super::{SalesError, SalesService, unexpected_outcome};
@@ -165,24 +161,8 @@ impl SalesService {
         key: Option<RequestKey>,
         cancellation: Cancellation,
     ) -> Result<(), SalesError> {
-        let Cancellation { order, tickets, ground, reason, by, frees_used_seats } = cancellation;
-        let (by, level) = (self.audit_actor(order, by), self.0.replica.feature_level());
-        // Below this feature level, the ledger lets a buyer cancel a counter sale, so check the rules here.
-        if level < levels::AFTER_SALES
-            && matches!(ground, CancellingParty::Buyer)
-            && let Some(found) = self.order_with_receipt(order)?
-            && found.order.permits(Action::Cancel, Party::Buyer, 0, false) == Err(Prohibition::SoldAtCounter)
-        {
-            return Err(Refusal::from(Prohibition::SoldAtCounter).into());
-        }
-        // Earlier feature levels lack the field and always free the seats.
-        let frees_used_seats = frees_used_seats && level >= levels::AFTER_SALES;
-        let command = if level >= levels::ORDER_REMARKS {
-            Command::Cancel(Cancellation { order, tickets, ground, reason, by, frees_used_seats })
-        } else {
-            Command::CancelTickets { order, tickets, ground, reason, by }
-        };
-        let outcome = self.submit(key, command).await?;
+        log_actor(cancellation.order, cancellation.by);
+        let outcome = self.submit(key, Command::Cancel(cancellation)).await?;
         let Outcome::Refunding { .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         Ok(())
     }
@@ -234,20 +214,17 @@ impl SalesService {
         reason: String,
         by: Option<AccountId>,
     ) -> Result<(), SalesError> {
-        let by = self.audit_actor(order, by);
+        log_actor(order, by);
         let outcome = self.submit(key, Command::RefundOrder { order, amount, reason, by }).await?;
         let Outcome::Refunding { .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         Ok(())
     }
 }
 
-impl SalesService {
-    /// Logs the account that acts on someone else's order. Returns it for the ledger if the group's feature
-    /// level can record it.
-    fn audit_actor(&self, order: OrderId, by: Option<AccountId>) -> Option<AccountId> {
-        let by = by?;
+/// Logs the account that acts on someone else's order.
+fn log_actor(order: OrderId, by: Option<AccountId>) {
+    if let Some(by) = by {
         tracing::info!(%order, %by, "canceling or refunding an order on the buyer's behalf");
-        (self.0.replica.feature_level() >= levels::REFUND_ISSUERS).then_some(by)
     }
 }
 

@@ -81,7 +81,7 @@ impl SalesService {
     /// Without a gateway, no seller can connect an account, so the rule remains only for sellers whom nobody approves.
     fn requires_connected_accounts(&self) -> bool {
         let context = self.0.replica.context();
-        context.extended_settings().require_connected_account
+        context.settings().cluster.organizations.require_connected_account
             && (context.has_gateway() || self.0.settings.load().organizations.sign_up == SignUpMode::Open)
     }
 
@@ -107,7 +107,7 @@ impl SalesService {
 
     /// Sets the account, the fee and the seller of a new order whose organization has a connected account.
     ///
-    /// The order never falls back to the operator's account. A group below feature level 11 rejects the command. If this
+    /// The order never falls back to the operator's account. If this
     /// node does not know the seller, the account stays empty, so that the ledger can still answer a retry but places
     /// no order.
     pub(super) fn choose_account(&self, payment: &mut PaymentChoice, performance: Option<PerformanceId>) {

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use marquee_cluster::queries::email_records::{EmailCustomer, EmailCustomersQuery};
 use marquee_cluster::queries::indexed::Selection;
 use marquee_compile_once::compile_once;
+use marquee_ledger::AccountId;
 use marquee_ledger::contact::{ContactField, ContactInput};
 use marquee_ledger::customers::{CustomerAction, CustomerCommand, CustomerRef, is_same_text};
-use marquee_ledger::{AccountId, levels};
 use marquee_state::accounts::EmailAddress;
 
 use super::SalesService;
@@ -35,9 +35,6 @@ impl SalesService {
         request: ErasureRequest,
     ) -> (Vec<EmailCustomer>, BTreeSet<u32>) {
         let replica = &self.0.replica;
-        if replica.feature_level() < levels::CUSTOMERS {
-            return (Vec::new(), BTreeSet::new());
-        }
         let query = EmailCustomersQuery::new(email.as_str().to_owned());
         let (groups, gaps) = replica.query_index(selection, query).await;
         let mut customers: Vec<EmailCustomer> = groups.into_iter().flatten().collect();

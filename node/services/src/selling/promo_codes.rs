@@ -19,7 +19,6 @@ use marquee_ledger::promo_codes::{
     UnlimitedCodes, code_key,
 };
 use marquee_ledger::{Command, EventId, Refusal, Request, RequestKey, VenueId};
-use marquee_state::levels;
 use marquee_state::partition::Partition;
 use tokio::time::timeout;
 
@@ -106,9 +105,6 @@ impl SalesService {
     ) -> Result<CodeList, SalesError> {
         let (replica, skips_limited) = (&self.0.replica, limited.is_some());
         let mut list = CodeList { codes: limited.unwrap_or_default(), unreachable: Vec::new() };
-        if replica.feature_level() < levels::ORDER_LINES {
-            return Ok(list);
-        }
         let original = read_codes(replica, EVENT_PARTITION, event, 0, 0).await?.unlimited;
         let mut usage = BTreeMap::<String, CodeUsage>::new();
         let venues = event_venues(replica, event, 0);
@@ -192,7 +188,7 @@ impl SalesService {
 pub(crate) async fn copy_to_venues(replica: &Replica, event: EventId, venues: BTreeSet<VenueId>) {
     // A confined box office may not read the codes of the event's group.
     let is_confined = replica.context().views.current().is_run_by_office(replica.id());
-    if is_confined || replica.feature_level() < levels::ORDER_LINES {
+    if is_confined {
         return;
     }
     match read_codes(replica, EVENT_PARTITION, event, 0, 0).await {

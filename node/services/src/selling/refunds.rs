@@ -4,7 +4,7 @@ use marquee_cluster::replica::Failure;
 use marquee_ledger::commerce::{PurchaseView, RefundCommand};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::read::Reader;
-use marquee_ledger::{ExtendedCommand, FatalError, Level, Order, RequestKey};
+use marquee_ledger::{Command, FatalError, Level, Order, RequestKey};
 
 use super::{SalesError, SalesService};
 use crate::office::office_level;
@@ -69,7 +69,7 @@ impl SalesService {
         let order = command.order();
         self.0.replica.context().traces.record(order);
         tracing::info!(%order, "canceling or refunding an order on the buyer's behalf");
-        self.0.replica.submit_extended(key, ExtendedCommand::Refund(Box::new(command))).await?.result?;
+        self.0.replica.submit(key, Command::Refund(Box::new(command))).await?.result?;
         Ok(())
     }
 }

@@ -46,10 +46,7 @@ impl RemoteRecords {
         let answers = join_all(queries).await;
         let mut records = BTreeMap::<OrderId, OrderRecords>::new();
         for (ids, answer) in venues.into_values().zip(answers) {
-            // During an upgrade, the orders of a leader that lacks the query are shown without their records.
-            if !matches!(answer, Err(Failure::TooNew { .. })) {
-                records.extend(ids.into_iter().zip(answer?).filter_map(|(id, found)| Some((id, found?))));
-            }
+            records.extend(ids.into_iter().zip(answer?).filter_map(|(id, found)| Some((id, found?))));
         }
         Ok(Self(records))
     }

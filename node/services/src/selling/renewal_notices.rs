@@ -11,7 +11,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::packages::{Package, PackageAction, RENEWALS_PER_STEP, Renewal, RenewalStatus};
 use marquee_ledger::{PackageId, RenewalId, RequestKey};
 use marquee_state::accounts::EmailAddress;
-use marquee_state::messages::{self, ExtendedDraft, ExtendedSubject};
+use marquee_state::messages::{self, DirectEmail, DirectSubject};
 use marquee_state::organizations::{Capability, Permission};
 
 use super::use_cases::random_secret;
@@ -69,7 +69,7 @@ pub async fn resend_invitation(
     }
     let attempt = key.map_or_else(|| random_secret().0, |key| key.id);
     let queued =
-        queue_email(context.replica(), &renewal, ExtendedSubject::RenewalInvitation(package, id), attempt);
+        queue_email(context.replica(), &renewal, DirectSubject::RenewalInvitation(package, id), attempt);
     Quotas::for_imported_order(context.node(), seller, &renewal.buyer.email).enforce(key, queued).await
 }
 
@@ -140,8 +140,8 @@ async fn notify_subscribers(replica: &Replica, package: &Package, now_ms: u64) -
                 continue;
             }
             let about = match renewal.notices {
-                0 => ExtendedSubject::RenewalInvitation(package.id, renewal.id),
-                _invited => ExtendedSubject::RenewalReminder(package.id, renewal.id),
+                0 => DirectSubject::RenewalInvitation(package.id, renewal.id),
+                _invited => DirectSubject::RenewalReminder(package.id, renewal.id),
             };
             emails.push(queue_email(replica, renewal, about, renewal.notices.into()));
         }
@@ -159,18 +159,18 @@ async fn notify_subscribers(replica: &Replica, package: &Package, now_ms: u64) -
 async fn queue_email(
     replica: &Replica,
     renewal: &Renewal,
-    about: ExtendedSubject,
+    about: DirectSubject,
     attempt: u128,
 ) -> Result<(), Problem> {
     let Ok(to) = renewal.buyer.email.parse::<EmailAddress>() else { return Ok(()) };
     // Going live resets the invitations, which must then be sent again.
     let is_test = u8::from(replica.context().has_test_payments());
-    let draft = ExtendedDraft::new(
+    let draft = DirectEmail::new(
         to,
         &renewal.buyer.language,
         about,
         &[b"renewal", &renewal.secret.0.to_be_bytes(), &attempt.to_be_bytes(), &[is_test]],
     );
-    let answer = replica.submit_extended(None, messages::ExtendedCommand::Queue(Box::new(draft))).await?;
+    let answer = replica.submit(None, messages::Command::Queue(Box::new(draft))).await?;
     answer.map(drop).map_err(|refusal| Problem::unexpected(&refusal))
 }

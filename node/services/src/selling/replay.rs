@@ -3,9 +3,7 @@
 use futures_util::future::BoxFuture;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::command::Secret;
-use marquee_ledger::{
-    Command, ExtendedCommand, ExtendedOutcome, HoldId, OrderId, Outcome, Request, RequestKey,
-};
+use marquee_ledger::{Command, HoldId, OrderId, Outcome, RequestKey};
 
 use super::SalesService;
 
@@ -27,8 +25,11 @@ impl SalesService {
                 return Ok(None);
             }
             // The ledger answers a known key without looking at the command. This one names no real hold.
-            let command = Command::ReleaseHold { hold: HoldId::from_parts(0, venue, 0), secret: Secret(0) };
-            Ok(self.0.replica.submit_ledger(Request { key, command }).await?.result.ok())
+            let command = Command::JoinHolds {
+                holds: vec![(HoldId::from_parts(0, venue, 0), Secret(0))],
+                extend: false,
+            };
+            Ok(self.0.replica.submit(key, command).await?.result.ok())
         })
     }
 
@@ -41,19 +42,9 @@ impl SalesService {
         venue: u32,
         key: Option<RequestKey>,
     ) -> Result<Option<OrderId>, Failure> {
-        let outcome = if !self.has_baskets() {
-            self.recorded_outcome(venue, key).await?.map(ExtendedOutcome::Base)
-        } else if self.may_be_recorded(venue, key).await {
-            // Only an extended command can return an extended outcome.
-            let holds = vec![(HoldId::from_parts(0, venue, 0), Secret(0))];
-            let command = ExtendedCommand::JoinHolds { holds, extend: false };
-            self.0.replica.submit_extended(key, command).await?.result.ok()
-        } else {
-            None
-        };
-        Ok(match outcome {
-            Some(ExtendedOutcome::Base(Outcome::Ordered { order, .. })) => Some(order),
-            Some(ExtendedOutcome::BasketOrdered(placed)) => Some(placed.first_order),
+        Ok(match self.recorded_outcome(venue, key).await? {
+            Some(Outcome::Ordered { order, .. }) => Some(order),
+            Some(Outcome::BasketOrdered(placed)) => Some(placed.first_order),
             Some(_) | None => None,
         })
     }

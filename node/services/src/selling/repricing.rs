@@ -7,17 +7,10 @@ use marquee_ledger::checkout::Repricing;
 use marquee_ledger::command::{HoldRequest, PaymentChoice, PlacedHold};
 use marquee_ledger::pricing::{Percent, PricingRefusal, SaleKind};
 use marquee_ledger::{Command, Hold, Outcome, PerformanceId, Refusal, RequestKey};
-use marquee_state::levels;
 
 use super::{SalesError, SalesService, unexpected_outcome};
 
 impl SalesService {
-    /// Returns whether this group stores order lines. Until it does, requests must have no options and no checkout form.
-    #[must_use]
-    pub fn has_order_lines(&self) -> bool {
-        self.0.replica.feature_level() >= levels::ORDER_LINES
-    }
-
     /// Changes a hold's ticket types and options. The hold keeps its seats and its expiry time, so it counts toward the
     /// unpaid-seat limit as before.
     ///
@@ -76,9 +69,6 @@ impl SalesService {
         has_cards: bool,
         performance: impl FnOnce() -> Result<Option<PerformanceId>, Failure>,
     ) -> Result<(), Failure> {
-        if !self.has_order_lines() {
-            return Ok(());
-        }
         let checkout = payment.checkout.get_or_insert_default();
         if payment.gateway == NO_GATEWAY && !has_cards {
             checkout.minimum_charge = i64::MAX;

@@ -15,7 +15,6 @@ use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::till::TillCommand;
 use marquee_ledger::{Change, Command, OfficeId, OrderId, PerformanceId, Refusal, Request, TillId};
-use marquee_state::levels;
 use marquee_state::machine::CommitListener;
 use parking_lot::Mutex;
 
@@ -89,12 +88,10 @@ pub async fn run_incremental_retention_worker(
 async fn run_rounds(worker: &Worker, replica: &Replica, periods: Retention, mut schedule: RetentionSchedule) {
     let mut receipts = ReceiptCursors::new();
     loop {
-        if replica.feature_level() >= levels::ERASURE {
-            let periods = replica.context().setting_or(periods, |cluster| cluster.retention);
-            let round = schedule.run_round(replica, periods, replica.now_ms(), &mut receipts);
-            if let Err(failure) = worker.try_round(round).await {
-                tracing::warn!(%failure, "failed to erase expired personal data; will retry");
-            }
+        let periods = replica.context().setting_or(periods, |cluster| cluster.retention);
+        let round = schedule.run_round(replica, periods, replica.now_ms(), &mut receipts);
+        if let Err(failure) = worker.try_round(round).await {
+            tracing::warn!(%failure, "failed to erase expired personal data; will retry");
         }
         tokio::time::sleep(ROUND_INTERVAL).await;
     }
@@ -281,15 +278,10 @@ async fn complete_deferred(
         let ledger = state.ledger()?;
         let requests = ledger.deferred_erasures_of(id)?;
         let Some(order) = ledger.order(id)?.filter(|_order| !requests.is_empty()) else { return Ok(None) };
-        let counts_people = replica.feature_level() >= levels::PEOPLE;
-        let is_due = if counts_people {
-            ledger.is_erasure_due(&order, invoices_before_ms, now_ms)?
-        } else {
-            ledger.erasure_obstacle(&order, invoices_before_ms)?.is_none()
-        };
+        let is_due = ledger.is_erasure_due(&order, invoices_before_ms, now_ms)?;
         if !is_due {
             // A ticket count ends with the sale. Anything else waits for a change of the order or for the legal period.
-            let can_wait = counts_people && order.customers.is_empty();
+            let can_wait = order.customers.is_empty();
             return Ok(Some(if can_wait { order.placed_at_ms.min(id.millis()) } else { 0 }));
         }
         // A venue that is moving is left to its next owner.

@@ -19,7 +19,6 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::workers::Worker;
 use marquee_ledger::sales_totals::{MAX_UTC_OFFSETS, UtcOffsets};
 use marquee_ledger::{Change, Command, Outcome, PerformanceId, Refusal, Request, VenueId};
-use marquee_state::levels;
 use marquee_state::machine::CommitListener;
 use marquee_state::partition::Partition;
 use marquee_state::sales_index::offset_table_start_ms;
@@ -37,8 +36,6 @@ const MAX_CONCURRENT_COUNTS: usize = 4;
 const SCAN_BATCH_SIZE: usize = 200;
 /// The interval for looking for corrected time zones, and for retrying postponed performances.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(600);
-/// The interval for checking whether the group has reached the feature level for counting.
-const FEATURE_LEVEL_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The retry delay when the ledger does not respond.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// The period covered by a venue's table of UTC offsets. Later times use its last offset.
@@ -76,36 +73,22 @@ pub async fn run_sales_count_worker(replica: Replica, arrivals: Arc<ChangedPerfo
 }
 
 async fn count_sales(worker: &Worker, replica: &Replica, arrivals: &ChangedPerformances) {
+    // The new backlog covers the changes that this node saw as a follower.
+    arrivals.named.lock().clear();
+    let mut backlog = Backlog::new(replica);
     loop {
-        if replica.feature_level() < levels::SALES_TOTALS {
-            tokio::time::sleep(FEATURE_LEVEL_POLL_INTERVAL).await;
-            continue;
+        backlog.pending.extend(std::mem::take(&mut *arrivals.named.lock()));
+        if let Err(failure) = worker.try_round(backlog.count_next_batch(replica)).await {
+            tracing::debug!(%failure, "failed to count sales; will retry");
+            tokio::time::sleep(RETRY_DELAY).await;
         }
-        let has_sellers = replica.group().level() >= levels::TRANSACTIONS;
-        // The new backlog covers the changes that this node saw as a follower.
-        arrivals.named.lock().clear();
-        let mut backlog = Backlog::new(replica);
-        loop {
-            backlog.pending.extend(std::mem::take(&mut *arrivals.named.lock()));
-            if let Err(failure) = worker.try_round(backlog.count_next_batch(replica)).await {
-                tracing::debug!(%failure, "failed to count sales; will retry");
-                tokio::time::sleep(RETRY_DELAY).await;
-            }
-            tokio::select! {
-                biased;
-                () = wait_for_transactions(replica), if !has_sellers => break,
-                () = arrivals.notify.notified() => {}
-                () = tokio::time::sleep_until(backlog.due_at()) => {}
-            }
-            tokio::task::yield_now().await;
+        tokio::select! {
+            biased;
+            () = arrivals.notify.notified() => {}
+            () = tokio::time::sleep_until(backlog.due_at()) => {}
         }
+        tokio::task::yield_now().await;
     }
-}
-
-/// Returns once the group has reached the feature level at which it stores sellers.
-async fn wait_for_transactions(replica: &Replica) {
-    let mut applied = replica.group().watch_applied_index();
-    while replica.group().level() < levels::TRANSACTIONS && applied.changed().await.is_ok() {}
 }
 
 /// The performances that a leader has yet to check.

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::{EventId, ExtendedCommand, Order, OrganizationId, PerformanceId};
-use marquee_state::levels;
+use marquee_ledger::{Command, EventId, Order, OrganizationId, PerformanceId};
 use marquee_state::organizations::Resource;
 
 use super::payouts::{merchant_name, ready_account};
@@ -103,22 +102,16 @@ impl SalesService {
 
 /// Records the sellers of those performances that were created below feature level 15.
 pub(super) async fn record_missing(replica: &Replica, performances: &[PerformanceId]) -> Result<(), Failure> {
-    if replica.group().level() < levels::TRANSACTIONS {
-        return Ok(());
-    }
     let mut submissions = Vec::new();
     for command in missing_records(replica, performances)? {
-        submissions.push(replica.submit_extended(None, command));
+        submissions.push(replica.submit(None, command));
     }
     // The ledger rejects the command only if the venue has moved, which is returned as a failure.
     try_join_all(submissions).await.map(drop)
 }
 
 /// Returns one command for each venue. Skips the performances that the catalog copy lacks.
-fn missing_records(
-    replica: &Replica,
-    performances: &[PerformanceId],
-) -> Result<Vec<ExtendedCommand>, Failure> {
+fn missing_records(replica: &Replica, performances: &[PerformanceId]) -> Result<Vec<Command>, Failure> {
     let snapshot = replica.snapshot()?;
     let ledger = snapshot.ledger()?;
     let catalog = replica.catalog_cache().read();
@@ -133,7 +126,7 @@ fn missing_records(
             venues.entry((venue, venue_owner)).or_default().insert(event, owner);
         }
     }
-    let commands = venues.into_iter().map(|((venue, venue_owner), events)| ExtendedCommand::RecordSellers {
+    let commands = venues.into_iter().map(|((venue, venue_owner), events)| Command::RecordSellers {
         venue,
         venue_owner,
         events: events.into_iter().collect(),

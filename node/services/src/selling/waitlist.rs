@@ -27,7 +27,7 @@ use marquee_state::messages::{
 use marquee_state::partition::Partition;
 
 use crate::messaging::email_preferences;
-use crate::messaging::queueing::{MessageFanout, is_feature_level_error, submit_message_command};
+use crate::messaging::queueing::{MessageFanout, submit_message_command};
 use crate::organizations::payment_blocks::seller_id;
 
 /// The interval between checks for available seats.
@@ -273,11 +273,7 @@ async fn close_cancelled_waitlist(replica: &Replica, performance: PerformanceId)
         let drafts: Vec<MessageDraft> = drafts.collect();
         fanout.enqueue(replica, drafts).await;
     }
-    match fanout.finish_pass() {
-        // A group at an older feature level cannot store the message.
-        Err(failure) if is_feature_level_error(&failure) => {}
-        queued => queued?,
-    }
+    fanout.finish_pass()?;
     delete_waitlist(replica, performance).await
 }
 

@@ -19,7 +19,6 @@ use marquee_ledger::waitlist::{
 };
 use marquee_ledger::{AccountId, Command, HoldId, PerformanceId, Refusal, Request};
 use marquee_state::accounts::{EmailAddress, shard_of};
-use marquee_state::levels;
 use marquee_state::messages::waitlist_notice::WaitlistNotice;
 use marquee_state::messages::{Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
 use marquee_state::partition::Partition;
@@ -55,7 +54,6 @@ impl SalesService {
     pub fn takes_waiting_parties(&self, id: PerformanceId) -> bool {
         let (replica, now_ms) = (&self.0.replica, self.0.replica.now_ms());
         self.0.settings.load().writes
-            && replica.feature_level() >= levels::ORDER_LINES
             && accepts_offers(replica, id)
             && self.performance_details(id).is_some_and(|showing| {
                 let schedule = &showing.performance.schedule;
@@ -172,10 +170,6 @@ pub(crate) async fn find_request(
     performance: PerformanceId,
     token: ConfirmationToken,
 ) -> Result<Option<(Party, Buyer)>, Failure> {
-    // During a rolling upgrade, the shard's leader may not know the query.
-    if replica.feature_level() < levels::ORDER_LINES {
-        return Ok(None);
-    }
     let messages = fetch_messages(replica, token.shard, token.message, Some(performance)).await?;
     Ok(messages.into_iter().find_map(|Message { draft, written_ms, .. }| {
         let MessageSubject::Waitlist(WaitlistNotice::Confirm { party, secret }) = draft.about else {
@@ -231,9 +225,6 @@ pub(super) async fn erase_selected_entries(
     account: Option<AccountId>,
     is_selected: &(dyn Fn(PerformanceId) -> bool + Sync),
 ) -> Result<(), Failure> {
-    if replica.feature_level() < levels::ORDER_LINES {
-        return Ok(());
-    }
     let messages = fetch_messages(replica, shard_of(email), MessageId::from_cause(email, &[]), None).await?;
     for Message { draft, .. } in messages {
         if let MessageSubject::Waitlist(WaitlistNotice::Joined(token)) = draft.about

@@ -18,7 +18,7 @@ use marquee_state::support::{Author, Command, Conversation};
 use tokio::sync::Notify;
 
 use super::requester_email;
-use crate::messaging::queueing::{is_feature_level_error, queue_messages};
+use crate::messaging::queueing::queue_messages;
 use crate::organizations::recipients;
 
 /// The batch size for pending e-mails.
@@ -93,11 +93,7 @@ async fn queue_emails(replica: &Replica, conversation: Conversation, number: u16
     }
     for helper in helpers {
         let Some(helper) = replica.context().account(replica.id(), helper).await? else { continue };
-        match queue_messages(replica, vec![email_to_agent(&conversation, helper, number, at_ms)]).await {
-            // The agent's group is at an older feature level. They still see the message in the support queue.
-            Err(failure) if is_feature_level_error(&failure) => {}
-            queued => queued?,
-        }
+        queue_messages(replica, vec![email_to_agent(&conversation, helper, number, at_ms)]).await?;
     }
     Ok(())
 }

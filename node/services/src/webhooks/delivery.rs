@@ -22,7 +22,7 @@ use marquee_state::sanitize::strip_invisible;
 use marquee_state::webhooks::command::{DELIVERY_BATCH_MAX, RESPONSE_BYTES_MAX};
 use marquee_state::webhooks::{
     Attempt, AttemptResult, Command, Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId,
-    ExtendedEventType, WebhookEvent,
+    WebhookEvent, WebhookEventType,
 };
 use marquee_webhooks::{
     Amount, NoResponseError, PayloadData, ReceiverResponse, WebhookClient, WebhookPayload, WebhookTarget,
@@ -287,7 +287,7 @@ fn build_payload(id: DeliveryId, happening: &WebhookEvent) -> WebhookPayload {
     let WebhookEvent { at_ms, event, performance, order, ticket, amount, .. } = happening;
     WebhookPayload {
         id: id.to_string(),
-        r#type: ExtendedEventType::of(id, happening).as_str(),
+        r#type: WebhookEventType::of(id, happening).as_str(),
         timestamp: timestamp_from_ms(*at_ms),
         data: PayloadData {
             event_id: event.map(|event| event.to_string()),

@@ -16,8 +16,8 @@ use marquee_state::keys::random_bytes;
 use marquee_state::partition::Partition;
 use marquee_state::webhooks::command::REMOVAL_BATCH_MAX;
 use marquee_state::webhooks::{
-    Command, Delivery, DeliveryCursor, DeliveryId, Endpoint, EndpointId, ExtendedCommand, Outcome, Refusal,
-    ReplayProgress, Secret, WebhookEvent, WebhookEventType, WebhookEventTypes,
+    Command, Delivery, DeliveryCursor, DeliveryId, Endpoint, EndpointId, Outcome, Refusal, ReplayProgress,
+    Secret, WebhookEvent, WebhookEventType, WebhookEventTypes,
 };
 
 /// The reason a webhook operation failed.
@@ -196,20 +196,16 @@ async fn prepare_removal(
     only: Option<EndpointId>,
 ) -> Result<(), Failure> {
     let shard = Partition::Shard(account.partition());
-    let mut endpoints = match replica.query_nearest(shard, EndpointCreatorsQuery(account)).await {
-        // The leader runs an earlier version, and removes the endpoints in one step.
-        Err(Failure::TooNew { .. }) => return Ok(()),
-        endpoints => endpoints?,
-    };
+    let mut endpoints = replica.query_nearest(shard, EndpointCreatorsQuery(account)).await?;
     endpoints.retain(|(endpoint, _creator)| only.is_none_or(|id| id == endpoint.id));
     for (endpoint, _creator) in endpoints {
         for _step in 0..endpoint.kept / REMOVAL_BATCH_MAX {
             replica.context().pacer.admit(Lane::Commands, SLICE_COST).await;
-            let step = ExtendedCommand::PrepareRemoval { account, id: endpoint.id };
-            match replica.submit_extended(None, step).await {
+            let step = Command::PrepareRemoval { account, id: endpoint.id };
+            match replica.submit(None, step).await {
                 Ok(Ok(_outcome)) => {}
-                // The endpoint is gone already, or its group can only remove it in one step.
-                Ok(Err(_)) | Err(Failure::TooNew { .. }) => break,
+                // The endpoint is gone already.
+                Ok(Err(_)) => break,
                 Err(failure) => return Err(failure),
             }
         }
@@ -233,8 +229,6 @@ fn unexpected_outcome() -> Error {
 pub async fn delete_account_endpoints(replica: &Replica, account: AccountId) -> Result<(), Failure> {
     prepare_removal(replica, account, None).await?;
     match replica.submit_webhooks(Command::Forget { account }).await {
-        // A group at an older feature level has no endpoints.
-        Err(Failure::TooNew { .. }) => Ok(()),
         Ok(Ok(_forgotten)) => Ok(()),
         Ok(Err(refusal)) => Err(Failure::Broken(FatalError::Contradiction { what: refusal.to_string() })),
         Err(failure) => Err(failure),

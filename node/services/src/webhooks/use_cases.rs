@@ -10,12 +10,12 @@ use marquee_state::organizations::{Permission, Resource};
 use marquee_state::sanitize::normalize_text;
 use marquee_state::webhooks::command::URL_BYTES_MAX;
 use marquee_state::webhooks::{
-    Command, Delivery, DeliveryCursor, DeliveryId, Endpoint, EndpointId, ExtendedCommand, ExtendedEventType,
-    ExtendedOutcome, ExtendedRefusal, Refusal, Secret, WebhookEventTypes,
+    Command, Delivery, DeliveryCursor, DeliveryId, Endpoint, EndpointId, Refusal, Secret, WebhookEventType,
+    WebhookEventTypes,
 };
 use marquee_webhooks::DestinationPolicy;
 
-use super::{Error, WebhookEndpoints, extract_endpoint, unexpected_outcome};
+use super::{Error, WebhookEndpoints, extract_endpoint};
 use crate::organizations::credentials::{Creators, CredentialCreator, creator_for};
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
@@ -67,9 +67,7 @@ pub async fn create(
     let url = validate_url(context.node(), url)?;
     let kinds = match event_types {
         Some(names) => parse_event_types(names)?,
-        None => WebhookEventTypes::from_extended(ExtendedEventType::available_at(
-            context.replica().feature_level(),
-        )),
+        None => WebhookEventTypes::from_iter(WebhookEventType::ALL.into_iter()),
     };
     submit_as_caller(context, Command::Add { account, id, url, kinds, secret: Secret(random_bytes()) }).await
 }
@@ -212,13 +210,13 @@ pub(crate) fn validate_url(node: &dyn NodeServices, url: &str) -> Result<String,
 /// # Errors
 /// `invalid` if the list is empty or contains an unknown name.
 pub(crate) fn parse_event_types(words: &[String]) -> Result<WebhookEventTypes, Problem> {
-    let known: Vec<&str> = ExtendedEventType::all().map(ExtendedEventType::as_str).collect();
+    let known: Vec<&str> = WebhookEventType::ALL.into_iter().map(WebhookEventType::as_str).collect();
     let kinds: Option<Vec<_>> = words
         .iter()
-        .map(|word| ExtendedEventType::all().find(|kind| kind.as_str() == word.as_str()))
+        .map(|word| WebhookEventType::ALL.into_iter().find(|kind| kind.as_str() == word.as_str()))
         .collect();
     let kinds =
-        kinds.filter(|kinds| (1..=known.len()).contains(&kinds.len())).map(WebhookEventTypes::from_extended);
+        kinds.filter(|kinds| (1..=known.len()).contains(&kinds.len())).map(WebhookEventTypes::from_iter);
     kinds
         .ok_or_else(|| Problem::invalid("/kinds", &format!("must list one or more of: {}", known.join(", "))))
 }
@@ -253,13 +251,9 @@ fn authorize(
 
 async fn submit_as_caller(context: &RequestContext, command: Command) -> Result<AttributedEndpoint, Problem> {
     let creator = creator_for(&context.replica().catalog_cache().read(), context.account()?.account);
-    let command = ExtendedCommand::WithCreator { command: Box::new(command), creator };
-    let endpoint = match context.replica().submit_extended(None, command).await? {
-        Ok(ExtendedOutcome::Base(outcome)) => extract_endpoint(outcome),
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        _unexpected => Err(unexpected_outcome()),
-    };
-    attribute(context, endpoint?).await
+    let command = Command::WithCreator { command: Box::new(command), creator };
+    let outcome = context.replica().submit(None, command).await?.map_err(Error::Refused)?;
+    attribute(context, extract_endpoint(outcome)?).await
 }
 
 async fn attribute(context: &RequestContext, endpoint: Endpoint) -> Result<AttributedEndpoint, Problem> {

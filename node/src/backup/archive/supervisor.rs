@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use marquee_config::{ArchiveSettings, SecretSource};
 use marquee_http::App;
 use marquee_replication::Store;
-use marquee_services::cluster::ExtendedConditionKind;
+use marquee_services::cluster::ConditionKind;
 
 use super::node_archiver::Archiver;
 use super::{ArchiveError, ArchiveStore};
@@ -30,8 +30,7 @@ struct Destination {
 impl ArchiveSupervisor {
     /// Starts archiving, if an archive is configured.
     pub(crate) async fn start(app: &App, files: &Store) -> Result<Self, ArchiveError> {
-        let watcher =
-            SettingsWatcher::new(app.replica.context(), ExtendedConditionKind::ArchiveSettingsUnusable);
+        let watcher = SettingsWatcher::new(app.replica.context(), ConditionKind::ArchiveSettingsUnusable);
         let mut supervisor = Self { app: app.clone(), files: files.clone(), watcher, running: None };
         supervisor.apply_settings().await?;
         Ok(supervisor)
@@ -63,7 +62,7 @@ impl ArchiveSupervisor {
             self.stop().await;
             return Ok(());
         }
-        let mut session_token = self.app.replica.context().extended_settings().archive_session_token.clone();
+        let mut session_token = self.app.replica.context().settings().cluster.archive.session_token.clone();
         if settings.bucket().is_some() {
             inline_secrets(&mut settings.secret_access_key)?;
             inline_secrets(&mut session_token)?;

@@ -22,7 +22,7 @@ use marquee_replication::{GroupId, Restoration};
 use marquee_state::directory::{DIRECTORY_GROUP, KeyKind};
 use marquee_state::key_ring::KeyRing;
 use marquee_state::keys::KeyFolder;
-use marquee_state::machine::{LogCommand, parts_journal_name};
+use marquee_state::machine::parts_journal_name;
 use tokio::runtime::Runtime;
 
 use self::plan::Plan;
@@ -118,14 +118,6 @@ impl RestoredPositions {
     }
 }
 
-/// The result of [`repeat_decisions`].
-pub(super) struct RepeatedDecisions {
-    pub(super) report: DecisionReport,
-    /// The commands that need a higher feature level than their group has. The caller must add them to the group's
-    /// log, in an entry that raises the level.
-    pub(super) late_commands: BTreeMap<GroupId, Vec<LogCommand>>,
-}
-
 /// Repeats the decisions on the restored groups, except those whose ids are `excluded`. No venue or shard may be in
 /// the middle of a move. `keys` is the restored node's key directory.
 pub(super) fn repeat_decisions(
@@ -134,7 +126,7 @@ pub(super) fn repeat_decisions(
     list: &DecisionList,
     excluded: &[String],
     keys: &KeyFolder,
-) -> Result<RepeatedDecisions, RestoreBackupError> {
+) -> Result<DecisionReport, RestoreBackupError> {
     let groups: Vec<GroupId> = restored.0.keys().copied().collect();
     let mut erasures = list.erasures.clone();
     erasures.retain(|(group, erasure)| erasure.at_ms() > restored.time_ms(*group));
@@ -144,9 +136,8 @@ pub(super) fn repeat_decisions(
     revocations.dedup_by_key(|revocation| revocation.position());
     check_exclusions(excluded, &erasures, &revocations)?;
 
-    let level = restoration.open_group(DIRECTORY_GROUP, new_machine(DIRECTORY_GROUP))?.level();
     let state = restoration.snapshot()?;
-    let (mut plan, mut results) = (Plan::new(&state, &groups, level, &erasures)?, Vec::new());
+    let (mut plan, mut results) = (Plan::new(&state, &groups, &erasures)?, Vec::new());
     for revocation in &revocations {
         let is_excluded = excluded.contains(&revocation.id());
         let status = if is_excluded { Some(Status::Excluded) } else { plan.add(&revocation.subject)? };
@@ -170,12 +161,9 @@ pub(super) fn repeat_decisions(
     directory.append(&mut plan.directory_commands);
 
     if !plan.commands.is_empty() {
-        // A group at an older feature level has nothing that a later command would revoke.
         apply_everywhere(restoration, &groups, &|_now_ms| plan.commands.clone())?;
     }
-    let mut late_commands = apply_everywhere(restoration, &[DIRECTORY_GROUP], &|_now_ms| directory.clone())?;
-    for (group, commands) in apply_erasures(restoration, &groups, list)? {
-        late_commands.entry(group).or_default().extend(commands);
-    }
-    Ok(RepeatedDecisions { report, late_commands })
+    apply_everywhere(restoration, &[DIRECTORY_GROUP], &|_now_ms| directory.clone())?;
+    apply_erasures(restoration, &groups, list)?;
+    Ok(report)
 }

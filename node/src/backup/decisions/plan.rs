@@ -9,14 +9,13 @@ use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::member::{ClerkPermissions, MemberCommand};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{AccountId, FatalError, OfficeId, OrganizationId, Request};
-use marquee_replication::{GroupId, Level};
+use marquee_replication::GroupId;
 use marquee_state::accounts::{self, Account, Accounts, Role, Roles};
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, JoiningNodeKey};
 use marquee_state::keys::random_bytes;
-use marquee_state::levels;
-use marquee_state::machine::{Command, LogCommand, RegisteredPart as _};
+use marquee_state::machine::{Command, RegisteredPart as _};
 use marquee_state::messages::{self, MailboxId, Messages, OptOutScope, OptOuts, Topic};
-use marquee_state::organizations::{self, Edit, ExtendedEdit, MemberRole, Membership, Organizations};
+use marquee_state::organizations::{self, Edit, MemberRole, Membership, Organizations};
 use marquee_state::shards::ShardStates;
 use marquee_state::webhooks::{self, EndpointId, Webhooks};
 use redb::ReadTransaction;
@@ -31,7 +30,6 @@ type Team = BTreeMap<AccountId, Membership>;
 pub(super) struct Plan<'s> {
     state: &'s ReadTransaction,
     groups: &'s [GroupId],
-    directory_level: Level,
     /// The accounts that the restore deletes. They do not count as owners or operators.
     erased: BTreeSet<AccountId>,
     teams: BTreeMap<OrganizationId, Team>,
@@ -42,9 +40,9 @@ pub(super) struct Plan<'s> {
     /// The restored directory's records.
     pub(super) directory: Vec<directory::Change>,
     /// For every group. One that does not own the subject changes nothing.
-    pub(super) commands: Vec<LogCommand>,
+    pub(super) commands: Vec<Command>,
     /// For the directory's group, which also has the organizations.
-    pub(super) directory_commands: Vec<LogCommand>,
+    pub(super) directory_commands: Vec<Command>,
     pub(super) retired_keys: BTreeSet<[u8; 32]>,
     pub(super) ends_sessions: bool,
 }
@@ -53,7 +51,6 @@ impl<'s> Plan<'s> {
     pub(super) fn new(
         state: &'s ReadTransaction,
         groups: &'s [GroupId],
-        directory_level: Level,
         erasures: &[(GroupId, Erasure)],
     ) -> Result<Self, FatalError> {
         let (namespace, mut teams) = (DIRECTORY_GROUP.table_prefix(), BTreeMap::new());
@@ -67,7 +64,6 @@ impl<'s> Plan<'s> {
         Ok(Self {
             state,
             groups,
-            directory_level,
             ends_sessions: !erased.is_empty(),
             erased,
             teams,
@@ -100,10 +96,8 @@ impl<'s> Plan<'s> {
                 return Ok(self.limit_member(organization, account, access.clone(), with_credentials));
             }
             Subject::FounderSignIns(organization, account) => {
-                if self.directory_level >= levels::EXTENSIONS {
-                    let name = self.account(account)?.map(|account| account.name.as_str().to_owned());
-                    self.edit_extended(organization, name, ExtendedEdit::EndSignIns(account));
-                }
+                let name = self.account(account)?.map(|account| account.name.as_str().to_owned());
+                self.edit_unlisted(organization, name, Edit::EndSignIns(account));
             }
             Subject::Invitation(organization, id) => self.edit(organization, Edit::RevokeInvitation(id)),
             Subject::UsedInvitation(organization, hash) => {
@@ -124,7 +118,7 @@ impl<'s> Plan<'s> {
             Subject::ClerkPermissions(office, member, kept) => return self.limit_clerk(office, member, kept),
             Subject::MarketingConsent { order, by } => {
                 let command = marquee_ledger::Command::WithdrawMarketingConsent { order, by };
-                self.commands.push(LogCommand::Base(Command::Ledger(Request { key: None, command })));
+                self.commands.push(Command::Ledger(Request { key: None, command }));
             }
             Subject::AccountOptOuts(account, topics) => return self.unsubscribe_account(account, topics),
             Subject::MailboxOptOuts(at, topics) => self.unsubscribe_mailbox(at, topics),
@@ -174,8 +168,8 @@ impl<'s> Plan<'s> {
         } else {
             team.remove(&account);
         }
-        if with_credentials && self.directory_level >= levels::EXTENSIONS {
-            self.edit_extended(organization, None, ExtendedEdit::RevokeAccess(account, access));
+        if with_credentials {
+            self.edit_unlisted(organization, None, Edit::RevokeAccess(account, access));
         } else {
             self.edit(organization, Edit::for_access(account, access));
         }
@@ -267,7 +261,7 @@ impl<'s> Plan<'s> {
         }
         self.opt_outs.insert((at.hash, Some(id)), unwanted);
         let command = messages::Command::Choose { at, by: OptOutScope::Account(id), unwanted };
-        self.commands.push(LogCommand::Base(Messages::command(None, command)));
+        self.commands.push(Messages::command(None, command));
         Ok(Some(Status::InForce))
     }
 
@@ -276,7 +270,7 @@ impl<'s> Plan<'s> {
         *added = merge_opt_outs(*added, topics);
         for topic in Topic::ALL.into_iter().filter(|topic| topics.has(*topic)) {
             let command = messages::Command::Refuse { at, topic };
-            self.commands.push(LogCommand::Base(Messages::command(None, command)));
+            self.commands.push(Messages::command(None, command));
         }
     }
 
@@ -286,19 +280,19 @@ impl<'s> Plan<'s> {
                 && office.keys.identity == identity
             {
                 let command = directory::Command::ShutOut { node: office.node };
-                self.directory_commands.push(LogCommand::Base(Directory::command(None, command)));
+                self.directory_commands.push(Directory::command(None, command));
             }
         }
     }
 
     fn end_sessions(&mut self, command: accounts::Command) {
         self.ends_sessions = true;
-        self.commands.push(LogCommand::Base(Accounts::command(None, command)));
+        self.commands.push(Accounts::command(None, command));
     }
 
     fn change_office(&mut self, office: OfficeId, command: MemberCommand) {
         let command = marquee_ledger::Command::Office(office, Box::new(OfficeCommand::Member(command)));
-        self.commands.push(LogCommand::Base(Command::Ledger(Request { key: None, command })));
+        self.commands.push(Command::Ledger(Request { key: None, command }));
     }
 
     fn change_webhook(&mut self, account: AccountId, id: EndpointId, change: WebhookChange) {
@@ -311,27 +305,20 @@ impl<'s> Plan<'s> {
             }
             WebhookChange::Removed => webhooks::Command::Remove { account, id },
         };
-        self.commands.push(LogCommand::Base(Webhooks::command(None, command)));
+        self.commands.push(Webhooks::command(None, command));
     }
 
     fn edit(&mut self, organization: OrganizationId, edit: Edit) {
         if self.teams.contains_key(&organization) {
-            let edit = Box::new(edit);
-            let command =
-                organizations::Command::Change { organization, implicit_name: None, by: None, edit };
-            self.directory_commands.push(LogCommand::Base(Organizations::command(None, command)));
+            self.edit_unlisted(organization, None, edit);
         }
     }
 
-    fn edit_extended(
-        &mut self,
-        organization: OrganizationId,
-        implicit_name: Option<String>,
-        edit: ExtendedEdit,
-    ) {
-        let edit = Box::new(edit);
-        let command = organizations::ExtendedCommand::Change { organization, implicit_name, by: None, edit };
-        self.directory_commands.push(LogCommand::Extended(None, command.into()));
+    /// With an `implicit_name`, the edit also reaches an organizer's own organization that is not stored.
+    fn edit_unlisted(&mut self, organization: OrganizationId, implicit_name: Option<String>, edit: Edit) {
+        let command =
+            organizations::Command::Change { organization, implicit_name, by: None, edit: Box::new(edit) };
+        self.directory_commands.push(Organizations::command(None, command));
     }
 }
 

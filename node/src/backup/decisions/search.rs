@@ -13,9 +13,9 @@ use marquee_replication::{CommittedEntry, GroupId};
 use marquee_state::accounts::second_factor::SecondFactorAction;
 use marquee_state::audit::{self, AuditEntry};
 use marquee_state::directory::{self, ConfinedOffice, KeyKind};
-use marquee_state::machine::{Answer, Command, ExtendedCommand, LogCommand, accepted_answer};
+use marquee_state::machine::{Answer, Command, accepted_answer};
 use marquee_state::messages::{self, DeliveryFeedback, MailboxId, OptOutScope, OptOuts, Topic};
-use marquee_state::organizations::{self, Edit, ExtendedEdit};
+use marquee_state::organizations::{self, Edit};
 use marquee_state::partition::Partition;
 use marquee_state::{accounts, webhooks};
 
@@ -62,11 +62,11 @@ impl DecisionList {
         for entry in entries {
             let (index, Some((at_ms, commands))) = (entry.index, entry.decode()) else { continue };
             for (offset, bytes) in commands.iter().enumerate() {
-                let Some(command) = LogCommand::decode(bytes) else { continue };
+                let Some(command) = Command::decode(bytes) else { continue };
                 if office.is_some_and(|office| !may_decide(office, &command)) {
                     continue;
                 }
-                if let LogCommand::Base(Command::Audit(audit::Command::Append { entries, .. })) = &command {
+                if let Command::Audit(audit::Command::Append { entries, .. }) = &command {
                     list.revocations.requests.extend(entries.iter().filter_map(audited_request));
                 } else if let Some(erasure) = Erasure::from_log(at_ms, &command, &hash_key) {
                     if took_effect(state, index, &command)? {
@@ -86,34 +86,24 @@ impl DecisionList {
 }
 
 /// A compromised box office can write anything to its log, so only decisions about its own ledger count.
-fn may_decide(office: &ConfinedOffice, command: &LogCommand) -> bool {
+fn may_decide(office: &ConfinedOffice, command: &Command) -> bool {
     is_for_ledger(command)
         && matches!(command.partition(), Partition::Venue(venue) if office.covers_partition(venue))
 }
 
-const fn is_for_ledger(command: &LogCommand) -> bool {
-    matches!(
-        command,
-        LogCommand::Base(Command::Ledger(_)) | LogCommand::Extended(_, ExtendedCommand::Ledger(_))
-    )
+const fn is_for_ledger(command: &Command) -> bool {
+    matches!(command, Command::Ledger(_))
 }
 
-fn took_effect(state: &Snapshot, index: u64, command: &LogCommand) -> Result<bool, Failure> {
+fn took_effect(state: &Snapshot, index: u64, command: &Command) -> Result<bool, Failure> {
     use accounts::Outcome::{CodeWrong, Ended, Session};
-    Ok(match command {
-        LogCommand::Base(Command::Ledger(request)) => {
-            state.ledger()?.has_accepted(index, request.key, &request.command)?
-        }
-        LogCommand::Extended(key, ExtendedCommand::Ledger(command)) => {
-            state.ledger()?.has_accepted(index, *key, command)?
-        }
-        _ => {
-            let (transaction, journal) = state.parts_journal();
-            let answer = accepted_answer(transaction, &journal, index, command)?;
-            // A refresh ends its session only if the token was used before.
-            !matches!(answer, None | Some(Answer::Accounts(Ok(CodeWrong | Ended { count: 0 } | Session(_)))))
-        }
-    })
+    if let Command::Ledger(request) = command {
+        return Ok(state.ledger()?.has_accepted(index, request.key, &request.command)?);
+    }
+    let (transaction, journal) = state.parts_journal();
+    let answer = accepted_answer(transaction, &journal, index, command)?;
+    // A refresh ends its session only if the token was used before.
+    Ok(!matches!(answer, None | Some(Answer::Accounts(Ok(CodeWrong | Ended { count: 0 } | Session(_))))))
 }
 
 fn audited_request(entry: &AuditEntry) -> Option<AuditedRequest> {
@@ -128,51 +118,30 @@ fn audited_request(entry: &AuditEntry) -> Option<AuditedRequest> {
     Some(AuditedRequest { at_ms: entry.at_ms, actor: entry.actor, target: target.to_owned() })
 }
 
-fn from_command(state: &Snapshot, command: &LogCommand) -> Result<Option<Found>, Failure> {
+fn from_command(state: &Snapshot, command: &Command) -> Result<Option<Found>, Failure> {
     Ok(match command {
-        LogCommand::Base(Command::Ledger(request)) => match request.command {
+        Command::Ledger(request) => match request.command {
             marquee_ledger::Command::WithdrawMarketingConsent { order, by } => {
                 Some((Subject::MarketingConsent { order, by }, by))
             }
             _ => from_ledger(&request.command).map(|found| (found, None)),
         },
-        LogCommand::Base(Command::Accounts { command, .. }) => from_accounts(command),
-        LogCommand::Base(Command::Messages(command)) => from_messages(command),
-        LogCommand::Base(Command::Directory { command, .. }) => {
-            from_directory(state, command)?.map(|found| (found, None))
-        }
-        LogCommand::Base(Command::Organizations { command, .. }) => match command {
+        Command::Accounts { command, .. } => from_accounts(command),
+        Command::Messages(command) => from_messages(command),
+        Command::Directory { command, .. } => from_directory(state, command)?.map(|found| (found, None)),
+        Command::Organizations { command, .. } => match command {
             organizations::Command::Change { organization, by, edit, .. } => {
-                from_edit(*organization, edit, false).map(|found| (found, *by))
+                from_edit(*organization, edit).map(|found| (found, *by))
             }
             organizations::Command::Accept { organization, hash, account, .. } => {
                 Some((Subject::UsedInvitation(*organization, *hash), Some(*account)))
             }
             _ => None,
         },
-        LogCommand::Extended(
-            _,
-            ExtendedCommand::Organizations(organizations::ExtendedCommand::Change {
-                organization,
-                by,
-                edit,
-                ..
-            }),
-        ) => match &**edit {
-            ExtendedEdit::RevokeAccess(account, access) => {
-                from_edit(*organization, &Edit::for_access(*account, access.clone()), true)
-                    .map(|found| (found, *by))
-            }
-            ExtendedEdit::EndSignIns(account) => {
-                Some((Subject::FounderSignIns(*organization, *account), *by))
-            }
-            _ => None,
-        },
-        LogCommand::Base(Command::Webhooks(command)) => from_webhooks(command).map(|found| (found, None)),
-        LogCommand::Extended(
-            _,
-            ExtendedCommand::Webhooks(webhooks::ExtendedCommand::WithCreator { command, creator }),
-        ) => from_webhooks(command).map(|found| (found, Some(*creator))),
+        Command::Webhooks(webhooks::Command::WithCreator { command, creator }) => {
+            from_webhooks(command).map(|found| (found, Some(*creator)))
+        }
+        Command::Webhooks(command) => from_webhooks(command).map(|found| (found, None)),
         _ => None,
     })
 }
@@ -248,11 +217,18 @@ fn from_messages(command: &messages::Command) -> Option<Found> {
     })
 }
 
-fn from_edit(organization: OrganizationId, edit: &Edit, with_credentials: bool) -> Option<Subject> {
-    let member = |account, access| Subject::Member { organization, account, access, with_credentials };
+fn from_edit(organization: OrganizationId, edit: &Edit) -> Option<Subject> {
+    let member = |account, access, with_credentials| Subject::Member {
+        organization,
+        account,
+        access,
+        with_credentials,
+    };
     match edit {
-        Edit::RemoveMember(account) => Some(member(*account, None)),
-        Edit::SetMembership(account, access) => Some(member(*account, Some(access.clone()))),
+        Edit::RemoveMember(account) => Some(member(*account, None, false)),
+        Edit::SetMembership(account, access) => Some(member(*account, Some(access.clone()), false)),
+        Edit::RevokeAccess(account, access) => Some(member(*account, access.clone(), true)),
+        Edit::EndSignIns(account) => Some(Subject::FounderSignIns(organization, *account)),
         Edit::RevokeApiKey(id) => Some(Subject::ApiKey(organization, *id)),
         Edit::RevokeInvitation(id) => Some(Subject::Invitation(organization, *id)),
         _ => None,

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use marquee_state::directory::{Change, Command, ConfinedOffice, Directory, KeyKind, SigningKeyRecord};
 use marquee_state::key_ring::{KeyRing, public_key_of};
 use marquee_state::keys::{KeyError, SecretKey, random_bytes};
-use marquee_state::machine::{LogCommand, RegisteredPart as _};
+use marquee_state::machine::{self, RegisteredPart as _};
 
 pub(super) fn records_of(directory: &[Change], kind: KeyKind) -> Vec<SigningKeyRecord> {
     let keys = directory
@@ -23,7 +23,7 @@ pub(super) fn retire(
     ring: &KeyRing,
     directory: &[Change],
     is_retired: &dyn Fn(&[u8; 32]) -> bool,
-) -> Result<Vec<LogCommand>, KeyError> {
+) -> Result<Vec<machine::Command>, KeyError> {
     let kind = ring.kind();
     let active = |number: u32, public_key: [u8; 32]| SigningKeyRecord {
         kind,
@@ -73,7 +73,7 @@ pub(super) fn retire(
         }
     }
     commands.extend(retired.into_iter().map(|number| Command::RetireSigningKey { kind, number }));
-    Ok(commands.into_iter().map(|command| LogCommand::Base(Directory::command(None, command))).collect())
+    Ok(commands.into_iter().map(|command| Directory::command(None, command)).collect())
 }
 
 #[cfg(test)]

@@ -122,7 +122,7 @@ pub(in crate::cli) fn describe_joining_node(
     member: SocketAddr,
 ) -> Result<NodeDescription, CliError> {
     let network = settings.network.clone().unwrap_or_default();
-    let quic = net::advertised_address(network.advertise, network.listen.socket_addr(), member)?;
+    let quic = net::advertised_address(network.advertised_address(), network.listen.socket_addr(), member)?;
     Ok(describe_node(settings, settings.http.listen.socket_addr(), quic))
 }
 
@@ -207,8 +207,7 @@ mod tests {
 
     #[tokio::test]
     async fn join_tries_each_ip_address_until_a_member_responds() {
-        let (settings, _extended) =
-            Settings::parse_extended("[network]\nlisten = \"127.0.0.1:7400\"", "x").unwrap();
+        let settings = Settings::parse("[network]\nlisten = \"127.0.0.1:7400\"", "x").unwrap();
         let members =
             ["[::1]:3", "127.0.0.1:1", "127.0.0.1:2"].map(|text| text.parse::<SocketAddr>().unwrap());
         let mut ports = Vec::new();

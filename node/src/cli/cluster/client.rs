@@ -29,7 +29,7 @@ use zeroize::Zeroizing;
 use super::ConnectionArgs;
 use super::printed_commands::ConnectionOptions;
 use crate::cli::deadline::Deadline;
-use crate::cli::{CliError, account, format_error_chain, load_node_settings};
+use crate::cli::{CliError, account, format_error_chain, load_file_settings};
 use crate::control;
 
 /// The node to call if the options name none.
@@ -99,7 +99,7 @@ pub(super) fn is_refusal(error: &CliError, code: &str) -> bool {
 /// Issues an operator access token signed with the local node's keys. This grants no new privilege: anyone
 /// who can read those keys already controls the node.
 fn issue_local_token(config: &Path) -> Result<Result<Zeroizing<String>, UnreadableKeys>, CliError> {
-    let storage = load_node_settings(config)?.storage;
+    let storage = load_file_settings(config)?.storage;
     let folder = &storage.data_dir;
     let no_keys = || {
         let folder = folder.display();
@@ -143,7 +143,7 @@ impl ConnectionArgs {
 impl OperatorClient {
     /// Creates a client, reading the password if needed. Sends no request yet.
     pub(in crate::cli) fn new(asking: &ConnectionArgs) -> Result<Self, CliError> {
-        let local = asking.config.as_deref().filter(|_config| asking.node.is_none()).map(load_node_settings);
+        let local = asking.config.as_deref().filter(|_config| asking.node.is_none()).map(load_file_settings);
         let local = local.transpose()?;
         let node = match &local {
             // This URL is used only if the node is too old to serve the API on its control socket.

@@ -42,7 +42,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::{CliError, build_runtime, load_node_settings, load_settings, output};
+use super::{CliError, build_runtime, load_file_settings, load_settings, output};
 
 const QUERY_EXAMPLES: &str = "Examples:\n  marquee cluster status --email ops@example.com\n  \
     MARQUEE_EMAIL=ops@example.com MARQUEE_PASSWORD=… marquee cluster nodes --node https://london-1.example.com --json";
@@ -692,7 +692,7 @@ pub(super) fn with_client(
 
 fn print_status(asking: &ConnectionArgs) -> Result<ExitCode, CliError> {
     if let Some(config) = asking.config.as_deref().filter(|_config| asking.node.is_none()) {
-        let data_dir = load_node_settings(config)?.storage.data_dir;
+        let data_dir = load_file_settings(config)?.storage.data_dir;
         if ClusterMembership::is_confined_directory(&data_dir).unwrap_or(false) {
             return box_office_status::print(&data_dir, asking.json);
         }

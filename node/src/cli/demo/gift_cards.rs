@@ -2,7 +2,7 @@
 
 use marquee_ledger::card_products::{CardProduct, CardProductKind};
 use marquee_ledger::cards::{CardAction, CardCode, CardCommand, CardTerms, ImportedCard, PassTerms};
-use marquee_ledger::{ExtendedCommand, OrganizationId};
+use marquee_ledger::{Command, OrganizationId};
 use marquee_pages::demo::GIFT_CARD_CODE;
 use marquee_services::RequestContext;
 use marquee_services::catalog::card_products::save_product;
@@ -39,6 +39,6 @@ pub(super) async fn add(
         .filter_map(|(code, terms)| Some(ImportedCard::new(CardCode::parse(code)?.credential(""), terms)))
         .collect();
     let command = CardCommand::new(film.venue.partition(), seller, CardAction::Import(cards), seller.owner());
-    let answer = context.replica().submit_extended(None, ExtendedCommand::Card(Box::new(command))).await?;
+    let answer = context.replica().submit(None, Command::Card(Box::new(command))).await?;
     answer.result.map(drop).map_err(|refusal| CliError::new(refusal.to_string()))
 }

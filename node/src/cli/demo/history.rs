@@ -9,7 +9,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use futures_util::future::try_join_all;
 use marquee_cluster::replica::{Clock, Replica};
@@ -24,9 +24,7 @@ use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{Operation, RequestedSeats, Return, Sale, Tender, TillTransaction};
 use marquee_ledger::order::{Buyer, TicketStatus};
 use marquee_ledger::rules::Channel;
-use marquee_ledger::{
-    Command, Order, OrderId, OrganizationId, Outcome, PerformanceId, Request, TillId, levels,
-};
+use marquee_ledger::{Command, Order, OrderId, OrganizationId, Outcome, PerformanceId, Request, TillId};
 use marquee_services::office::door::submit_scan;
 use marquee_services::office::tills::{Clerk, submit_operation};
 use marquee_state::catalog::entity::Performance;
@@ -67,7 +65,7 @@ async fn write(settings: &Settings, address: SocketAddr) -> Result<Result<(), Cl
     let shared = Arc::clone(&lag_ms);
     let clock: Clock = Arc::new(move || real_time_ms().saturating_sub(shared.load(Ordering::Acquire)));
     let options = store_options(settings)?;
-    let node = Box::pin(Node::open_with_clock(settings.clone(), None, address, options, clock)).await?;
+    let node = Box::pin(Node::open_with_clock(settings.clone(), address, options, clock)).await?;
     let populated = Box::pin(populate(&node, &lag_ms)).await;
     node.close().await?;
     Ok(populated)
@@ -80,13 +78,6 @@ fn real_time_ms() -> u64 {
 
 async fn populate(node: &Node, lag_ms: &AtomicU64) -> Result<(), CliError> {
     let (app, replica) = (node.app(), &node.app().replica);
-    // The first node of a cluster raises its feature level in the background.
-    let is_current = async {
-        while replica.group().level() < levels::ORDER_LINES {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(30), is_current).await?;
     create_demo_accounts(node).await?;
     let file = SourceFile { name: "config/demo-history.json".to_owned(), text: CATALOG.to_owned() };
     let owner = import::import_demo_files(node, ORGANIZER_EMAIL, &[file]).await?;

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use marquee_config::{ExtendedSettings, Mail, MailServer, PublicUrl};
+use marquee_config::{Mail, MailServer, PublicUrl};
 
 use super::edge::EdgeUrl;
 use super::ports::Listeners;
@@ -35,9 +35,7 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
         }
         let node = Node::open(settings, address).await?;
         let context = node.app().replica.context();
-        let mut extended = ExtendedSettings::clone(&context.extended_settings());
-        extended.dns_resolver = Some(arguments.dns_resolver);
-        context.set_extended_settings(extended);
+        context.change_settings(|settings| settings.node.dns_resolver = Some(arguments.dns_resolver));
         if node.timekeeper().needs_confirmation() {
             // A demo may be restarted after a long time, so confirm the clock automatically.
             confirm_clock(node.app(), node.timekeeper()).await?;

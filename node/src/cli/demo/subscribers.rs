@@ -5,7 +5,7 @@ use marquee_ledger::basket::{BasketHold, BasketOrder};
 use marquee_ledger::command::{Holder, SeatOrArea};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{PackageAction, PackageHoldRequest, Renewal, RenewalStatus, Subscriber};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, PerformanceId, RequestKey};
+use marquee_ledger::{Command, Outcome, PerformanceId, RequestKey};
 use marquee_pages::demo::{CONCERT_HALL_KEY, venue_by_key};
 use marquee_services::selling::packages;
 use marquee_services::{Problem, RequestContext};
@@ -63,9 +63,9 @@ async fn renew(node: &Node, renewal: &Renewal, date: PerformanceId) -> Result<()
     let mut request = PackageHoldRequest::new(holder, renewal.secret, vec![(date, renewal.selection(&[]))]);
     request.renewal = Some((renewal.id, renewal.secret));
     let outcome = packages::submit(replica, key(0), renewal.package, PackageAction::Hold(request)).await?;
-    let ExtendedOutcome::PackageHeld(holds) = outcome else { return Err(Problem::unexpected(&outcome)) };
+    let Outcome::PackageHeld(holds) = outcome else { return Err(Problem::unexpected(&outcome)) };
     let holds = holds.iter().map(|(_date, held)| BasketHold::new(held.hold, renewal.secret)).collect();
     let basket = BasketOrder::new(holds, named_guest(&renewal.buyer.name), test_card(node));
-    let answer = replica.submit_extended(key(1), ExtendedCommand::OrderHolds(Box::new(basket))).await?;
+    let answer = replica.submit(key(1), Command::OrderHolds(Box::new(basket))).await?;
     answer.result.map(drop).map_err(|refusal| Problem::unexpected(&refusal))
 }

@@ -20,9 +20,7 @@ pub(super) fn check_backups(target: &Target) -> Vec<Finding> {
     }
     let settings = &target.settings;
     let node = target.running();
-    let is_live = target.extended.has_no_gateway
-        || node.is_some_and(|node| node.has_no_gateway)
-        || !settings.cluster.payments.is_test_mode();
+    let is_live = node.is_some_and(|node| node.has_no_gateway) || !settings.cluster.payments.is_test_mode();
     if !is_live || is_box_office(settings) {
         return Vec::new();
     }

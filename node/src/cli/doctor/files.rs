@@ -6,7 +6,7 @@ use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use marquee_cluster::settings::SettingsFile;
-use marquee_config::{Encryption, ExtendedSettings, InvalidSetting, SecretError, SecretSource, Settings};
+use marquee_config::{Encryption, InvalidSetting, SecretError, SecretSource, Settings};
 use marquee_pages::selling::legal::{missing_settings, settings_command};
 use marquee_texts::check_languages;
 use rustix::fs::{Access, access};
@@ -35,9 +35,9 @@ pub(super) fn check_files(target: &Target) -> Vec<Finding> {
     for (setting, file) in public_files(target) {
         findings.push(check_file(setting, file));
     }
-    findings.extend(target.extended.geoip_database.as_deref().map(check_geoip_database));
-    findings.extend(target.extended.languages.as_deref().map(check_language_files));
-    for (setting, source) in secrets(settings, &target.extended) {
+    findings.extend(target.settings.dns.geoip_database.as_deref().map(check_geoip_database));
+    findings.extend(target.settings.node.languages.as_deref().map(check_language_files));
+    for (setting, source) in secrets(settings) {
         findings.extend(check_secret(settings, &setting, &source));
     }
     let seller = &settings.cluster.seller;
@@ -112,7 +112,7 @@ fn public_files(target: &Target) -> Vec<(&'static str, &PathBuf)> {
 }
 
 /// Lists the configured secrets by setting.
-fn secrets(settings: &Settings, extended: &ExtendedSettings) -> Vec<(String, SecretSource)> {
+fn secrets(settings: &Settings) -> Vec<(String, SecretSource)> {
     let cluster = &settings.cluster;
     let (apple, google) = (cluster.wallets.apple.as_ref(), cluster.wallets.google.as_ref());
     let storage_key = match &settings.storage.encryption {
@@ -135,7 +135,7 @@ fn secrets(settings: &Settings, extended: &ExtendedSettings) -> Vec<(String, Sec
         ("cluster.wallets.google.service_account", google.map(|google| google.service_account.clone())),
         (ARCHIVE_KEY, cluster.archive.key_source()),
         ("cluster.archive.secret_access_key", cluster.archive.secret_access_key.clone()),
-        ("cluster.archive.session_token", extended.archive_session_token.clone()),
+        ("cluster.archive.session_token", settings.cluster.archive.session_token.clone()),
     ];
     let passwords = cluster.mail.servers.iter().enumerate();
     let passwords = passwords
@@ -200,7 +200,7 @@ fn check_secret(settings: &Settings, setting: &str, source: &SecretSource) -> Op
 /// Checks that the node's user can write its data, and that other users cannot read its secrets.
 pub(super) fn check_permissions(target: &Target) -> Vec<Finding> {
     let mut private: Vec<PathBuf> = PRIVATE_DIRECTORIES.map(|name| target.data_dir().join(name)).into();
-    for (setting, source) in secrets(&target.settings, &target.extended) {
+    for (setting, source) in secrets(&target.settings) {
         match source {
             // Certificates are public, although they are configured like secrets.
             _ if setting.ends_with(".certificates") || setting.ends_with(".push_authority") => {}
@@ -242,7 +242,7 @@ fn check_data_access(target: &Target) -> Vec<Finding> {
     // The node only reads its configuration and secrets, which may be in the data directory and belong to root.
     let mut configured = vec![target.config.clone()];
     configured.extend(public_files(target).into_iter().map(|(_setting, file)| file.clone()));
-    for (_setting, source) in secrets(&target.settings, &target.extended) {
+    for (_setting, source) in secrets(&target.settings) {
         if let SecretSource::File(file) = source {
             configured.push(file);
         }
@@ -288,8 +288,8 @@ mod tests {
     #[test]
     fn every_secret_file_in_the_sample_configuration_is_checked() {
         let sample = include_str!("../../../../config/node.toml");
-        let (settings, extended) = Settings::parse_extended(sample, "node.toml").unwrap();
-        let checked = format!("{:?}", secrets(&settings, &extended));
+        let settings = Settings::parse(sample, "node.toml").unwrap();
+        let checked = format!("{:?}", secrets(&settings));
         let lines = sample.lines().filter(|line| !line.starts_with('#'));
         let files: Vec<&str> = lines
             .flat_map(|line| line.split("{ file = \"").skip(1).filter_map(|rest| rest.split('"').next()))

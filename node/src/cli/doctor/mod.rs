@@ -23,12 +23,12 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use marquee_config::{ExtendedSettings, Settings};
+use marquee_config::Settings;
 
 use self::report::{Finding, Report, Status};
 use self::systemd::Unit;
 use super::cluster::printed_commands::ConnectionOptions;
-use super::{CliError, load_extended_settings, logging, output};
+use super::{CliError, load_settings, logging, output};
 use crate::control;
 use crate::diagnostics::Diagnostics;
 
@@ -76,7 +76,6 @@ pub(super) struct DoctorArgs {
 struct Target {
     config: PathBuf,
     settings: Settings,
-    extended: ExtendedSettings,
     process: OnceLock<Process>,
     unit: OnceLock<Option<Unit>>,
 }
@@ -90,11 +89,10 @@ enum Process {
 }
 
 impl Target {
-    fn new(config: &Path, settings: Settings, extended: ExtendedSettings) -> Arc<Self> {
+    fn new(config: &Path, settings: Settings) -> Arc<Self> {
         Arc::new(Self {
             config: config.to_owned(),
             settings,
-            extended,
             process: OnceLock::new(),
             unit: OnceLock::new(),
         })
@@ -132,10 +130,10 @@ impl Target {
 pub(super) fn run(arguments: &DoctorArgs) -> Result<ExitCode, CliError> {
     let deadline = Instant::now() + TOTAL_TIMEOUT;
     let file = arguments.config.clone();
-    let (settings, extended) = wait_until(deadline, &spawn(move || load_extended_settings(&file)))
+    let settings = wait_until(deadline, &spawn(move || load_settings(&file)))
         .ok_or_else(|| CliError::usage(format!("timed out reading {}", arguments.config.display())))??;
     logging::start(&settings.logging)?;
-    let report = run_checks(&Target::new(&arguments.config, settings, extended), &ALL_CHECKS, deadline);
+    let report = run_checks(&Target::new(&arguments.config, settings), &ALL_CHECKS, deadline);
     if arguments.json {
         output::json(&report);
     } else {
@@ -145,9 +143,8 @@ pub(super) fn run(arguments: &DoctorArgs) -> Result<ExitCode, CliError> {
 }
 
 /// Prints a warning to standard error for each configured file or secret that is unusable.
-pub(super) fn warn_about_files(config: &Path, settings: Settings, extended: ExtendedSettings) {
-    let report =
-        run_checks(&Target::new(config, settings, extended), &[FILES_CHECK], Instant::now() + TOTAL_TIMEOUT);
+pub(super) fn warn_about_files(config: &Path, settings: Settings) {
+    let report = run_checks(&Target::new(config, settings), &[FILES_CHECK], Instant::now() + TOTAL_TIMEOUT);
     for Finding { detail, fix, .. } in report.checks.iter().map(|row| &row.finding) {
         if let Some(fix) = fix {
             output::notice(&format!("warning: {detail}\n  fix: {fix}"));
@@ -259,7 +256,7 @@ mod tests {
                 std::thread::park();
             }
         }
-        let target = Target::new(Path::new("node.toml"), Settings::default(), ExtendedSettings::default());
+        let target = Target::new(Path::new("node.toml"), Settings::default());
         let report = run_checks(&target, &[("disk", hang)], Instant::now() + Duration::from_millis(10));
         assert!(!report.passed);
         assert!(report.render().contains("did not finish"));

@@ -18,7 +18,7 @@ use crate::node::{OpenError, build_email_sender, build_gateways, build_stripe};
 /// Tests the API key with requests that change nothing.
 pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
     // Only a running node knows that it inherits the setting.
-    if target.extended.has_no_gateway
+    if target.settings.cluster.payments.is_off()
         || target.running_if_responsive().is_some_and(|node| node.has_no_gateway)
     {
         return vec![Finding::ok("turned off, so the shop takes no card payments")];
@@ -30,7 +30,7 @@ pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
     }
     let unreachable = |detail: String| {
         let fix = match payments.gateway {
-            GatewayKind::Sandbox => {
+            GatewayKind::Sandbox | GatewayKind::None => {
                 "start the sandbox with `marquee gateway`, or correct cluster.payments.url"
             }
             GatewayKind::Stripe => "check DNS, outgoing HTTPS in the firewall, and Stripe's status page",
@@ -69,8 +69,9 @@ pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
 async fn check_api_key(payments: &Payments) -> Result<Vec<Finding>, GatewayError> {
     let unusable = |error: OpenError| Ok(vec![explain_setup_error(&error, "cluster.payments")]);
     match payments.gateway {
-        GatewayKind::Sandbox => match build_gateways(payments) {
-            Ok((_by_name, gateway)) => {
+        GatewayKind::Sandbox | GatewayKind::None => match build_gateways(payments) {
+            Ok(None) => Ok(Vec::new()),
+            Ok(Some((_by_name, gateway))) => {
                 gateway.events(jiff::Timestamp::now(), None).await?;
                 Ok(vec![Finding::ok("sandbox accepted the API key")])
             }
@@ -189,7 +190,6 @@ fn explain_setup_error(error: &OpenError, section: &str) -> Finding {
 
 #[cfg(test)]
 mod tests {
-    use marquee_config::ExtendedSettings;
 
     use super::*;
     use crate::cli::doctor::Process;
@@ -203,7 +203,7 @@ mod tests {
         let status = |name: &str| {
             let mut settings = Settings::default();
             settings.cluster.archive.location = Some(folder.path().join(name).display().to_string());
-            let target = Target::new(Path::new("node.toml"), settings, ExtendedSettings::default());
+            let target = Target::new(Path::new("node.toml"), settings);
             check_archive(&target)[0].status
         };
         assert_eq!([status("new"), status("file/archive")], [Status::Ok, Status::Failed]);
@@ -211,7 +211,7 @@ mod tests {
 
     #[test]
     fn a_node_that_inherits_no_gateway_gets_no_warning_about_test_cards() {
-        let target = Target::new(Path::new("node.toml"), Settings::default(), ExtendedSettings::default());
+        let target = Target::new(Path::new("node.toml"), Settings::default());
         let node = Diagnostics { has_no_gateway: true, ..Diagnostics::default() };
         assert!(target.process.set(Process::Running(node)).is_ok());
         let statuses: Vec<Status> = check_gateway(&target).iter().map(|finding| finding.status).collect();

@@ -26,7 +26,7 @@ pub(super) fn check_host_name(target: &Target) -> Vec<Finding> {
     if host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok() {
         return Vec::new();
     }
-    let server = target.extended.dns_resolver;
+    let server = target.settings.node.dns_resolver;
     if server.is_some_and(|server| server.port() == 0) {
         return vec![Finding::skipped("node.dns_resolver turns DNS checks off")];
     }

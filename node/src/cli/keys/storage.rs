@@ -16,7 +16,7 @@ use marquee_state::secret_files::SecretFiles;
 use zeroize::Zeroizing;
 
 use crate::cli::setup::files::generate_storage_key;
-use crate::cli::{CliError, load_node_settings, output};
+use crate::cli::{CliError, load_file_settings, output};
 use crate::node::store_options;
 
 #[derive(Debug, clap::Args)]
@@ -33,7 +33,7 @@ pub(in crate::cli) struct Args {
 }
 
 pub(in crate::cli) fn run(args: &Args) -> Result<ExitCode, CliError> {
-    let settings = load_node_settings(&args.config)?;
+    let settings = load_file_settings(&args.config)?;
     let data_dir = &settings.storage.data_dir;
     let directory = File::open(data_dir).map_err(cannot_open(data_dir))?;
     if matches!(directory.try_lock(), Err(fs::TryLockError::WouldBlock)) {

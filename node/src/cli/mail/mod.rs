@@ -12,7 +12,7 @@ use marquee_mail::{Email, KeyKind, Mailer, Signer, new_key};
 use serde::Serialize;
 
 use super::cluster::table::Table;
-use super::{CliError, build_runtime, load_node_settings, load_settings, output};
+use super::{CliError, build_runtime, load_file_settings, load_settings, output};
 use crate::generated_files::{NodeUser, write_new};
 use crate::node::build_email_sender;
 
@@ -72,7 +72,7 @@ impl CheckResult {
 pub(super) fn run(command: MailCommand) -> Result<ExitCode, CliError> {
     match command {
         MailCommand::Key { config, ed25519 } => {
-            let settings = load_node_settings(&config)?;
+            let settings = load_file_settings(&config)?;
             let owner = NodeUser::of(&settings.storage.data_dir);
             let (written, current) = (settings.cluster.mail, load_settings(&config)?.cluster.mail);
             // A new key must exist before it can become a cluster setting.

@@ -17,7 +17,7 @@ use marquee_pages::seller_export::{ExportFolder, ExportSummary, Progress, Seller
 use super::backup::{SourceArgs, Tolerance};
 use super::import::find_organizer;
 use super::signals::shutdown_signal;
-use super::{CliError, build_runtime, load_extended_settings, output};
+use super::{CliError, build_runtime, load_settings, output};
 use crate::backup::{OfflineCluster, RestoreSummary, TemporaryDir, TemporaryRestore};
 
 #[derive(Debug, Args)]
@@ -40,14 +40,14 @@ pub(super) struct SellerArgs {
 
 pub(super) fn run(arguments: SellerArgs) -> Result<ExitCode, CliError> {
     let SellerArgs { owner, to, source, config, temp_dir } = arguments;
-    let (settings, extended) = config.as_deref().map(load_extended_settings).transpose()?.unwrap_or_default();
+    let settings = config.as_deref().map(load_settings).transpose()?.unwrap_or_default();
     let staging = create_staging_dir(&to)?;
     let has_archive = source.has_archive(&settings);
     let temp_dir = temp_dir.unwrap_or_else(std::env::temp_dir);
     output::notice("Reading the backup.");
     // A gap matters only in one of the seller's groups, which `coverage` checks.
     let tolerance = Tolerance { gaps: true, unreadable_decisions: false };
-    let restored = source.read_with(&settings, &extended, tolerance, |source, excluded| {
+    let restored = source.read_with(&settings, tolerance, |source, excluded| {
         Ok(TemporaryRestore::new(source, &temp_dir, excluded)?)
     })?;
     let summary = build_runtime()?.block_on(async {

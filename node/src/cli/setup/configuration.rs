@@ -254,8 +254,8 @@ mod tests {
     #[test]
     fn advertised_host_name_is_written_unresolved() {
         let text = render("--public-url https://example.com --advertise a.test:7400");
-        let (_settings, extended) = Settings::parse_extended(&text, "x").unwrap();
-        assert_eq!(extended.advertised_name.unwrap().to_string(), "a.test:7400");
+        let settings = Settings::parse(&text, "x").unwrap();
+        assert_eq!(settings.network.unwrap().advertised_name().unwrap().to_string(), "a.test:7400");
     }
 
     #[test]
@@ -279,8 +279,8 @@ mod tests {
     fn paths_are_quoted_and_the_examples_are_valid() {
         let own = render("--public-url https://example.com --config /a\"b\\c/node.toml");
         let examples = CLUSTER_EXAMPLES.replace("\n# ", "\n## ").replace("\n#", "\n");
-        let (settings, extended) = Settings::parse_extended(&format!("{own}{examples}"), "x").unwrap();
-        assert!(extended.require_connected_account);
+        let settings = Settings::parse(&format!("{own}{examples}"), "x").unwrap();
+        assert!(settings.cluster.organizations.require_connected_account);
         assert_eq!(settings.storage.encryption, Encryption::KeyFile("/a\"b\\c/storage.key".into()));
         assert_eq!(settings.cluster.payments.gateway, GatewayKind::Stripe);
     }

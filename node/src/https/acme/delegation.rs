@@ -10,7 +10,7 @@ use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::office_certificates::{OrderReply, OrderRequest, request_order};
 use marquee_replication::NodeId;
 use marquee_services::NodeServices;
-use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind};
+use marquee_services::cluster::{Condition, ConditionKind};
 use marquee_services::organizations::host_names::staff_host;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -60,9 +60,9 @@ impl<'a> Delegation<'a> {
     pub(super) async fn poll(&self, names: &BTreeSet<String>) -> Progress {
         let app = &self.client.app;
         let host = staff_host(&app.replica, self.net.belonging.node()).filter(|host| names.contains(host));
-        self.report(ExtendedConditionKind::StaffUrlMissing, host.is_none().then_some(&app.public_url));
+        self.report(ConditionKind::StaffUrlMissing, host.is_none().then_some(&app.public_url));
         let Some(host) = host else {
-            self.report(ExtendedConditionKind::HttpsOrderFailed, None);
+            self.report(ConditionKind::HttpsOrderFailed, None);
             return Progress::Blocked;
         };
         if names.len() > 1 {
@@ -86,8 +86,8 @@ impl<'a> Delegation<'a> {
     /// Forgets the order and its problems, once no certificate is due.
     pub(super) fn reset(&mut self) {
         *self.order.get_mut() = None;
-        self.report(ExtendedConditionKind::StaffUrlMissing, None);
-        self.report(ExtendedConditionKind::HttpsOrderFailed, None);
+        self.report(ConditionKind::StaffUrlMissing, None);
+        self.report(ConditionKind::HttpsOrderFailed, None);
     }
 
     async fn request(&self, order: &mut DelegatedOrder) -> Progress {
@@ -124,14 +124,13 @@ impl<'a> Delegation<'a> {
     }
 
     fn fail(&self, reason: &str) -> Progress {
-        self.report(ExtendedConditionKind::HttpsOrderFailed, Some(reason));
+        self.report(ConditionKind::HttpsOrderFailed, Some(reason));
         Progress::Blocked
     }
 
-    fn report(&self, kind: ExtendedConditionKind, subject: Option<&str>) {
+    fn report(&self, kind: ConditionKind, subject: Option<&str>) {
         let app = &self.client.app;
-        let condition =
-            subject.map(|subject| ExtendedCondition::new(kind, app.now_ms()).with_subject(subject));
+        let condition = subject.map(|subject| Condition::new(kind, app.now_ms()).with_subject(subject));
         app.health().report(kind, Vec::from_iter(condition));
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use marquee_ledger::{AccountId, EventId, FatalError, OrderId, TableVisitor};
-use marquee_schema::{Level, Stored as _};
+use marquee_schema::Level;
 use redb::WriteTransaction;
 
 use super::command::{
@@ -104,10 +104,6 @@ impl Part for Accounts {
 
     fn partition(command: &Command) -> Partition {
         Partition::Shard(command.shard())
-    }
-
-    fn level(command: &Command) -> Level {
-        command.required_level()
     }
 
     /// Revokes ended sessions on this node immediately. Other nodes learn of them through the feed.

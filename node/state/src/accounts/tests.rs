@@ -717,7 +717,7 @@ fn default_address_state_keeps_the_old_encoding() {
         (verify_email_command(ann, "ann@example.org"), levels::EMAIL_VERIFICATION),
         (revert_email_command(ann, "ann@example.org"), levels::EMAIL_VERIFICATION),
     ] {
-        assert_eq!(Accounts::level(&command), level, "{command:?}");
+        assert_eq!(marquee_schema::Stored::required_level(&command), level, "{command:?}");
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 
 use marquee_ledger::{FatalError, OrganizationId, TableVisitor};
-use marquee_schema::{Level, Stored};
+use marquee_schema::Stored;
 use redb::WriteTransaction;
 use serde::Deserialize;
 
@@ -113,10 +113,6 @@ impl Part for Audit {
     fn partition(command: &Command) -> Partition {
         let Command::Append { log, .. } = command;
         Partition::Shard(log.partition())
-    }
-
-    fn level(command: &Command) -> Level {
-        command.required_level()
     }
 
     fn tell(&mut self, change: Infallible, _now_ms: u64) -> Option<PublicChange> {

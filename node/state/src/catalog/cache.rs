@@ -112,11 +112,15 @@ impl CatalogCache {
 
     /// Queues the changes of a commit. Does not wait for readers.
     pub fn publish(&self, changes: impl IntoIterator<Item = Change>) {
-        self.publish_extended(changes, &PublicExtensions::default());
+        self.publish_with_extensions(changes, &PublicExtensions::default());
     }
 
     /// Like [`publish`](Self::publish). Readers see a record and its extension change together.
-    pub fn publish_extended(&self, changes: impl IntoIterator<Item = Change>, extensions: &PublicExtensions) {
+    pub fn publish_with_extensions(
+        &self,
+        changes: impl IntoIterator<Item = Change>,
+        extensions: &PublicExtensions,
+    ) {
         let changes = changes.into_iter();
         let mut door = self.door.lock();
         door.reserve(changes.size_hint().0);

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use marquee_ledger::card_products::CardProduct;
 use marquee_ledger::terms::RefundPolicy;
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
@@ -14,16 +15,109 @@ use super::entity::{
 };
 use super::images::{IMAGES_MAX, ImageEdit, ImageOwner};
 use super::migration::CatalogMigrationStep;
-use super::publication::{PROMOTED_EVENTS_MAX, PublicationAction};
+use super::publication::{PROMOTED_EVENTS_MAX, PreviewKey, PublicationAction};
 use super::rules::RuleChange;
 use super::seat_map::SeatMap;
+use super::terms::{RecordExtension, TermsLayer, TicketPolicy};
 use crate::quoted::QuotedText;
 use crate::reviews::RatingSummary;
+
+/// A change to the catalog.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+pub enum Command {
+    /// Applies an action.
+    #[stored(since = 0)]
+    Act(ActionRequest),
+    /// Replaces or deletes an event's terms. Its performances are updated by separate commands.
+    #[stored(since = 17, fields = 4, prefixed)]
+    SetEventTerms {
+        /// The caller.
+        by: Actor,
+        /// The event to change.
+        event: EventId,
+        /// The expected version of the terms; 0 if the event has none.
+        version: u64,
+        /// The new terms.
+        layer: Option<Arc<TermsLayer>>,
+    },
+    /// Creates or updates a performance, and replaces its extension.
+    #[stored(since = 17, fields = 2, prefixed)]
+    WithTerms {
+        /// A `CreatePerformance` or `UpdatePerformance` with resolved terms. Other actions ignore the extension.
+        command: Box<ActionRequest>,
+        /// The performance's inheritance and quantity limits.
+        extension: Box<RecordExtension>,
+    },
+    /// Applies the next batch of a [`VenueUpdate`](super::VenueUpdate). The outcome is `Updated` while work remains,
+    /// and `Deleted` once the venue has no unfinished update.
+    #[stored(since = 17, fields = 1, prefixed)]
+    ContinueVenueUpdate {
+        /// The venue that was changed.
+        venue: VenueId,
+    },
+    /// Creates or replaces a gift card or pass product. `DeletePerformance` deletes one that has no orders.
+    #[stored(since = 20, fields = 4, prefixed)]
+    SaveCardProduct {
+        /// The caller.
+        by: Actor,
+        /// The venue that sells and accepts the cards.
+        venue: VenueId,
+        /// The product to replace.
+        id: Option<PerformanceId>,
+        /// The new definition.
+        product: Arc<CardProduct>,
+    },
+    /// Creates a draft with the id of an event that a rollback has lost. It is rejected if the event exists.
+    #[stored(since = 20, fields = 3, prefixed)]
+    CreatePlaceholderEvent {
+        /// The lost event.
+        event: EventId,
+        /// The seller of its performances.
+        owner: AccountId,
+        /// The secret of the draft's preview link.
+        preview: PreviewKey,
+    },
+    /// Creates events or updates one, and replaces their notes for visitors.
+    #[stored(since = 21, fields = 2, prefixed)]
+    WithVisitorNotes {
+        /// The command that creates or updates the events. Other actions ignore the notes.
+        command: Box<ActionRequest>,
+        /// A note for each event, in the command's order. An empty one removes the note.
+        notes: Vec<String>,
+    },
+    /// Like [`WithVisitorNotes`](Self::WithVisitorNotes), and replaces the events' ticket policies too.
+    #[stored(since = 22, fields = 3, prefixed)]
+    WithTicketPolicies {
+        /// The command that creates or updates the events.
+        command: Box<ActionRequest>,
+        /// A note for each event, or none to keep the stored notes.
+        notes: Vec<String>,
+        /// A policy for each event, in the command's order.
+        policies: Vec<TicketPolicy>,
+    },
+}
+
+impl Command {
+    /// Returns the action that the command applies, if any.
+    #[must_use]
+    pub fn request(&self) -> Option<&ActionRequest> {
+        match self {
+            Self::Act(request) => Some(request),
+            Self::WithTerms { command, .. }
+            | Self::WithVisitorNotes { command, .. }
+            | Self::WithTicketPolicies { command, .. } => Some(command),
+            Self::SetEventTerms { .. }
+            | Self::ContinueVenueUpdate { .. }
+            | Self::SaveCardProduct { .. }
+            | Self::CreatePlaceholderEvent { .. } => None,
+        }
+    }
+}
 
 /// A catalog action and its caller.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
-pub struct Command {
+pub struct ActionRequest {
     /// The caller.
     pub by: Actor,
     /// The requested action.

@@ -24,7 +24,6 @@ pub mod cache;
 pub mod command;
 pub mod entity;
 pub mod example;
-mod extended;
 pub mod images;
 mod locations;
 pub mod migration;
@@ -45,9 +44,8 @@ pub mod validation;
 mod venue_update;
 
 pub use cache::CatalogCache;
-pub use command::{Action, Actor, Change, Command, CreatedEntity, Outcome, Refusal};
+pub use command::{Action, ActionRequest, Actor, Change, Command, CreatedEntity, Outcome, Refusal};
 pub use entity::{Event, EventKind, Hall, Performance, Venue, VenueKind};
-pub use extended::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 pub use part::Catalog;
 pub(crate) use part::LedgerAccess;
 pub use seat_map::SeatMap;

@@ -9,7 +9,6 @@ use marquee_ledger::terms::{PerformanceStatus, Price};
 use marquee_ledger::{
     AccountId, EventId, FatalError, HallId, OrganizationId, PerformanceId, TableVisitor, VenueId,
 };
-use marquee_schema::{Extends, Level, Stored as _};
 use redb::{ReadTransaction, WriteTransaction};
 
 mod end_times;
@@ -24,13 +23,13 @@ mod venue_changes;
 
 use self::end_times::EndTimes;
 use super::command::{
-    Action, Actor, Change, Command, CreatedEntity, EVENT_BATCH_MAX, Outcome, PerformanceOffer, Refusal,
+    Action, ActionRequest, Actor, Change, Command, CreatedEntity, EVENT_BATCH_MAX, Outcome, PerformanceOffer,
+    Refusal,
 };
 use super::entity::{
     EntityMetadata, Event, EventDetails, Hall, Performance, Schedule, SeatMapSummary, TermsOfSale, Venue,
     VenueDetails,
 };
-use super::extended::{ExtendedCommand, ExtendedResult};
 use super::migration::{MigrationStage, MigrationStatus};
 use super::presentation::EventPresentation;
 use super::publication::{DraftState, PreviewKey};
@@ -148,53 +147,6 @@ impl Catalog {
         std::mem::take(&mut self.extensions)
     }
 
-    pub(crate) fn apply_extended(
-        &mut self,
-        entry: &mut EntryContext<'_>,
-        command: &ExtendedCommand,
-        changes: &mut Vec<Change>,
-    ) -> Result<ExtendedResult, FatalError> {
-        let result = match command {
-            ExtendedCommand::SetEventTerms { by, event, version, layer } => {
-                self.run(entry, *by, None, changes, &|step| {
-                    step.set_event_terms(*event, *version, layer.as_deref())
-                })
-            }
-            ExtendedCommand::WithTerms { command, extension } => {
-                self.run(entry, command.by, command.action.partition(), changes, &|step| {
-                    step.apply_with_terms(&command.action, extension)
-                })
-            }
-            ExtendedCommand::WithVisitorNotes { command, notes } => {
-                self.run(entry, command.by, command.action.partition(), changes, &|step| {
-                    step.apply_to_events(&command.action, notes, &[])
-                })
-            }
-            ExtendedCommand::WithTicketPolicies { command, notes, policies } => {
-                self.run(entry, command.by, command.action.partition(), changes, &|step| {
-                    step.apply_to_events(&command.action, notes, policies)
-                })
-            }
-            ExtendedCommand::SaveCardProduct { by, venue, id, product } => {
-                self.run(entry, *by, Some(venue.partition()), changes, &|step| {
-                    step.save_card_product(*venue, *id, product)
-                })
-            }
-            ExtendedCommand::CreatePlaceholderEvent { event, owner, preview } => {
-                let by = Actor { account: *owner, operator: false };
-                self.run(entry, by, None, changes, &|step| step.create_placeholder_event(*event, *preview))
-            }
-            ExtendedCommand::ContinueVenueUpdate { venue } => {
-                // The update was authorized when it started.
-                let by = Actor { account: AccountId(0), operator: false };
-                self.run(entry, by, Some(venue.partition()), changes, &|step| {
-                    step.continue_venue_update(*venue)
-                })
-            }
-        };
-        result.map(Extends::from_base)
-    }
-
     /// Applies a command's rule, unless its venue is moving or has moved.
     fn run(
         &mut self,
@@ -304,15 +256,69 @@ impl Part for Catalog {
         command: &Command,
         changes: &mut Vec<Change>,
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
-        self.run(entry, command.by, command.action.partition(), changes, &|step| step.apply(&command.action))
+        match command {
+            Command::Act(request) => {
+                self.run(entry, request.by, request.action.partition(), changes, &|step| {
+                    step.apply(&request.action)
+                })
+            }
+            Command::SetEventTerms { by, event, version, layer } => {
+                self.run(entry, *by, None, changes, &|step| {
+                    step.set_event_terms(*event, *version, layer.as_deref())
+                })
+            }
+            Command::WithTerms { command, extension } => {
+                self.run(entry, command.by, command.action.partition(), changes, &|step| {
+                    step.apply_with_terms(&command.action, extension)
+                })
+            }
+            Command::WithVisitorNotes { command, notes } => {
+                self.run(entry, command.by, command.action.partition(), changes, &|step| {
+                    step.apply_to_events(&command.action, notes, &[])
+                })
+            }
+            Command::WithTicketPolicies { command, notes, policies } => {
+                self.run(entry, command.by, command.action.partition(), changes, &|step| {
+                    step.apply_to_events(&command.action, notes, policies)
+                })
+            }
+            Command::SaveCardProduct { by, venue, id, product } => {
+                self.run(entry, *by, Some(venue.partition()), changes, &|step| {
+                    step.save_card_product(*venue, *id, product)
+                })
+            }
+            Command::CreatePlaceholderEvent { event, owner, preview } => {
+                let by = Actor { account: *owner, operator: false };
+                self.run(entry, by, None, changes, &|step| step.create_placeholder_event(*event, *preview))
+            }
+            Command::ContinueVenueUpdate { venue } => {
+                // The update was authorized when it started.
+                let by = Actor { account: AccountId(0), operator: false };
+                self.run(entry, by, Some(venue.partition()), changes, &|step| {
+                    step.continue_venue_update(*venue)
+                })
+            }
+        }
     }
 
     fn partition(command: &Command) -> Partition {
-        command.action.partition().map_or(Partition::Here, Partition::Venue)
+        match command {
+            Command::Act(_)
+            | Command::WithTerms { .. }
+            | Command::WithVisitorNotes { .. }
+            | Command::WithTicketPolicies { .. } => command
+                .request()
+                .and_then(|request| request.action.partition())
+                .map_or(Partition::Here, Partition::Venue),
+            Command::SetEventTerms { .. } | Command::CreatePlaceholderEvent { .. } => Partition::Venue(0),
+            Command::SaveCardProduct { venue, .. } | Command::ContinueVenueUpdate { venue } => {
+                Partition::Venue(venue.partition())
+            }
+        }
     }
 
-    fn level(command: &Command) -> Level {
-        command.required_level()
+    fn may_repeat(command: &Command) -> bool {
+        matches!(command, Command::ContinueVenueUpdate { .. } | Command::CreatePlaceholderEvent { .. })
     }
 
     fn tell(&mut self, change: Change, _now_ms: u64) -> Option<PublicChange> {
@@ -328,7 +334,7 @@ impl Part for Catalog {
     }
 
     fn brings(command: &Command) -> Option<(u32, &[StoredAnswer])> {
-        let Action::Transfer(step) = &command.action else { return None };
+        let Command::Act(ActionRequest { action: Action::Transfer(step), .. }) = command else { return None };
         Some((step.ledger.venue, &step.answers))
     }
 }

@@ -6,9 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::record::{
-    decode, decode_extension, encode, encode_extension, encode_without_checksum, join_trailer, split_trailer,
-};
+use marquee_ledger::codec::{decode_prefixed, encode_prefixed};
+use marquee_ledger::record::{decode, encode, encode_without_checksum, join_trailer, split_trailer};
 use marquee_ledger::rows_read::count_key;
 use marquee_ledger::{AccountId, EventId, FatalError, HallId};
 use redb::{ReadTransaction, ReadableTable, Table};
@@ -87,7 +86,7 @@ impl<'t> Tables<'t> {
             let (_id, record) = row?;
             let (_entity, trailer) = split_trailer(record.value())?;
             if !trailer.is_empty() && !extensions.contains_key(trailer) {
-                extensions.insert(trailer.to_vec(), Arc::new(decode_extension(trailer)?));
+                extensions.insert(trailer.to_vec(), Arc::new(decode_prefixed(trailer)?));
             }
             visit(terms.share(decode(record.value())?), extensions.get(trailer).cloned());
         }
@@ -332,7 +331,7 @@ impl EntityTable<'_> {
     /// Replaces the extension of a stored entity.
     pub(super) fn put_extension(&mut self, id: u128, extension: &RecordExtension) -> Result<(), FatalError> {
         let Some(before) = self.get_raw(id)? else { return Ok(()) };
-        let trailer = if extension.is_empty() { Vec::new() } else { encode_extension(extension) };
+        let trailer = if extension.is_empty() { Vec::new() } else { encode_prefixed(extension) };
         self.put_raw(id, Some(&join_trailer(split_trailer(&before)?.0, &trailer)))
     }
 
@@ -360,7 +359,7 @@ impl EntityTable<'_> {
 
 fn read_extension(record: &[u8]) -> Result<Option<RecordExtension>, FatalError> {
     let (_entity, trailer) = split_trailer(record)?;
-    (!trailer.is_empty()).then(|| decode_extension(trailer)).transpose()
+    (!trailer.is_empty()).then(|| decode_prefixed(trailer)).transpose()
 }
 
 /// Adds the stored extension of the event or performance in `change`.

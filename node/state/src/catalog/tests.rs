@@ -15,7 +15,8 @@ use redb::ReadableDatabase as _;
 
 use super::cache::{CatalogCache, DirtyEntities, EventScope};
 use super::command::{
-    Action, Actor, Change, Command, CreatedEntity, OfferedPrice, Outcome, PerformanceOffer, Refusal,
+    Action, ActionRequest, Actor, Change, Command, CreatedEntity, OfferedPrice, Outcome, PerformanceOffer,
+    Refusal,
 };
 use super::entity::{Aid, EventDetails, EventKind, HoldTimeouts, Point, Schedule, VenueDetails, VenueKind};
 use super::example::small_map;
@@ -73,7 +74,7 @@ impl Fixture {
         let write = self.state.begin_write().unwrap();
         let at = LogPosition { index: 1, now_ms: NOW_MS };
         let mut changes: Vec<Change> = Vec::new();
-        let command = Command { by, action };
+        let command = Command::Act(ActionRequest { by, action });
         let mut entry = EntryContext {
             state: &write,
             at,
@@ -520,11 +521,7 @@ fn a_lost_event_gets_an_unlisted_placeholder() {
     assert_eq!(bench.copy.read().performances_without_event().len(), 1);
 
     let preview = super::publication::PreviewKey::from_seed(&[0; 32], event);
-    bench.apply_extended(&super::ExtendedCommand::CreatePlaceholderEvent {
-        event,
-        owner: OWNER.account,
-        preview,
-    });
+    bench.submit(&Command::CreatePlaceholderEvent { event, owner: OWNER.account, preview });
     let index = bench.copy.read();
     assert_eq!(index.draft(event).unwrap().stamp.owner, OWNER.account);
     assert!(index.performances_without_event().is_empty() && index.performance(performance).is_none());

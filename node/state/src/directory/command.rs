@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use marquee_ledger::migration::HandoverPoint;
 use marquee_replication::{GroupId, NodeId};
 use marquee_schema::Stored;
@@ -11,6 +12,7 @@ use super::entity::{
     ConfinedOffice, EdgeCredentialRecord, GroupKind, GroupRecord, JoiningNodeKey, NodeDescription,
     NodeRecord, NodeStatus, OfficeKeys, Placement, ShardMap, TokenHash,
 };
+use super::office_claims::OfficeClaims;
 use super::rules::{PlacementRule, PlacementRules};
 use super::signing_keys::{KeyKind, SigningKeyRecord};
 
@@ -290,6 +292,75 @@ pub enum Command {
         /// The key's number.
         number: u32,
     },
+    /// Replaces a [`NamedRecord`](super::NamedRecord) by compare-and-set. Repeating the latest write succeeds and changes nothing.
+    #[stored(since = 14, fields = 3, prefixed)]
+    PutRecord {
+        /// The record's name.
+        name: String,
+        /// The version to replace, or 0 to create the record.
+        expected_version: u64,
+        /// The new value.
+        value: Bytes,
+    },
+    /// Applies a command and replaces a [`NamedRecord`](super::NamedRecord), or does neither. A repetition is refused.
+    #[stored(since = 14, fields = 5, prefixed)]
+    ApplyAndPutRecord {
+        /// The record's name.
+        name: String,
+        /// The version to replace, or 0 to create the record.
+        expected_version: u64,
+        /// The new value.
+        value: Bytes,
+        /// The nodes, groups, placements, shard map and placement rules that must still have these values.
+        unchanged: Vec<Change>,
+        /// The command to apply.
+        #[serde(deserialize_with = "marquee_schema::unnested")]
+        command: Box<Command>,
+    },
+    /// Like [`Command::IssueOfficeToken`], and confirms that the box office got these venues after the backup.
+    #[stored(since = 14, fields = 3, prefixed)]
+    IssueReenrollmentToken {
+        /// The hash of the token's secret.
+        hash: TokenHash,
+        /// The expiry time, in Unix milliseconds.
+        expires_ms: u64,
+        /// The numbers of existing venues.
+        venues: Vec<u32>,
+    },
+    /// Admits a confined box office that survived a restore as a new node. Until that node starts, repeating the
+    /// command with any box office token returns the same outcome.
+    #[stored(since = 14, fields = 4, prefixed)]
+    ReenrollOffice {
+        /// The hash of a box office token.
+        token: TokenHash,
+        /// The node's self-description.
+        facts: Box<NodeDescription>,
+        /// The new keys. Their identity key selects the box office's former record.
+        keys: OfficeKeys,
+        /// The data that the box office brings.
+        claims: Box<OfficeClaims>,
+    },
+    /// Ends a move to a solo group as a takeover by its source, at the epoch after the move's. Idempotent.
+    #[stored(since = 20, fields = 4, prefixed)]
+    TakeBackVenue {
+        /// The venue's number.
+        venue: u32,
+        /// Target epoch of the move.
+        epoch: u64,
+        /// A node that has a replica of the source.
+        by: NodeId,
+        /// A point in the destination's history before it could have sold the venue.
+        base: HandoverPoint,
+    },
+    /// Stores what a survivor remembers of the history that a recovery has lost. Only the recovery's own log entry
+    /// has this command.
+    #[stored(since = 14, fields = 2, prefixed)]
+    RecoverRecords {
+        /// The highest node id known to be issued. New nodes get higher ones.
+        last_node: NodeId,
+        /// The records to insert or replace.
+        records: Vec<Change>,
+    },
 }
 
 /// The result of a successful command.
@@ -313,6 +384,16 @@ pub enum Outcome {
     /// The account shard is moving, with this epoch.
     #[stored(since = 10)]
     ShardMoving(u64),
+    /// A box office was admitted again.
+    #[stored(since = 14, fields = 3, prefixed)]
+    OfficeReenrolled {
+        /// Its new id.
+        node: NodeId,
+        /// The keys of its first attempt.
+        keys: OfficeKeys,
+        /// The placements of the accepted claims, each with a takeover from or by its new group.
+        placements: Vec<Placement>,
+    },
 }
 
 /// The reason why a command was refused. A refused command changes nothing.
@@ -442,6 +523,22 @@ pub enum Refusal {
     #[error("the key still signs; rotate it, and wait until the new key signs")]
     #[stored(since = 10)]
     KeyInUse,
+    /// The record no longer has the expected version.
+    #[error("the record was changed concurrently")]
+    #[stored(since = 14, prefixed)]
+    VersionConflict,
+    /// No restored group waits for the box office with this key.
+    #[error("this box office's group was not restored, or it was reported stolen or has already re-enrolled")]
+    #[stored(since = 14, prefixed)]
+    OfficeNotRestored,
+    /// The box office's token must name all these venues.
+    #[error("the restored data does not show that the venues {0:?} were assigned to this box office")]
+    #[stored(since = 14, prefixed)]
+    UnconfirmedVenues(Vec<u32>),
+    /// The directory knows neither the box office nor any of its venues.
+    #[error("neither this box office nor any of its venues is in the restored data")]
+    #[stored(since = 14, prefixed)]
+    NoRestoredVenue,
 }
 
 impl Refusal {
@@ -473,6 +570,10 @@ impl Refusal {
             Self::InvalidShardMove => 50,
             Self::ShardMoving { .. } => 51,
             Self::ShardNotMoving => 52,
+            Self::VersionConflict => 60,
+            Self::OfficeNotRestored => 61,
+            Self::UnconfirmedVenues(_) => 62,
+            Self::NoRestoredVenue => 63,
         }
     }
 }

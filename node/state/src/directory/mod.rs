@@ -17,7 +17,8 @@
 
 pub mod command;
 pub mod entity;
-mod extended;
+mod named_record;
+mod office_claims;
 mod part;
 mod rules;
 mod signing_keys;
@@ -32,10 +33,9 @@ pub use entity::{
     NodeDescription, NodeRecord, NodeStatus, OfficeKeys, Placement, Point, SHARD_COUNT, ShardMap, ShardMove,
     TokenHash,
 };
-pub use extended::{
-    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, NamedRecord, OfficeClaims, VenueClaim,
-};
 use marquee_replication::GroupId;
+pub use named_record::NamedRecord;
+pub use office_claims::{OfficeClaims, VenueClaim};
 pub use part::Directory;
 pub(crate) use part::ShardOccupancy;
 pub use rules::{PlacementRule, PlacementRules, RegionRule};

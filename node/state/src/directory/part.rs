@@ -1,9 +1,9 @@
 //! The directory part of the state machine. All writes to its tables happen here.
 
 mod edges;
-mod extended;
 mod offices;
 mod rebalancing;
+mod records;
 mod reenrollment;
 mod shard_moves;
 mod signing_keys;
@@ -14,7 +14,6 @@ use std::sync::Arc;
 use marquee_ledger::migration::HandoverPoint;
 use marquee_ledger::{FatalError, TableVisitor};
 use marquee_replication::{GroupId, Level, NodeId};
-use marquee_schema::Stored as _;
 use redb::{ReadTransaction, WriteTransaction};
 
 use super::command::{Change, Command, Outcome, Refusal};
@@ -112,10 +111,6 @@ impl Part for Directory {
         Partition::Directory
     }
 
-    fn level(command: &Command) -> Level {
-        command.required_level()
-    }
-
     fn tell(&mut self, change: Change, _now_ms: u64) -> Option<PublicChange> {
         Some(PublicChange::Directory(change))
     }
@@ -129,7 +124,7 @@ impl Part for Directory {
     }
 
     fn may_repeat(command: &Command) -> bool {
-        !matches!(command, Command::PlaceVenue { .. })
+        !matches!(command, Command::PlaceVenue { .. } | Command::RecoverRecords { .. })
     }
 }
 
@@ -187,6 +182,29 @@ impl ApplyContext<'_, '_> {
             Command::RetireGroup { group } => self.retire_group(*group),
             Command::SetPlacementRule { region, rule } => self.set_placement_rule(region, *rule),
             Command::AdoptGroup { group, node } => self.adopt_group(*group, *node),
+            Command::PutRecord { name, expected_version, value } => {
+                self.put_named_record(name, *expected_version, value)
+            }
+            Command::ApplyAndPutRecord { name, expected_version, value, unchanged, command } => {
+                self.check_unchanged(name, *expected_version, unchanged)?;
+                self.apply(command)?;
+                // No refusals past this point.
+                self.put_named_record(name, *expected_version, value)
+            }
+            Command::IssueReenrollmentToken { hash, expires_ms, venues } => {
+                self.issue_office_token(hash, *expires_ms, venues)
+            }
+            Command::ReenrollOffice { token, facts, keys, claims } => {
+                self.reenroll_office(token, facts, *keys, claims)
+            }
+            Command::TakeBackVenue { venue, epoch, by, base } => {
+                self.take_back_venue(*venue, *epoch, *by, *base)
+            }
+            Command::RecoverRecords { last_node, records } => {
+                self.tables.skip_node_ids(*last_node)?;
+                records.iter().try_for_each(|record| self.recover_record(record))?;
+                Ok(Outcome::Done)
+            }
             Command::SkipVenueNumbers { through } => {
                 self.tables.skip_venue_numbers(*through)?;
                 Ok(Outcome::Done)

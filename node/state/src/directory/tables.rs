@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 
 use super::command::Change;
 use super::entity::{GroupRecord, JoinTokenRecord, NodeRecord, Placement, ShardMap, TokenHash};
-use super::extended::NamedRecord;
+use super::named_record::NamedRecord;
 use crate::tables::{RecordBytes, TableName, tables};
 
 const LAST_NODE_KEY: &str = "last_node";
@@ -42,7 +42,7 @@ tables! {
     tokens: "directory_tokens", &'static [u8; 32] => RecordBytes;
     /// `last_node`, `last_venue` → the last number issued.
     meta: "directory_meta", &'static str => u64;
-    /// Name → [`NamedRecord`]. Only extended commands open it, because nodes below feature level 14 do not know it.
+    /// Name → [`NamedRecord`]. Only commands from feature level 14 on open it.
     records: "directory_records", &'static str => RecordBytes, on demand;
 }
 

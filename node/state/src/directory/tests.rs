@@ -71,24 +71,6 @@ impl Fixture {
         outcome
     }
 
-    fn apply_extended(&mut self, command: &ExtendedCommand) -> ExtendedResult {
-        self.index += 1;
-        let state = self.database.begin_write().unwrap();
-        let entry = EntryContext {
-            state: &state,
-            at: LogPosition { index: self.index, now_ms: self.now_ms },
-            level: self.level,
-            sales: &mut NoDependencies,
-            residents: &self.town,
-        };
-        let mut changes = Vec::new();
-        let result = self.directory.apply_extended(&entry, command, &mut changes).unwrap();
-        assert!(result.is_ok() || changes.is_empty(), "a refusal changes nothing");
-        state.commit().unwrap();
-        self.views.apply_changes(&changes);
-        result
-    }
-
     /// Creates a cluster with only its first node.
     fn with_first_node() -> Self {
         let mut office = Self::new();
@@ -139,8 +121,8 @@ fn node_description(name: &str) -> NodeDescription {
 fn named_record_changes_by_compare_and_set() {
     let mut fixture = Fixture::with_first_node();
     let mut put = |expected_version, value: &'static str| {
-        let command = ExtendedCommand::PutRecord { name: "a".into(), expected_version, value: value.into() };
-        fixture.apply_extended(&command).is_ok()
+        let command = Command::PutRecord { name: "a".into(), expected_version, value: value.into() };
+        fixture.apply_command(command).is_ok()
     };
     assert!(!put(1, "early"));
     assert!(put(0, "first"));
@@ -162,7 +144,7 @@ fn command_and_record_change_together_or_not_at_all() {
     fixture.join("west").unwrap();
     let planned_from = Change::Group(fixture.views.current().groups()[&GroupId(2)].clone());
     let mut submit = |expected_version, node| {
-        fixture.apply_extended(&ExtendedCommand::ApplyAndPutRecord {
+        fixture.apply_command(Command::ApplyAndPutRecord {
             name: "a".into(),
             expected_version,
             value: "decision".into(),
@@ -170,10 +152,10 @@ fn command_and_record_change_together_or_not_at_all() {
             command: Box::new(Command::SetReplicas { group: GroupId(2), replicas: vec![NodeId(node)] }),
         })
     };
-    assert_eq!(submit(1, 1), Err(ExtendedRefusal::VersionConflict));
-    assert_eq!(submit(0, 9), Err(ExtendedRefusal::Base(Refusal::UnknownNode)));
+    assert_eq!(submit(1, 1), Err(Refusal::VersionConflict));
+    assert_eq!(submit(0, 9), Err(Refusal::UnknownNode));
     assert!(submit(0, 1).is_ok());
-    assert_eq!(submit(1, 2), Err(ExtendedRefusal::VersionConflict), "the group has changed");
+    assert_eq!(submit(1, 2), Err(Refusal::VersionConflict), "the group has changed");
     let view = fixture.views.current();
     assert_eq!([1, 2].map(|group| view.is_founder_gone(GroupId(group))), [false, true]);
 }
@@ -706,7 +688,7 @@ fn reenrolled_box_office_gets_only_its_own_or_confirmed_venues() {
     let [kept, moved, foreign] = venues;
     let base = HandoverPoint { counter: 4, link: ChainLink { index: 9, now_ms: 9, hash: [9; 32] } };
     let owned = marquee_ledger::migration::MigrationState::NEVER_MIGRATED;
-    let claim = |token: u8, office: u8, venues: &[u32]| ExtendedCommand::ReenrollOffice {
+    let claim = |token: u8, office: u8, venues: &[u32]| Command::ReenrollOffice {
         token: [token; 32],
         facts: Box::new(node_description("returned")),
         keys: keys(office),
@@ -718,8 +700,8 @@ fn reenrolled_box_office_gets_only_its_own_or_confirmed_venues() {
         )),
     };
     let reenroll = |token: u8, office: u8| claim(token, office, &[kept, moved]);
-    let not_restored = Err(ExtendedRefusal::OfficeNotRestored);
-    assert_eq!(fixture.apply_extended(&reenroll(8, 2)), not_restored);
+    let not_restored = Err(Refusal::OfficeNotRestored);
+    assert_eq!(fixture.apply_command(reenroll(8, 2)), not_restored);
 
     for id in [2, 3] {
         fixture.apply_command(Command::SetStatus { node: NodeId(id), status: NodeStatus::Removed }).unwrap();
@@ -728,16 +710,16 @@ fn reenrolled_box_office_gets_only_its_own_or_confirmed_venues() {
     fixture.apply_command(Command::ShutOut { node: NodeId(3) }).unwrap();
     fixture.apply_command(Command::BeginMove { venue: moved, to: DIRECTORY_GROUP }).unwrap();
     fixture.apply_command(Command::FinishMove { venue: moved, epoch: 1, to: DIRECTORY_GROUP }).unwrap();
-    assert_eq!(fixture.apply_extended(&reenroll(8, 3)), not_restored, "stolen");
+    assert_eq!(fixture.apply_command(reenroll(8, 3)), not_restored, "stolen");
     let unconfirmed =
-        |venues: &[u32]| -> ExtendedResult { Err(ExtendedRefusal::UnconfirmedVenues(venues.to_vec())) };
-    assert_eq!(fixture.apply_extended(&reenroll(8, 7)), unconfirmed(&[kept, moved]), "unknown key");
-    assert_eq!(fixture.apply_extended(&claim(8, 2, &venues)), unconfirmed(&[foreign]));
-    assert_eq!(fixture.apply_extended(&claim(8, 7, &[])), Err(ExtendedRefusal::NoRestoredVenue));
-    assert_eq!(fixture.apply_extended(&reenroll(7, 2)), Err(ExtendedRefusal::Base(Refusal::UnknownToken)));
-    assert_eq!(fixture.apply_extended(&reenroll(3, 2)), Err(ExtendedRefusal::Base(Refusal::TokenUsed)));
+        |venues: &[u32]| -> Result<Outcome, Refusal> { Err(Refusal::UnconfirmedVenues(venues.to_vec())) };
+    assert_eq!(fixture.apply_command(reenroll(8, 7)), unconfirmed(&[kept, moved]), "unknown key");
+    assert_eq!(fixture.apply_command(claim(8, 2, &venues)), unconfirmed(&[foreign]));
+    assert_eq!(fixture.apply_command(claim(8, 7, &[])), Err(Refusal::NoRestoredVenue));
+    assert_eq!(fixture.apply_command(reenroll(7, 2)), Err(Refusal::UnknownToken));
+    assert_eq!(fixture.apply_command(reenroll(3, 2)), Err(Refusal::TokenUsed));
 
-    let outcome = fixture.apply_extended(&reenroll(8, 2)).unwrap();
+    let outcome = fixture.apply_command(reenroll(8, 2)).unwrap();
     let view = fixture.views.current();
     let sides = |venue: u32| {
         (
@@ -747,23 +729,23 @@ fn reenrolled_box_office_gets_only_its_own_or_confirmed_venues() {
     };
     assert_eq!([kept, moved, foreign].map(sides), [(4, Some(2)), (1, Some(4)), (3, None)]);
     assert_eq!(view.offices()[&NodeId(4)].venues, BTreeSet::from([kept, moved]));
-    assert_eq!(fixture.apply_extended(&reenroll(9, 2)), Ok(outcome), "a retry");
+    assert_eq!(fixture.apply_command(reenroll(9, 2)), Ok(outcome), "a retry");
     fixture
         .apply_command(Command::Describe { node: NodeId(4), facts: node_description("returned") })
         .unwrap();
-    assert_eq!(fixture.apply_extended(&reenroll(9, 2)), not_restored, "a copy of the old data");
+    assert_eq!(fixture.apply_command(reenroll(9, 2)), not_restored, "a copy of the old data");
 
     // Node 7 joined after the backup.
-    let issue = |venue: u32| ExtendedCommand::IssueReenrollmentToken {
+    let issue = |venue: u32| Command::IssueReenrollmentToken {
         hash: [10; 32],
         expires_ms: 9_000,
         venues: vec![venue],
     };
-    assert_eq!(fixture.apply_extended(&issue(99)), Err(ExtendedRefusal::Base(Refusal::UnknownVenue)));
-    fixture.apply_extended(&issue(foreign)).unwrap();
+    assert_eq!(fixture.apply_command(issue(99)), Err(Refusal::UnknownVenue));
+    fixture.apply_command(issue(foreign)).unwrap();
     fixture.apply_command(Command::Describe { node: NodeId(4), facts: node_description("renamed") }).unwrap();
-    let outcome = fixture.apply_extended(&claim(10, 7, &[foreign])).unwrap();
-    assert_eq!(fixture.apply_extended(&claim(10, 7, &[])), Ok(outcome), "a retry");
+    let outcome = fixture.apply_command(claim(10, 7, &[foreign])).unwrap();
+    assert_eq!(fixture.apply_command(claim(10, 7, &[])), Ok(outcome), "a retry");
     let view = fixture.views.current();
     assert_eq!(view.group_of_venue(foreign), GroupId(8));
     let former = &view.offices()[&NodeId(7)];
@@ -806,7 +788,7 @@ fn recovery_keeps_the_records_that_a_survivor_remembers() {
         view.records_to_recover(&before, &BTreeSet::from([DIRECTORY_GROUP, GroupId(2)])).contains(&unmoved)
     );
     let records = view.records_to_recover(&before, &BTreeSet::from([DIRECTORY_GROUP]));
-    survivor.apply_extended(&ExtendedCommand::RecoverRecords { last_node: NodeId(2), records }).unwrap();
+    survivor.apply_command(Command::RecoverRecords { last_node: NodeId(2), records }).unwrap();
     assert_eq!(stored(&mut survivor), stored(&mut lost));
     join(&mut survivor, 3);
 }

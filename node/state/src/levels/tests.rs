@@ -21,7 +21,7 @@ use marquee_ledger::order::{Refund, RefundStatus, Ticket};
 use serde::de::DeserializeOwned;
 
 use super::*;
-use crate::catalog::Action;
+use crate::catalog::{self, Action};
 use crate::messages::command::SendResult;
 use crate::messages::{MessageSubject, Topic};
 use crate::{accounts, directory, messages};
@@ -84,7 +84,7 @@ fn ledger_commands_require_the_same_level_as_in_format_9() {
 fn missed_command_level(command: &Command) -> Level {
     match command {
         Command::Ledger(request) => missed_ledger_level(&request.command),
-        Command::Catalog { command, .. } => match &command.action {
+        Command::Catalog { command: catalog::Command::Act(command), .. } => match &command.action {
             // Only the ledger sets `halves_up`, on orders.
             Action::CreatePerformance { offer, .. } | Action::UpdatePerformance { offer, .. } => {
                 level_if(offer.refund.halves_up, HALL_OCCUPANCY)
@@ -156,7 +156,9 @@ fn max_level(levels: impl IntoIterator<Item = Level>) -> Level {
 fn reference_command_level(command: &Command) -> Level {
     match command {
         Command::Ledger(request) => reference_ledger_level(&request.command),
-        Command::Catalog { command, .. } => reference_catalog_level(&command.action),
+        Command::Catalog { command: catalog::Command::Act(command), .. } => {
+            reference_catalog_level(&command.action)
+        }
         Command::Accounts { command, .. } => reference_accounts_level(command),
         Command::Directory { command, .. } => reference_directory_level(command),
         Command::Messages(command) => reference_messages_level(command),

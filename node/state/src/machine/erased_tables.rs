@@ -6,7 +6,7 @@
 
 use std::mem::take;
 
-use super::{Answer, Command, ExtendedCommand, GroupStateMachine, LogCommand};
+use super::{Answer, Command, GroupStateMachine};
 use crate::accounts::second_factor::SecondFactorAction;
 use crate::{accounts, catalog, directory, messages, sales_index, shards, support, wallets, webhooks};
 
@@ -40,17 +40,13 @@ impl GroupStateMachine {
 }
 
 /// Returns the tables from which a part's command with this answer can have erased data.
-pub(super) fn erased_by(command: &LogCommand, answer: &Answer) -> Prefixes {
-    let command = match command {
-        LogCommand::Base(command) => command,
-        LogCommand::Extended(_key, command) => return erased_by_extended(command),
-    };
+pub(super) fn erased_by(command: &Command, answer: &Answer) -> Prefixes {
     let (has_erased, prefixes): (bool, Prefixes) = match command {
-        Command::Ledger(_)
-        | Command::Directory { .. }
-        | Command::Audit(_)
-        | Command::Organizations { .. }
-        | Command::Reviews(_) => return &[],
+        Command::Ledger(_) | Command::Audit(_) | Command::Organizations { .. } | Command::Reviews(_) => {
+            return &[];
+        }
+        Command::Sandbox(_) => return SANDBOX_TABLES,
+        Command::Directory { command, .. } => (erases_from_directory(command), &["directory_"]),
         Command::Accounts { command, .. } => {
             (matches!(answer, Answer::Accounts(Ok(_))), erased_from_accounts(command))
         }
@@ -58,7 +54,8 @@ pub(super) fn erased_by(command: &LogCommand, answer: &Answer) -> Prefixes {
             (matches!(answer, Answer::Messages(Ok(_))), erased_from_messages(command))
         }
         Command::Catalog { command, .. } => {
-            (matches!(answer, Answer::Catalog(Ok(_))), erased_from_catalog(&command.action))
+            let Some(request) = command.request() else { return &[] };
+            (matches!(answer, Answer::Catalog(Ok(_))), erased_from_catalog(&request.action))
         }
         Command::Support { command, .. } => {
             use support::Command::{Forget, ForgetGuest, Remove};
@@ -70,8 +67,11 @@ pub(super) fn erased_by(command: &LogCommand, answer: &Answer) -> Prefixes {
             (true, &["webhooks_"])
         }
         Command::Webhooks(command) => {
-            use webhooks::Command::{Change, Roll};
-            (matches!(command, Change { .. } | Roll { .. }), &["webhooks_endpoints"])
+            use webhooks::Command::{Change, PrepareRemoval, Roll, WithCreator};
+            (
+                matches!(command, Change { .. } | Roll { .. } | WithCreator { .. } | PrepareRemoval { .. }),
+                &["webhooks_endpoints"],
+            )
         }
         Command::Shards(command) => (
             matches!(command.step, shards::Step::Delete { .. }),
@@ -81,26 +81,16 @@ pub(super) fn erased_by(command: &LogCommand, answer: &Answer) -> Prefixes {
     if has_erased { prefixes } else { &[] }
 }
 
-fn erased_by_extended(command: &ExtendedCommand) -> Prefixes {
-    use directory::ExtendedCommand::{PutRecord, RecoverRecords};
-    match command {
-        ExtendedCommand::Sandbox(_) => SANDBOX_TABLES,
-        ExtendedCommand::Webhooks(_) => &["webhooks_endpoints"],
-        ExtendedCommand::Directory(PutRecord { name, expected_version, .. })
-            if (name == directory::SETTINGS_RECORD
-                || name == directory::PENDING_ERASURES_RECORD
-                || name == directory::PENDING_EMAIL_CHANGES_RECORD)
-                && *expected_version > 0 =>
-        {
-            &["directory_"]
-        }
-        ExtendedCommand::Directory(RecoverRecords { .. }) => &["directory_"],
-        ExtendedCommand::Catalog(_)
-        | ExtendedCommand::Directory(_)
-        | ExtendedCommand::Ledger(_)
-        | ExtendedCommand::Messages(_)
-        | ExtendedCommand::Organizations(_) => &[],
-    }
+fn erases_from_directory(command: &directory::Command) -> bool {
+    let directory::Command::PutRecord { name, expected_version, .. } = command else {
+        return matches!(command, directory::Command::RecoverRecords { .. });
+    };
+    let private = [
+        directory::SETTINGS_RECORD,
+        directory::PENDING_ERASURES_RECORD,
+        directory::PENDING_EMAIL_CHANGES_RECORD,
+    ];
+    *expected_version > 0 && private.contains(&name.as_str())
 }
 
 fn erased_from_accounts(command: &accounts::Command) -> Prefixes {
@@ -150,6 +140,8 @@ fn erased_from_messages(command: &messages::Command) -> Prefixes {
         | Command::Wish { .. }
         | Command::NoteCalls { .. }
         | Command::SettleShort { .. }
+        | Command::Queue(_)
+        | Command::RegisterOrder { .. }
         | Command::Count { .. }
         | Command::Uncount { .. } => &[],
     }

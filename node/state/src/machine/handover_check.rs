@@ -1,9 +1,9 @@
 //! Checks the data of a migration step from an untrusted source, before the step enters the log.
 
 use marquee_ledger::migration::{MigrationAction, check_untrusted_batch, decode_for_venue};
-use marquee_ledger::{FatalError, VenueId, record};
+use marquee_ledger::{FatalError, VenueId, codec, record};
 
-use super::parts::decode_answer;
+use super::codec::check_journal_answer;
 use crate::catalog::entity::{Hall, Performance, Venue};
 use crate::catalog::migration::{CatalogMigrationStep, CatalogRecord, RecordKind};
 use crate::catalog::seat_map::SeatMap;
@@ -30,9 +30,8 @@ pub fn check_untrusted_step(step: &CatalogMigrationStep) -> Result<(), String> {
     if listed.any(|(name, _hash)| VenueId(name.id).partition() != venue) {
         return Err("the manifest lists a record of another venue".to_owned());
     }
-    // The state machine returns an extended response without decoding it.
-    for stored in answers.iter().filter(|stored| !record::is_extension(&stored.answer.0)) {
-        decode_for_venue(venue, || decode_answer(&stored.answer.0))
+    for stored in answers {
+        decode_for_venue(venue, || check_journal_answer(&stored.answer.0))
             .map_err(|fault| format!("a stored response is invalid: {fault}"))?;
     }
     Ok(())
@@ -53,7 +52,7 @@ fn check_record(venue: u32, item: &CatalogRecord) -> Result<(), FatalError> {
     }
     let (_entity, trailer) = record::split_trailer(bytes)?;
     if !trailer.is_empty() {
-        record::decode_extension::<RecordExtension>(trailer)?;
+        codec::decode_prefixed::<RecordExtension>(trailer)?;
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ use marquee_replication::{EntryPosition, Machine as _, NodeId};
 use redb::Database;
 use redb::backends::InMemoryBackend;
 
-use super::{GroupStateMachine, RegisteredPart as _, ShardedParts, Subscribers, encode_command};
+use super::{GroupStateMachine, RegisteredPart as _, ShardedParts, Subscribers};
 use crate::accounts::command::CreateAccount;
 use crate::accounts::passwords::PasswordHash;
 use crate::accounts::{self, Accounts, Password, Roles};
@@ -57,7 +57,7 @@ fn join_third_node(count: u32, first_shard: u32) -> (u64, Vec<u32>) {
         start_command(2),
         join_command(3),
     ];
-    let mut commands = Vec::from(steps.map(|step| encode_command(&Directory::command(None, step))));
+    let mut commands = Vec::from(steps.map(|step| Directory::command(None, step).encode()));
     let cost = PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     let password = PasswordHash::from_password(&Password::new("correct horse"), &cost).unwrap();
     for number in 0..count {
@@ -69,7 +69,7 @@ fn join_third_node(count: u32, first_shard: u32) -> (u64, Vec<u32>) {
             roles: Roles::default(),
             password: password.clone(),
         };
-        commands.push(encode_command(&Accounts::command(None, accounts::Command::Create(create))));
+        commands.push(Accounts::command(None, accounts::Command::Create(create)).encode());
     }
     // Ids sort by time first, so each account gets its own millisecond.
     let mut last_ms = 0;

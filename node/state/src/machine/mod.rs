@@ -13,9 +13,8 @@
 //! **Architecture invariant**: [parts](crate::part) cannot access each other, and the ledger cannot access
 //! them.
 
-mod command;
+mod codec;
 mod erased_tables;
-mod extended;
 mod handover_check;
 #[cfg(test)]
 mod join_tests;
@@ -24,26 +23,21 @@ mod placements;
 mod row_counters;
 mod subscribers;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-pub(crate) use command::decode_command;
-pub use command::encode_command;
-pub use extended::{ExtendedCommand, LogAnswer, LogCommand, RegisteredCommand};
 pub use handover_check::check_untrusted_step;
 use marquee_ledger::category_counts::SeatCounter;
-use marquee_ledger::record::encode_extension;
 use marquee_ledger::waitlist::Party;
 use marquee_ledger::{
     EventId, FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, OrganizationId, PerformanceId,
     Request, journal,
 };
 use marquee_replication::{Digest, DigestLookup, GroupId, Level, MachineError, TableSet, TableVisitor};
-use marquee_schema::Extends as _;
 use parts::Parts;
-pub use parts::{Answer, Command, RegisteredPart, accepted_answer, news};
+pub use parts::{Answer, Command, RegisteredCommand, RegisteredPart, accepted_answer, news};
 use placements::PlacementTracker;
 use redb::WriteTransaction;
 pub use subscribers::{
@@ -96,8 +90,6 @@ pub struct GroupStateMachine {
     ahead_ms: Arc<AtomicU64>,
     ledger_changes: Vec<marquee_ledger::Change>,
     public: Vec<(u64, PublicChange)>,
-    /// The extended answers of the last entry, by the position of their commands.
-    extended_answers: BTreeMap<usize, Bytes>,
     /// The name prefixes, without the namespace, of the tables from which the parts' commands have erased data.
     erased_tables: BTreeSet<&'static str>,
     /// Whether messages were queued since the last commit.
@@ -144,7 +136,6 @@ impl GroupStateMachine {
             ahead_ms: Arc::default(),
             ledger_changes: Vec::new(),
             public: Vec::new(),
-            extended_answers: BTreeMap::new(),
             erased_tables: BTreeSet::new(),
             is_written: false,
             is_answered: false,
@@ -216,7 +207,7 @@ impl GroupStateMachine {
         let (index, catalog) = (self.journal.head().index, &self.parts.catalog.part);
         let (stamp, away) = (index + catalog.change_stamp_offset(), catalog.venues_elsewhere());
         let extensions = self.take_extensions();
-        self.publisher.opened_extended(self.group, PublicSnapshot { index, stamp, all, away }, &extensions);
+        self.publisher.opened(self.group, PublicSnapshot { index, stamp, all, away }, &extensions);
         Ok(())
     }
 
@@ -253,45 +244,28 @@ impl GroupStateMachine {
             state,
         };
         let (mut followed, mut is_recovery) = (0, false);
-        self.extended_answers.clear();
-        for (position, command) in commands.iter().enumerate() {
-            let command = LogCommand::decode(command);
+        for command in commands {
+            let command = Command::decode(command);
             let _attribution = command.as_ref().map(|command| row_counters::for_command(command).enter());
-            let answer: LogAnswer = match command {
-                Some(command) if self.placed.is_venue_elsewhere(command.partition()) => {
-                    Answer::Elsewhere.into()
-                }
-                Some(LogCommand::Base(Command::Ledger(request))) => {
+            let answer = match command {
+                Some(command) if self.placed.is_venue_elsewhere(command.partition()) => Answer::Elsewhere,
+                Some(Command::Ledger(request)) => {
                     is_recovery |= rollback::republishes(&request.command, level);
-                    Answer::Ledger(ledger.apply(&request)?).into()
+                    Answer::Ledger(ledger.apply(&request)?)
                 }
-                Some(LogCommand::Extended(key, ExtendedCommand::Ledger(command))) => {
-                    match ledger.apply_extended(key, &command)?.into_base() {
-                        Ok(base) => Answer::Ledger(base).into(),
-                        Err(extended) => LogAnswer::extended(encode_extension(&extended).into()),
-                    }
-                }
-                Some(LogCommand::Extended(_key, ExtendedCommand::Sandbox(rows))) => {
+                Some(Command::Sandbox(rows)) => {
                     rows.apply(state, &self.group.table_prefix())?;
                     self.journal.record_unkeyed(journal::hash_command(&rows), &[]);
                     self.erased_tables.extend(erased_tables::SANDBOX_TABLES);
-                    // The released answers have no variant for a command without a part.
-                    Answer::Shards(Ok(ShardState::default())).into()
+                    // `Answer` has no variant for a command without a part.
+                    Answer::Shards(Ok(ShardState::default()))
                 }
                 Some(command) => {
                     let mut sales = LedgerAdapter(&mut ledger);
                     let mut entry =
                         EntryContext { state, at: parts_at, level, sales: &mut sales, residents: &residents };
-                    let (journal, placed) = (&mut self.journal, &self.placed);
-                    let answer: LogAnswer = match &command {
-                        LogCommand::Base(command) => {
-                            self.parts.apply(journal, placed, &mut entry, command)?.into()
-                        }
-                        LogCommand::Extended(key, command) => {
-                            self.parts.apply_extended(journal, placed, &mut entry, *key, command)?
-                        }
-                    };
-                    self.erased_tables.extend(erased_tables::erased_by(&command, &answer.base));
+                    let answer = self.parts.apply(&mut self.journal, &self.placed, &mut entry, &command)?;
+                    self.erased_tables.extend(erased_tables::erased_by(&command, &answer));
                     answer
                 }
                 None if level >= levels::STOP_ON_UNREADABLE => {
@@ -299,7 +273,7 @@ impl GroupStateMachine {
                 }
                 None => {
                     tracing::error!(index = at.index, "a command of the log cannot be read");
-                    Answer::Unreadable.into()
+                    Answer::Unreadable
                 }
             };
             for (performance, tiers) in ledger.take_sold_out_tiers()? {
@@ -312,8 +286,7 @@ impl GroupStateMachine {
             let directory = &self.parts.directory.changes;
             self.placed.apply_changes(&directory[followed..]);
             followed = directory.len();
-            answers.push(answer.base);
-            self.extended_answers.extend(answer.extended.map(|encoded| (position, encoded)));
+            answers.push(answer);
         }
         if is_recovery {
             self.parts.catalog.part.skip_change_stamps(state, rollback::CHANGE_STAMP_GAP)?;
@@ -391,10 +364,6 @@ impl marquee_replication::Machine for GroupStateMachine {
         self.apply_entry(state, at, commands, answers).map_err(MachineError::from)
     }
 
-    fn take_extended_answers(&mut self) -> BTreeMap<usize, Bytes> {
-        std::mem::take(&mut self.extended_answers)
-    }
-
     fn maintain(&mut self, state: &WriteTransaction) -> Result<bool, MachineError> {
         let _attribution = row_counters::for_step("maintenance").enter();
         Ok(self.sales_index.build_step(state, &self.ledger)?)
@@ -412,7 +381,7 @@ impl marquee_replication::Machine for GroupStateMachine {
         let _attribution = row_counters::for_step("commit").enter();
         if !self.public.is_empty() {
             let extensions = self.take_extensions();
-            self.publisher.committed_extended(self.group, std::mem::take(&mut self.public), &extensions);
+            self.publisher.committed(self.group, std::mem::take(&mut self.public), &extensions);
         }
         if !self.ledger_changes.is_empty() {
             for listener in &self.listeners {
@@ -504,8 +473,8 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
         limits: &marquee_ledger::pricing::QuantityLimits,
     ) -> Result<(), FatalError> {
         let limits = limits.clone();
-        let command = marquee_ledger::ExtendedCommand::LimitQuantities { performance, limits };
-        self.0.apply_extended(None, &command).map(drop)
+        let command = marquee_ledger::Command::LimitQuantities { performance, limits };
+        self.ask(command).map(drop)
     }
 
     fn offer_cards(
@@ -514,8 +483,8 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
         product: &marquee_ledger::card_products::CardProduct,
     ) -> Result<bool, FatalError> {
         let product = Box::new(product.clone());
-        let command = marquee_ledger::ExtendedCommand::OfferCards { performance, product };
-        Ok(self.0.apply_extended(None, &command)?.result.is_ok())
+        let command = marquee_ledger::Command::OfferCards { performance, product };
+        Ok(self.ask(command)?.is_ok())
     }
 
     fn record_seller(
@@ -525,12 +494,12 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
         seller: OrganizationId,
     ) -> Result<(), FatalError> {
         if self.0.level() >= levels::TRANSACTIONS {
-            let command = marquee_ledger::ExtendedCommand::RecordSellers {
+            let command = marquee_ledger::Command::RecordSellers {
                 venue: venue.id.partition(),
                 venue_owner: OrganizationId::from_owner(venue.stamp.owner),
                 events: vec![(event, seller)],
             };
-            self.0.apply_extended(None, &command)?;
+            self.0.apply(&Request { key: None, command })?;
         }
         Ok(())
     }
@@ -567,7 +536,7 @@ mod tests {
         command: &Command,
     ) -> Answer {
         let (at, mut answers) = (EntryPosition { index, now_ms: index, level: Level::FIRST }, Vec::new());
-        machine.apply(state, at, &[encode_command(command)], &mut answers).unwrap();
+        machine.apply(state, at, &[command.encode()], &mut answers).unwrap();
         answers.remove(0)
     }
 

@@ -3,16 +3,14 @@
 //! Each part has one entry in the list below. The macro generates its command and answer variants, and the
 //! code that visits its tables and applies its commands.
 
-use bytes::Bytes;
-use marquee_ledger::journal::{KeyLookup, answer_at, hash_command};
-use marquee_ledger::record::{encode_without_checksum, is_extension};
+use marquee_ledger::journal::{KeyLookup, answer_at};
 use marquee_ledger::{FatalError, Journal, Request, RequestKey};
 use marquee_schema::{Level, Stored};
 use redb::{ReadTransaction, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
+use super::PublicChange;
 use super::placements::PlacementTracker;
-use super::{LogAnswer, LogCommand, PublicChange};
 use crate::part::{CommandResult, EntryContext, Part};
 use crate::partition::Partition;
 use crate::{
@@ -47,6 +45,33 @@ pub trait RegisteredPart: Part {
     fn decision(answer: Answer) -> Result<CommandResult<Self>, Box<Answer>>;
 }
 
+/// The command type of the ledger or of a part.
+pub trait RegisteredCommand {
+    /// The response to the command.
+    type Answer;
+
+    /// Wraps the command for the log. `key` must be `None` for a part whose commands have no keys.
+    fn with_key(self, key: Option<RequestKey>) -> Command;
+
+    /// Extracts the response.
+    ///
+    /// # Errors
+    /// Returns the answer unchanged if it is not from this command's part.
+    fn answer(answer: Answer) -> Result<Self::Answer, Box<Answer>>;
+}
+
+impl RegisteredCommand for marquee_ledger::Command {
+    type Answer = marquee_ledger::Answer;
+
+    fn with_key(self, key: Option<RequestKey>) -> Command {
+        Command::Ledger(Request { key, command: self })
+    }
+
+    fn answer(answer: Answer) -> Result<Self::Answer, Box<Answer>> {
+        if let Answer::Ledger(answer) = answer { Ok(answer) } else { Err(Box::new(answer)) }
+    }
+}
+
 /// Unwraps a part's command. Some parts' variants carry an optional idempotency key; the others have none.
 macro_rules! asked {
     ($part:ident {$($with_key:tt)*} $command:ident) => {
@@ -76,6 +101,9 @@ macro_rules! parts {
             #[stored(since = 0)]
             Ledger(Request),
             $($(#[doc = $doc])* #[stored(since = $since $(, fields = $fields)?)] $part $command,)*
+            /// Removes [sandbox data](crate::sandbox) from a table of any part.
+            #[stored(since = 17)]
+            Sandbox(crate::sandbox::SandboxRows),
         }
 
         /// The result of a command.
@@ -92,13 +120,12 @@ macro_rules! parts {
             /// From the parts' journal: the idempotency key was already used for a different request.
             #[stored(since = 0)]
             KeyReused,
-            /// Below feature level 1: this version cannot decode the command. Nothing was changed. Also the
-            /// placeholder for an [extended answer](LogAnswer).
+            /// Below feature level 1: this version cannot decode the command. Nothing was changed.
             #[stored(since = 0)]
             Unreadable,
         }
 
-        /// The stored form of an answer.
+        /// The answers that the parts' journal can have. They serialize like an [`Answer`].
         #[derive(Stored, Deserialize)]
         pub(super) enum Kept {
             $(#[stored(since = $since)] $part(CommandResult<$subject::$part>),)*
@@ -113,9 +140,15 @@ macro_rules! parts {
         }
 
         $(
-            impl From<CommandResult<$subject::$part>> for Kept {
-                fn from(decision: CommandResult<$subject::$part>) -> Self {
-                    Self::$part(decision)
+            impl RegisteredCommand for $subject::Command {
+                type Answer = CommandResult<$subject::$part>;
+
+                fn with_key(self, key: Option<RequestKey>) -> Command {
+                    $subject::$part::command(key, self)
+                }
+
+                fn answer(answer: Answer) -> Result<CommandResult<$subject::$part>, Box<Answer>> {
+                    $subject::$part::decision(answer)
                 }
             }
 
@@ -143,6 +176,28 @@ macro_rules! parts {
                     $(Self::$part { .. } => {
                         $subject::$part::asked(self).map_or(Partition::Here, |(_key, command)| $subject::$part::partition(command))
                     })*
+                    Self::Sandbox(_) => Partition::Here,
+                }
+            }
+
+            /// Returns the idempotency key.
+            #[must_use]
+            pub fn key(&self) -> Option<RequestKey> {
+                match self {
+                    Self::Ledger(request) => request.key,
+                    $(Self::$part { .. } => $subject::$part::asked(self)?.0,)*
+                    Self::Sandbox(_) => None,
+                }
+            }
+
+            /// Returns whether the command is safe to retry.
+            #[must_use]
+            pub fn may_repeat(&self) -> bool {
+                match self {
+                    Self::Ledger(request) => request.key.is_some(),
+                    $(Self::$part { .. } => $subject::$part::asked(self)
+                        .is_some_and(|(key, command)| key.is_some() || $subject::$part::may_repeat(command)),)*
+                    Self::Sandbox(_) => true,
                 }
             }
 
@@ -179,7 +234,7 @@ macro_rules! parts {
         }
 
         /// Returns the answer with which entry `index` carried out a command, from the parts' journal named `journal`.
-        /// Returns `None` for a rejection, a retry, a ledger command or an [extended answer](LogAnswer).
+        /// Returns `None` for a rejection, a retry or a ledger command.
         ///
         /// # Errors
         /// Fails on a storage error or a corrupt record.
@@ -187,22 +242,17 @@ macro_rules! parts {
             state: &ReadTransaction,
             journal: &str,
             index: u64,
-            command: &LogCommand,
+            command: &Command,
         ) -> Result<Option<Answer>, FatalError> {
-            let answer = match command {
-                LogCommand::Base(Command::Ledger(_)) => None,
-                $(LogCommand::Base(base @ Command::$part { .. }) => {
-                    let (key, inner) = $subject::$part::asked(base).ok_or_else(wrong_part_error)?;
-                    answer_at(state, journal, index, key, inner)?
+            match command {
+                Command::Ledger(_) | Command::Sandbox(_) => Ok(None),
+                $(Command::$part { .. } => {
+                    let (key, inner) = $subject::$part::asked(command).ok_or_else(wrong_part_error)?;
+                    let stored = answer_at(state, journal, index, key, command.journal_hash(inner))?;
+                    let answer = stored.map(|bytes| Answer::from_journal(&bytes, command)).transpose()?;
+                    Ok(answer.filter(|answer| matches!(answer, Answer::$part(Ok(_)))))
                 })*
-                LogCommand::Extended(key, extended) => answer_at(state, journal, index, *key, extended)?,
-            };
-            let Some(answer) = answer.filter(|answer| !is_extension(answer)) else { return Ok(None) };
-            let kept = decode_answer(&answer)?;
-            let is_accepted = match &kept {
-                $(Kept::$part(result) => result.is_ok(),)*
-            };
-            Ok(is_accepted.then(|| kept.into()))
+            }
         }
 
         /// All non-ledger parts.
@@ -243,8 +293,8 @@ macro_rules! parts {
             ) -> Result<Answer, FatalError> {
                 let is_moved = self.shards.part.rejects_writes(command.partition());
                 match command {
-                    Command::Ledger(_) => Err(wrong_part_error()),
-                    $(Command::$part { .. } => apply_idempotently(&mut self.$subject, journal, placed, is_moved, entry, command),)*
+                    Command::Ledger(_) | Command::Sandbox(_) => Err(wrong_part_error()),
+                    $(Command::$part { .. } => apply_idempotently(&mut self.$subject, journal, placed, is_moved, entry, command, Answer::$part),)*
                 }
             }
         }
@@ -312,11 +362,7 @@ parts! {
     audit::Audit(audit::Command)
 }
 
-pub(super) fn decode_answer(answer: &[u8]) -> Result<Kept, FatalError> {
-    rmp_serde::from_slice(answer).map_err(|error| FatalError::Damaged { what: error.to_string() })
-}
-
-pub(super) fn wrong_part_error() -> FatalError {
+fn wrong_part_error() -> FatalError {
     FatalError::Contradiction { what: "a command came to a part that it is not of".to_owned() }
 }
 
@@ -329,89 +375,46 @@ fn apply_idempotently<P: RegisteredPart>(
     is_moved: bool,
     entry: &mut EntryContext<'_>,
     command: &Command,
+    into_answer: fn(CommandResult<P>) -> Answer,
 ) -> Result<Answer, FatalError>
 where
     P::Command: Serialize,
-    Kept: From<CommandResult<P>>,
 {
-    let Some((key, command)) = P::asked(command) else { return Err(wrong_part_error()) };
-    let mut scope = CommandScope { journal, key, owner: P::partition(command), level: entry.level };
-    if let Some(answer) = scope.early_answer(entry.state, placed, is_moved)? {
-        // Only an extended command can have stored an extended result under this key.
-        return Ok(if answer.extended.is_some() { Answer::KeyReused } else { answer.base });
+    let Some((key, inner)) = P::asked(command) else { return Err(wrong_part_error()) };
+    let owner = P::partition(inner);
+    match key.map_or(Ok(KeyLookup::Nothing), |key| journal.find(entry.state, key))? {
+        KeyLookup::Answered { answer, .. } => return Answer::from_journal(&answer, command),
+        KeyLookup::Reused => return Ok(Answer::KeyReused),
+        KeyLookup::Nothing if is_moved => return Ok(Answer::Shards(Err(shards::Refusal::Moved))),
+        KeyLookup::Nothing if placed.is_owned_elsewhere(owner) => return Ok(Answer::Elsewhere),
+        KeyLookup::Nothing => {}
     }
-    let decision = held.part.apply(entry, command, &mut held.changes)?;
-    if decision.is_ok()
-        && let Some((venue, answers)) = P::brings(command)
-    {
+    let result = held.part.apply(entry, inner, &mut held.changes)?;
+    let is_accepted = result.is_ok();
+    if is_accepted && let Some((venue, answers)) = P::brings(inner) {
         for kept in answers {
-            match scope.journal.find(entry.state, kept.key)? {
-                KeyLookup::Nothing => scope.journal.record(kept.key, venue, &kept.answer.0),
+            match journal.find(entry.state, kept.key)? {
+                KeyLookup::Nothing => journal.record(kept.key, venue, &kept.answer.0),
                 KeyLookup::Answered { .. } | KeyLookup::Reused => {}
             }
         }
     }
-    Ok(scope.record_result::<P>(command, decision))
+    let answer = into_answer(result);
+    match key {
+        Some(key) if !answer.is_transient() => {
+            journal.record(key, journal_owner(owner, entry.level), &answer.encode())
+        }
+        None if is_accepted => journal.record_unkeyed(command.journal_hash(inner), &answer.encode()),
+        // A retry may succeed, or the refused command has no key under which anybody would look it up.
+        Some(_) | None => {}
+    }
+    Ok(answer)
 }
 
-/// The steps before and after a part applies one command.
-pub(super) struct CommandScope<'j> {
-    pub(super) journal: &'j mut Journal,
-    pub(super) key: Option<RequestKey>,
-    pub(super) owner: Partition,
-    pub(super) level: Level,
-}
-
-impl CommandScope<'_> {
-    /// Returns an answer if the command must not be applied, because its key is known or its owner is elsewhere.
-    pub(super) fn early_answer(
-        &self,
-        state: &WriteTransaction,
-        placed: &PlacementTracker,
-        is_moved: bool,
-    ) -> Result<Option<LogAnswer>, FatalError> {
-        let answer = match self.key.map_or(Ok(KeyLookup::Nothing), |key| self.journal.find(state, key))? {
-            KeyLookup::Answered { answer, .. } if is_extension(&answer) => {
-                return Ok(Some(LogAnswer::extended(Bytes::copy_from_slice(&answer))));
-            }
-            KeyLookup::Answered { answer, .. } => decode_answer(&answer)?.into(),
-            KeyLookup::Reused => Answer::KeyReused,
-            KeyLookup::Nothing if is_moved => Answer::Shards(Err(shards::Refusal::Moved)),
-            KeyLookup::Nothing if placed.is_owned_elsewhere(self.owner) => Answer::Elsewhere,
-            KeyLookup::Nothing => return Ok(None),
-        };
-        Ok(Some(answer.into()))
-    }
-
-    /// Journals a result, unless it is a temporary refusal.
-    pub(super) fn record_result<P: Part>(
-        &mut self,
-        command: &impl Serialize,
-        result: CommandResult<P>,
-    ) -> Answer
-    where
-        Kept: From<CommandResult<P>>,
-    {
-        let (is_refused, is_transient) = (result.is_err(), result.as_ref().is_err_and(P::is_transient));
-        let kept = Kept::from(result);
-        if !is_transient {
-            self.record(command, is_refused, &encode_without_checksum(&kept));
-        }
-        kept.into()
-    }
-
-    pub(super) fn record(&mut self, command: &impl Serialize, is_refused: bool, answer: &[u8]) {
-        let journal_owner = match self.owner {
-            Partition::Shard(shard) if self.level >= levels::SHARD_MOVES => shards::journal_owner(shard),
-            Partition::Shard(_) | Partition::Here | Partition::Venue(_) | Partition::Directory => {
-                self.owner.venue()
-            }
-        };
-        match self.key {
-            Some(key) => self.journal.record(key, journal_owner, answer),
-            // A refused command without a key changed nothing, and its answer will never be looked up.
-            None if is_refused => {}
-            None => self.journal.record_unkeyed(hash_command(command), answer),
-        }
+/// Returns the number under which the journal files a partition's answers, so that they move with it.
+fn journal_owner(owner: Partition, level: Level) -> u32 {
+    match owner {
+        Partition::Shard(shard) if level >= levels::SHARD_MOVES => shards::journal_owner(shard),
+        Partition::Shard(_) | Partition::Here | Partition::Venue(_) | Partition::Directory => owner.venue(),
     }
 }

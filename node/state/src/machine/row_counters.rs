@@ -4,21 +4,14 @@ use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::rows_read::RowCounter;
 use marquee_schema::Stored as _;
 
-use super::{Command, LogCommand};
+use super::Command;
 
 /// Returns the counter for the state machine's work outside commands, such as updating the sales index.
 pub(super) fn for_step(name: &'static str) -> &'static RowCounter {
     RowCounter::named("log", name)
 }
 
-pub(super) fn for_command(command: &LogCommand) -> &'static RowCounter {
-    match command {
-        LogCommand::Base(command) => for_base(command),
-        LogCommand::Extended(_key, command) => RowCounter::named(command.variant_name(), command.name()),
-    }
-}
-
-fn for_base(command: &Command) -> &'static RowCounter {
+pub(super) fn for_command(command: &Command) -> &'static RowCounter {
     let name = match command {
         Command::Ledger(request) => {
             if let marquee_ledger::Command::Office(_office, command) = &request.command {
@@ -26,7 +19,10 @@ fn for_base(command: &Command) -> &'static RowCounter {
             }
             request.command.variant_name()
         }
-        Command::Catalog { command, .. } => command.action.variant_name(),
+        Command::Catalog { command, .. } => {
+            command.request().map_or(command.variant_name(), |request| request.action.variant_name())
+        }
+        Command::Sandbox(_) => "Rows",
         Command::Accounts { command, .. } => command.variant_name(),
         Command::Directory { command, .. } => command.variant_name(),
         Command::Reviews(command) => command.variant_name(),

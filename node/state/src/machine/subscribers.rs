@@ -31,25 +31,10 @@ pub trait CommitListener: Send + Sync {
 pub trait ChangePublisher: Send + Sync {
     /// Called with a group's complete public data when the group is opened, or when its state is replaced by
     /// another replica's snapshot.
-    fn opened(&self, group: GroupId, opened: PublicSnapshot);
+    fn opened(&self, group: GroupId, opened: PublicSnapshot, extensions: &PublicExtensions);
 
     /// Called with committed changes in order, each with the sequence number of the log entry that caused it.
-    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>);
-
-    /// Like [`opened`](Self::opened), with the extensions of the records. The state machine calls this method.
-    fn opened_extended(&self, group: GroupId, opened: PublicSnapshot, _extensions: &PublicExtensions) {
-        self.opened(group, opened);
-    }
-
-    /// Like [`committed`](Self::committed), with the extensions of the records. The state machine calls this method.
-    fn committed_extended(
-        &self,
-        group: GroupId,
-        changes: Vec<(u64, PublicChange)>,
-        _extensions: &PublicExtensions,
-    ) {
-        self.committed(group, changes);
-    }
+    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>, extensions: &PublicExtensions);
 
     /// Returns a performance's event, if any group has published it. Only the local sales index may depend on this.
     fn event_of(&self, _performance: PerformanceId) -> Option<EventId> {
@@ -62,7 +47,7 @@ pub trait ChangePublisher: Send + Sync {
     }
 }
 
-/// The data that accompanies a list of [`PublicChange`]s, because their exhaustive types cannot hold it.
+/// The separately stored rows of the records in a list of [`PublicChange`]s.
 #[derive(Debug, Clone, Default)]
 pub struct PublicExtensions {
     /// By id and version, because a list can have several versions of an organization.
@@ -168,6 +153,7 @@ impl Subscribers {
 struct NoopPublisher;
 
 impl ChangePublisher for NoopPublisher {
-    fn opened(&self, _group: GroupId, _opened: PublicSnapshot) {}
-    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>) {}
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicExtensions) {}
+    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>, _extensions: &PublicExtensions) {
+    }
 }

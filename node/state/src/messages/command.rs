@@ -7,6 +7,7 @@ use serde::Deserialize;
 use super::announcements::{
     AnnouncementContent, PER_ORGANIZER_DAILY_MAX, PER_PERFORMANCE_DAILY_MAX, PERFORMANCES_MAX, TEXT_CHARS_MAX,
 };
+use super::direct::DirectEmail;
 use super::entity::{MessageDraft, MessageId};
 use super::notifications::NewNotification;
 use super::opt_outs::{MailboxId, OptOutScope, OptOuts, Topic};
@@ -254,6 +255,20 @@ pub enum Command {
         /// The account whose data is deleted.
         account: AccountId,
     },
+    /// Queues an e-mail, unless one with its id exists.
+    #[stored(since = 20, prefixed)]
+    Queue(Box<DirectEmail>),
+    /// Lists an order under an e-mail address that it got after its confirmation was sent, so that booking recovery,
+    /// account linking and erasure find it. Sends nothing. Idempotent.
+    #[stored(since = 22, fields = 3, prefixed)]
+    RegisterOrder {
+        /// The buyer's new e-mail address.
+        to: EmailAddress,
+        /// The order.
+        order: OrderId,
+        /// The buyer's account.
+        account: Option<AccountId>,
+    },
 }
 
 /// The change made by [`Command::Profile`].
@@ -298,7 +313,8 @@ impl Command {
             | Self::Tell { shard, .. }
             | Self::ForgetRecipient { shard, .. }
             | Self::Return { shard, .. } => *shard,
-            Self::Forget { to, .. } => crate::accounts::shard_of(to),
+            Self::Forget { to, .. } | Self::RegisterOrder { to, .. } => crate::accounts::shard_of(to),
+            Self::Queue(draft) => crate::accounts::shard_of(&draft.to),
             Self::Choose { at, .. } | Self::Refuse { at, .. } => at.shard,
             Self::Read { account, .. }
             | Self::ForgetAccount { account }

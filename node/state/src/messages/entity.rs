@@ -419,20 +419,6 @@ impl MessageSubject {
                 | Self::SignIn { .. }
         )
     }
-
-    /// Returns whether the message is kept until the recipient's group reaches the feature level that can store
-    /// it. Kinds from before level 9 are simplified or dropped instead.
-    #[must_use]
-    pub fn waits_for_upgrade(&self) -> bool {
-        self.required_level() >= levels::AFTER_SALES
-    }
-
-    /// Returns `false` for the order notices that require feature level 6: declined payments and notices to
-    /// the recipients of ticket transfers.
-    #[must_use]
-    pub const fn is_storable_at_level_5(&self) -> bool {
-        !matches!(self, Self::Order { notice: OrderNotice::Declined | OrderNotice::Ticket { .. }, .. })
-    }
 }
 
 /// A message to be queued.

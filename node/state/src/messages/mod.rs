@@ -30,8 +30,8 @@
 pub mod announcements;
 mod bounces;
 pub mod command;
+mod direct;
 pub mod entity;
-mod extended;
 pub mod notifications;
 pub mod opt_outs;
 mod part;
@@ -51,11 +51,8 @@ pub mod waitlist_notice;
 
 pub use announcements::{Announcement, AnnouncementContent};
 pub use command::{Change, Command, DeliveryFeedback, Outcome, Refusal};
+pub use direct::{BoxOfficeNotice, DirectEmail, DirectSubject, HostNotice};
 pub use entity::{HeldTickets, Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
-pub use extended::{
-    BoxOfficeNotice, ExtendedCommand, ExtendedDraft, ExtendedOutcome, ExtendedRefusal, ExtendedResult,
-    ExtendedSubject, HostNotice,
-};
 pub use notifications::{NewNotification, Notification, NotificationContent};
 pub use opt_outs::{MailboxId, OptOutScope, OptOuts, Topic};
 pub use part::Messages;

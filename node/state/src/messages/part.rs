@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 
 use marquee_ledger::{AccountId, FatalError, TableVisitor};
-use marquee_schema::{Level, Stored as _};
+use marquee_schema::Level;
 use redb::WriteTransaction;
 
 use super::announcements::{AnnouncementTables, PERFORMANCES_MAX, TEXT_CHARS_MAX};
@@ -11,8 +11,8 @@ use super::bounces;
 use super::command::{
     Change, Command, FAILURE_REASON_BYTES_MAX, MESSAGE_BATCH_MAX, Outcome, ProfileChange, Refusal, SendResult,
 };
+use super::direct::QueuedEmail;
 use super::entity::{Message, MessageDraft, MessageId, MessageStatus};
-use super::extended::{ExtendedCommand, ExtendedMessage, ExtendedOutcome, ExtendedResult};
 use super::notifications::NewNotification;
 use super::opt_outs::MailboxId;
 use super::phone::PhoneState;
@@ -60,31 +60,6 @@ impl Messages {
             shards.extend(Tables::open(state, &self.names.email)?.shards()?);
         }
         Ok(shards)
-    }
-
-    pub(crate) fn apply_extended(
-        &self,
-        entry: &EntryContext<'_>,
-        command: &ExtendedCommand,
-        changes: &mut Vec<Change>,
-    ) -> Result<ExtendedResult, FatalError> {
-        let mut tables = Tables::open(entry.state, &self.names.email)?;
-        let draft = match command {
-            ExtendedCommand::Queue(draft) => draft,
-            ExtendedCommand::RegisterOrder { to, order, account } => {
-                tables.register_order(to, *order, *account)?;
-                return Ok(Ok(ExtendedOutcome::Base(Outcome::Written { count: 0 })));
-            }
-        };
-        let is_new = tables.message(shard_of(&draft.to), draft.id)?.is_none();
-        if is_new {
-            let written_ms = entry.at.now_ms;
-            let state = MessageStatus::Waiting { next_ms: written_ms, because: String::new() };
-            let message = ExtendedMessage { draft: (**draft).clone(), written_ms, failures: 0, state };
-            tables.put(&StoredMessage::Extended(message), None, entry.level)?;
-            changes.push(Change::Waiting);
-        }
-        Ok(Ok(ExtendedOutcome::Base(Outcome::Written { count: is_new.into() })))
     }
 }
 
@@ -270,6 +245,21 @@ impl Part for Messages {
                 quotas()?.uncount(*action, charges, now_ms)?;
                 Ok(Ok(Outcome::Noted))
             }
+            Command::Queue(draft) => {
+                let is_new = tables.message(shard_of(&draft.to), draft.id)?.is_none();
+                if is_new {
+                    let state = MessageStatus::Waiting { next_ms: now_ms, because: String::new() };
+                    let email =
+                        QueuedEmail { draft: (**draft).clone(), written_ms: now_ms, failures: 0, state };
+                    tables.put(&StoredMessage::Direct(email), None, entry.level)?;
+                    changes.push(Change::Waiting);
+                }
+                Ok(Ok(Outcome::Written { count: is_new.into() }))
+            }
+            Command::RegisterOrder { to, order, account } => {
+                tables.register_order(to, *order, *account)?;
+                Ok(Ok(Outcome::Written { count: 0 }))
+            }
             Command::NoteCalls { performance, calls } => {
                 wishes()?.record_progress(*performance, calls)?;
                 Ok(Ok(Outcome::Noted))
@@ -279,10 +269,6 @@ impl Part for Messages {
 
     fn partition(command: &Command) -> Partition {
         Partition::Shard(command.shard())
-    }
-
-    fn level(command: &Command) -> Level {
-        command.required_level()
     }
 
     fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<PublicChange> {
@@ -338,7 +324,7 @@ fn queue_messages(
             }
         }
         let message = Message { draft: draft.clone(), written_ms: now_ms, failures: 0, state };
-        tables.put(&StoredMessage::Base(message), None, level)?;
+        tables.put(&StoredMessage::Listed(message), None, level)?;
         count += 1;
     }
     Ok(count)
@@ -361,7 +347,7 @@ fn is_rate_limited(
         message.draft.about.rate_limit_category() == Some(category)
             && message.written_ms.saturating_add(DAY_MS) > now_ms
     };
-    Ok(tables.messages_to(&draft.to)?.iter().filter_map(StoredMessage::base).filter(is_recent).count()
+    Ok(tables.messages_to(&draft.to)?.iter().filter_map(StoredMessage::listed).filter(is_recent).count()
         >= category.daily_max())
 }
 

@@ -1,19 +1,20 @@
-//! A row of the message table, which has a released or an extended subject.
+//! A row of the message table, which has one of two shapes.
 
-use marquee_ledger::record::{decode, decode_extended_record, encode, encode_extended_record, is_extension};
+use marquee_ledger::codec::{decode_prefixed_record, encode_prefixed_record, has_prefix};
+use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{FatalError, OrderId, PerformanceId};
 
+use super::direct::QueuedEmail;
 use super::entity::{Message, MessageId, MessageStatus};
-use super::extended::ExtendedMessage;
 use crate::accounts::EmailAddress;
 
-/// Any stored e-mail. New kinds are variants of [`ExtendedSubject`](super::ExtendedSubject).
+/// Any stored e-mail.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StoredMessage {
-    /// An e-mail with a released subject.
-    Base(Message),
-    /// An e-mail with an extended subject.
-    Extended(ExtendedMessage),
+    /// An e-mail that can belong to an account, a topic or an order's list of messages.
+    Listed(Message),
+    /// A [`DirectEmail`](super::DirectEmail).
+    Direct(QueuedEmail),
 }
 
 impl StoredMessage {
@@ -21,8 +22,8 @@ impl StoredMessage {
     #[must_use]
     pub const fn id(&self) -> MessageId {
         match self {
-            Self::Base(message) => message.draft.id,
-            Self::Extended(message) => message.draft.id,
+            Self::Listed(message) => message.draft.id,
+            Self::Direct(message) => message.draft.id,
         }
     }
 
@@ -30,8 +31,8 @@ impl StoredMessage {
     #[must_use]
     pub const fn recipient(&self) -> &EmailAddress {
         match self {
-            Self::Base(message) => &message.draft.to,
-            Self::Extended(message) => &message.draft.to,
+            Self::Listed(message) => &message.draft.to,
+            Self::Direct(message) => &message.draft.to,
         }
     }
 
@@ -39,8 +40,8 @@ impl StoredMessage {
     #[must_use]
     pub const fn written_ms(&self) -> u64 {
         match self {
-            Self::Base(message) => message.written_ms,
-            Self::Extended(message) => message.written_ms,
+            Self::Listed(message) => message.written_ms,
+            Self::Direct(message) => message.written_ms,
         }
     }
 
@@ -48,8 +49,8 @@ impl StoredMessage {
     #[must_use]
     pub const fn failures(&self) -> u16 {
         match self {
-            Self::Base(message) => message.failures,
-            Self::Extended(message) => message.failures,
+            Self::Listed(message) => message.failures,
+            Self::Direct(message) => message.failures,
         }
     }
 
@@ -57,61 +58,61 @@ impl StoredMessage {
     #[must_use]
     pub const fn status(&self) -> &MessageStatus {
         match self {
-            Self::Base(message) => &message.state,
-            Self::Extended(message) => &message.state,
+            Self::Listed(message) => &message.state,
+            Self::Direct(message) => &message.state,
         }
     }
 
     /// Returns the related order, if the e-mail concerns the recipient's tickets.
     #[must_use]
     pub fn order(&self) -> Option<OrderId> {
-        self.base()?.draft.about.order()
+        self.listed()?.draft.about.order()
     }
 
     /// Returns the venue whose home node has the data for rendering the e-mail.
     #[must_use]
     pub fn venue(&self) -> Option<u32> {
         match self {
-            Self::Base(message) => message
+            Self::Listed(message) => message
                 .draft
                 .performance
                 .map(PerformanceId::partition)
                 .or(self.order().map(OrderId::partition)),
-            Self::Extended(message) => message.draft.about.venue(),
+            Self::Direct(message) => message.draft.about.venue(),
         }
     }
 
-    /// Returns the message if it has a released subject.
+    /// Returns the message unless it is a direct e-mail.
     #[must_use]
-    pub const fn base(&self) -> Option<&Message> {
-        if let Self::Base(message) = self { Some(message) } else { None }
+    pub const fn listed(&self) -> Option<&Message> {
+        if let Self::Listed(message) = self { Some(message) } else { None }
     }
 
-    /// Returns the message, unless its subject has the extended encoding.
+    /// Returns the message, unless it is a direct e-mail.
     #[must_use]
-    pub fn into_base(self) -> Option<Message> {
-        if let Self::Base(message) = self { Some(message) } else { None }
+    pub fn into_listed(self) -> Option<Message> {
+        if let Self::Listed(message) = self { Some(message) } else { None }
     }
 
     pub(super) fn with_status(&self, state: MessageStatus, failures: u16) -> Self {
         match self.clone() {
-            Self::Base(message) => Self::Base(Message { state, failures, ..message }),
-            Self::Extended(message) => Self::Extended(ExtendedMessage { state, failures, ..message }),
+            Self::Listed(message) => Self::Listed(Message { state, failures, ..message }),
+            Self::Direct(message) => Self::Direct(QueuedEmail { state, failures, ..message }),
         }
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
         match self {
-            Self::Base(message) => encode(message),
-            Self::Extended(message) => encode_extended_record(message),
+            Self::Listed(message) => encode(message),
+            Self::Direct(message) => encode_prefixed_record(message),
         }
     }
 
     pub(super) fn decode(record: &[u8]) -> Result<Self, FatalError> {
-        if is_extension(record) {
-            decode_extended_record(record).map(Self::Extended)
+        if has_prefix(record) {
+            decode_prefixed_record(record).map(Self::Direct)
         } else {
-            decode(record).map(Self::Base)
+            decode(record).map(Self::Listed)
         }
     }
 }

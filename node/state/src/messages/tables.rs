@@ -50,14 +50,14 @@ const LANGUAGE_SCAN_MAX: usize = 50;
 /// Returns a message's sort key in the delivery queue, if it is pending.
 fn queue_sort_key(message: &StoredMessage) -> Option<u64> {
     let MessageStatus::Waiting { next_ms, .. } = *message.status() else { return None };
-    let is_bulk = message.base().is_some_and(|base| base.draft.about.topic().is_some());
+    let is_bulk = message.listed().is_some_and(|listed| listed.draft.about.topic().is_some());
     let begins_ms = if is_bulk { BULK_QUEUE_OFFSET_MS } else { 0 };
     Some(begins_ms + next_ms.min(BULK_QUEUE_OFFSET_MS - 1))
 }
 
 /// Returns the sort key of a pending audience notice from feature level 16 on.
 fn audience_sort_key(message: &StoredMessage) -> Option<u64> {
-    let about = &message.base()?.draft.about;
+    let about = &message.listed()?.draft.about;
     let due_ms = queue_sort_key(message).filter(|_due_ms| about.is_audience_notice())?;
     Some(AUDIENCE_QUEUE_OFFSET_MS + due_ms.min(AUDIENCE_QUEUE_OFFSET_MS - 1))
 }
@@ -138,8 +138,8 @@ impl Tables<'_> {
         if before.is_none() {
             self.ages.insert((message.written_ms(), shard, id), ())?;
         }
-        if let (Some(order), Some(base)) = (message.order(), message.base()) {
-            let account = base.draft.account.map_or(0, |account| account.0);
+        if let (Some(order), Some(listed)) = (message.order(), message.listed()) {
+            let account = listed.draft.account.map_or(0, |account| account.0);
             self.orders.insert((shard, first_message_id(message.recipient()), order.0, id), account)?;
         }
         self.messages.insert((shard, id), message.encode().as_slice())?;
@@ -201,11 +201,11 @@ impl Tables<'_> {
     ) -> Result<(), FatalError> {
         let (shard, first) = (shard_of(to), first_message_id(to));
         let mut theirs = self.messages_to(to)?;
-        // Invitations and extended e-mails name no account. An unsent one stays, because the account may not own the
+        // Invitations and direct e-mails name no account. An unsent one stays, because the account may not own the
         // e-mail address.
         theirs.retain(|message| {
             let is_sent = queue_sort_key(message).is_none();
-            let Some(Message { draft, .. }) = message.base() else { return is_sent };
+            let Some(Message { draft, .. }) = message.listed() else { return is_sent };
             let is_invitation = matches!(draft.about, MessageSubject::Invitation { .. });
             draft.account == Some(account) || (level >= levels::PEOPLE && is_invitation && is_sent)
         });
@@ -250,8 +250,8 @@ impl Tables<'_> {
         }
         // Erasing one order must not cancel a pending e-mail about something else.
         others.retain(|message| {
-            let is_other =
-                message.base().is_none_or(|base| base.draft.account.is_none()) && message.order().is_none();
+            let is_other = message.listed().is_none_or(|listed| listed.draft.account.is_none())
+                && message.order().is_none();
             is_other && (order.is_none() || queue_sort_key(message).is_none())
         });
         others.iter().try_for_each(|message| self.remove(shard, message))
@@ -440,7 +440,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn message(&self, shard: u32, id: MessageId) -> Result<Option<Message>, FatalError> {
-        Ok(self.stored_message(shard, id)?.and_then(StoredMessage::into_base))
+        Ok(self.stored_message(shard, id)?.and_then(StoredMessage::into_listed))
     }
 
     fn stored_message(&self, shard: u32, id: MessageId) -> Result<Option<StoredMessage>, FatalError> {
@@ -461,7 +461,7 @@ impl<'t> Snapshot<'t> {
         };
         let cause = u128::from(u64::MAX);
         for row in messages.range((shard, recipient.0 & !cause)..=(shard, recipient.0 | cause))? {
-            let StoredMessage::Base(message) = StoredMessage::decode(row?.1.value())? else { continue };
+            let StoredMessage::Listed(message) = StoredMessage::decode(row?.1.value())? else { continue };
             if matches!(message.draft.about, MessageSubject::Waitlist(_)) {
                 found.push(message);
             }
@@ -481,7 +481,7 @@ impl<'t> Snapshot<'t> {
         let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
         let mut last: Option<Message> = None;
         for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))?.take(LANGUAGE_SCAN_MAX) {
-            let StoredMessage::Base(message) = StoredMessage::decode(row?.1.value())? else { continue };
+            let StoredMessage::Listed(message) = StoredMessage::decode(row?.1.value())? else { continue };
             if last.as_ref().is_none_or(|last| last.written_ms < message.written_ms) {
                 last = Some(message);
             }
@@ -726,7 +726,7 @@ impl<'t> Snapshot<'t> {
         };
         let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
         for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))? {
-            let StoredMessage::Base(message) = StoredMessage::decode(row?.1.value())? else { continue };
+            let StoredMessage::Listed(message) = StoredMessage::decode(row?.1.value())? else { continue };
             if is_booking(&message.draft.about, message.draft.performance, message.written_ms) {
                 return Ok(true);
             }

@@ -137,13 +137,13 @@ fn message_is_stored_once_and_pending_until_sent() {
 }
 
 #[test]
-fn extended_email_is_queued_once_retried_and_erased() {
+fn direct_email_is_queued_once_retried_and_erased() {
     let mut fixture = Fixture::new();
-    let draft = ExtendedDraft::new(email_for("ann"), "en", ExtendedSubject::PaymentLink(HoldId(1)), &[]);
-    let command = ExtendedCommand::Queue(Box::new(draft.clone()));
+    let draft = DirectEmail::new(email_for("ann"), "en", DirectSubject::PaymentLink(HoldId(1)), &[]);
+    let command = Command::Queue(Box::new(draft.clone()));
     for is_new in [true, false] {
         let (_result, is_queued) =
-            fixture.commit(|part, entry, changes| part.apply_extended(entry, &command, changes).unwrap());
+            fixture.commit(|part, entry, changes| part.apply(entry, &command, changes).unwrap());
         assert_eq!(is_queued, is_new);
     }
     assert_eq!(fixture.due_messages(), (vec![draft.id], None));
@@ -157,8 +157,8 @@ fn extended_email_is_queued_once_retried_and_erased() {
 #[test]
 fn a_registered_order_is_found_without_an_email_until_it_is_erased() {
     let mut fixture = Fixture::new();
-    let command = ExtendedCommand::RegisterOrder { to: email_for("ann"), order: OrderId(3), account: None };
-    fixture.commit(|part, entry, changes| part.apply_extended(entry, &command, changes).unwrap()).0.unwrap();
+    let command = Command::RegisterOrder { to: email_for("ann"), order: OrderId(3), account: None };
+    fixture.commit(|part, entry, changes| part.apply(entry, &command, changes).unwrap()).0.unwrap();
     assert_eq!((fixture.orders("ann"), fixture.due_messages()), (vec![3], (vec![], None)));
     fixture.apply_ok(&Command::forget_recipient(&email_for("ann"), Some(OrderId(3))));
     assert_eq!(fixture.shard_count(), 0);
@@ -351,7 +351,7 @@ fn tables_and_commands_respect_the_feature_level() {
     bench.apply_ok(&Command::Forget { to: email_for("ann"), account: ann });
     let tables = bench.state.begin_read().unwrap().list_tables().unwrap().count();
     assert_eq!((tables, bench.notifications(ann)), (4, vec![]));
-    let level = |command: &Command| <Messages as Part>::level(command);
+    let level = |command: &Command| marquee_schema::Stored::required_level(command);
     let write = |draft: MessageDraft| Command::Write { shard: 1, messages: vec![draft] };
     assert_eq!(level(&write(booking_draft("ann", 1))), levels::EMAIL_MESSAGES);
     assert_eq!(level(&write(reminder_draft("ann", 1))), levels::REMINDERS);
@@ -540,7 +540,7 @@ fn complaint_opts_out_of_all_topics() {
     for topic in Topic::ALL {
         assert!(!bench.is_subscribed("ann", None, topic) && bench.is_subscribed("bob", None, topic));
     }
-    let level = |command: &Command| <Messages as Part>::level(command);
+    let level = |command: &Command| marquee_schema::Stored::required_level(command);
     assert_eq!(level(&complaint(&reminder_draft("ann", 1))), levels::EMAIL_BOUNCES);
     let gone = (reminder_draft("ann", 1).id, SendResult::NoMailbox { because: String::new() });
     assert_eq!(level(&Command::Settle { shard: 1, results: vec![gone] }), levels::EMAIL_BOUNCES);

@@ -1,13 +1,22 @@
 //! Commands of the organizations part, their results and their limits.
 
-use marquee_ledger::{AccountId, OrganizationId};
+use std::sync::Arc;
+
+use marquee_ledger::documents::InvoiceSettings;
+use marquee_ledger::{AccountId, EventId, OrganizationId, VenueId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use super::account_mapping::AccountMapping;
 use super::entity::{Membership, OrganizationStatus, PayoutAccount, PlatformFee, SecurityPolicy, VenueShare};
+use super::extension::OperatorControls;
+use super::host_name::HostCheck;
+use super::payment_block::PaymentBlock;
 use super::permissions::Permission;
 use super::profile::ProfileField;
+use super::shares::TillConsent;
 use crate::accounts::EmailAddress;
+use crate::catalog::terms::{TermsLayer, TermsRefusal, TermsScope};
 use crate::directory::TokenHash;
 
 /// The maximum number of members of an organization.
@@ -68,6 +77,9 @@ pub enum Command {
     /// Removes a deleted account from all teams. An organization without other members is closed.
     #[stored(since = 11)]
     ForgetAccount(AccountId),
+    /// Deletes a declined organization. Its catalog stays hidden until the caller deletes that too.
+    #[stored(since = 13, prefixed)]
+    DeleteApplication(OrganizationId),
 }
 
 /// A change to one organization.
@@ -135,6 +147,84 @@ pub enum Edit {
     /// gateway nor marked as not ready; such an edit has no effect.
     #[stored(since = 11)]
     PayoutAccount(Option<PayoutAccount>),
+    /// Creates a credential and records its creator. A plain [`Edit`] records the acting member, but no operator.
+    #[stored(since = 13, fields = 2, prefixed)]
+    WithCreator {
+        /// An [`Edit::CreateApiKey`], or an [`Edit::PayoutAccount`] that starts or resumes onboarding.
+        #[serde(deserialize_with = "marquee_schema::unnested")]
+        edit: Box<Edit>,
+        /// The acting account.
+        creator: AccountId,
+    },
+    /// Replaces the operator's settings.
+    #[stored(since = 13, prefixed)]
+    Controls(OperatorControls),
+    /// Replaces the settings for documents.
+    #[stored(since = 15, prefixed)]
+    Invoicing(InvoiceSettings),
+    /// Replaces the accounts and tax codes for the daily summary.
+    #[stored(since = 15, prefixed)]
+    AccountMapping(AccountMapping),
+    /// Replaces or deletes a price list, or the terms of the organization or of a venue.
+    #[stored(since = 17, fields = 3, prefixed)]
+    Terms {
+        /// The layer to change.
+        scope: TermsScope,
+        /// Its expected version; 0 if it is not stored.
+        version: u64,
+        /// Its new content.
+        layer: Option<Arc<TermsLayer>>,
+    },
+    /// Sets the storefront's slug, which must be well-formed. Its former slugs stay reserved.
+    #[stored(since = 18, prefixed)]
+    Slug(String),
+    /// Takes one of the organization's events down, or restores it with `false`.
+    #[stored(since = 13, fields = 2, prefixed)]
+    Takedown(EventId, bool),
+    /// Changes a member's access, or removes the member for `None`. Also revokes the API keys and office members that
+    /// the member created and could no longer create.
+    #[stored(since = 13, fields = 2, prefixed)]
+    RevokeAccess(AccountId, Option<Membership>),
+    /// Confirms that the payout account is the organization's, and cancels its replacement.
+    #[stored(since = 13, prefixed)]
+    ConfirmPayoutAccount,
+    /// Stores the gateway account that this owner is setting up to replace the payout account.
+    #[stored(since = 13, fields = 2, prefixed)]
+    StartPayoutReplacement(PayoutAccount, AccountId),
+    /// Switches to the replacement with this gateway id, unless it was canceled.
+    #[stored(since = 13, prefixed)]
+    FinishPayoutReplacement(String),
+    /// Names the venue whose journal takes the gateway's fees and payouts.
+    #[stored(since = 15, prefixed)]
+    PayoutVenue(VenueId),
+    /// Starts or stops importing the fees and payouts of the operator's account into the organization's journal.
+    #[stored(since = 15, prefixed)]
+    ImportOperatorAccount(bool),
+    /// Sets whether a guest's performances may overlap others. Has no effect on a share that has ended.
+    #[stored(since = 13, fields = 2, prefixed)]
+    AllowOverlap(VenueShare, bool),
+    /// Sets the rights of another organization's tills over this one's sales.
+    #[stored(since = 13, fields = 2, prefixed)]
+    TillConsent(VenueId, TillConsent),
+    /// Ends a member's clerk passwords, unused setup links and booking links. The membership stays.
+    #[stored(since = 13, prefixed)]
+    EndSignIns(AccountId),
+    /// Claims a normalized host name for the storefront, or removes the claim.
+    #[stored(since = 18, prefixed)]
+    HostName(Option<String>),
+    /// Records a check of a host name. Proven ownership takes the name from its previous owner.
+    #[stored(since = 18, fields = 3, prefixed)]
+    HostCheck {
+        /// The name that was checked.
+        name: String,
+        /// Identifies the claim that was checked.
+        claimed_ms: u64,
+        /// The result.
+        check: HostCheck,
+    },
+    /// Records that the gateway rejects the payments, or accepts them again. A block of a former account is ignored.
+    #[stored(since = 14, prefixed)]
+    PaymentBlock(Option<PaymentBlock>),
 }
 
 impl Edit {
@@ -146,7 +236,7 @@ impl Edit {
 
     /// Returns the permission that a member needs, or `None` if no member may make this change.
     #[must_use]
-    pub const fn permission(&self) -> Option<Permission> {
+    pub fn permission(&self) -> Option<Permission> {
         match self {
             Self::Profile(_) => Some(Permission::EditProfile),
             Self::Policy(_)
@@ -159,6 +249,23 @@ impl Edit {
             Self::Share(_) | Self::Unshare(_) => Some(Permission::EditCatalog),
             Self::PayoutAccount(_) => Some(Permission::ManagePayouts),
             Self::RecordKeyUse(_) | Self::Status(_) | Self::Fee(_) => None,
+            Self::WithCreator { edit, .. } => edit.permission(),
+            Self::Controls(_)
+            | Self::ImportOperatorAccount(_)
+            | Self::Takedown(..)
+            | Self::EndSignIns(_)
+            | Self::HostCheck { .. }
+            | Self::PaymentBlock(_) => None,
+            Self::HostName(_) => Some(Permission::EditProfile),
+            Self::RevokeAccess(..) | Self::ConfirmPayoutAccount | Self::StartPayoutReplacement(..) => {
+                Some(Permission::ManageTeam)
+            }
+            Self::FinishPayoutReplacement(_) | Self::Invoicing(_) => Some(Permission::ManagePayouts),
+            Self::AllowOverlap(share, _allows) => Self::Share(*share).permission(),
+            Self::PayoutVenue(_) => Some(Permission::ManagePayouts),
+            Self::Slug(_) => Some(Permission::EditProfile),
+            Self::AccountMapping(_) => Some(Permission::SettleBalances),
+            Self::TillConsent(..) | Self::Terms { .. } => Some(Permission::EditCatalog),
         }
     }
 }
@@ -270,4 +377,20 @@ pub enum Refusal {
     #[error("an account belongs to at most {ORGANIZATIONS_PER_ACCOUNT_MAX} organizations")]
     #[stored(since = 11)]
     TooManyOrganizations,
+    /// A creator was given for a command that creates nothing.
+    #[error("only a new credential can have a creator")]
+    #[stored(since = 13, prefixed)]
+    UnexpectedCreator,
+    /// Another storefront has or had the slug, or it looks like a derived one.
+    #[error("the slug is not available")]
+    #[stored(since = 18, prefixed)]
+    SlugTaken,
+    /// The organization has reserved [`SLUGS_MAX`](super::SLUGS_MAX) slugs.
+    #[error("the organization has too many slugs")]
+    #[stored(since = 18, prefixed)]
+    TooManySlugs,
+    /// A price list or other terms cannot be stored.
+    #[error(transparent)]
+    #[stored(since = 17, prefixed)]
+    Terms(TermsRefusal),
 }

@@ -11,7 +11,6 @@ pub mod command;
 mod credentials;
 mod entity;
 mod erasure;
-mod extended;
 mod extension;
 mod host_name;
 mod index;
@@ -38,7 +37,6 @@ pub use entity::{
     PlatformFee, SecurityPolicy, VenueShare,
 };
 pub use erasure::erases_data;
-pub use extended::{ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 pub use extension::{OperatorControls, OrganizationExtension};
 pub use host_name::{HostCheck, HostClaim, HostNames};
 pub(crate) use index::OrganizationIndex;

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use marquee_ledger::{AccountId, FatalError, OrganizationId, TableVisitor};
-use marquee_schema::{Level, Stored as _};
+use marquee_schema::Level;
 use redb::{ReadTransaction, WriteTransaction};
 
 use super::command::{
@@ -14,7 +14,6 @@ use super::command::{
 };
 use super::credentials::PayoutOrigin;
 use super::entity::{ApiKey, Member, Membership, Organization, OrganizationProfile};
-use super::extended::{ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use super::extension::OrganizationExtension;
 use super::permissions::{MemberRole, Permission};
 use super::tables::{Snapshot, TableNames, Tables};
@@ -48,16 +47,6 @@ impl Organizations {
 
     pub(crate) fn take_extensions(&mut self) -> PublicExtensions {
         std::mem::take(&mut self.extensions)
-    }
-
-    pub(crate) fn apply_extended(
-        &mut self,
-        entry: &EntryContext<'_>,
-        command: &ExtendedCommand,
-        changes: &mut Vec<Arc<Organization>>,
-    ) -> Result<ExtendedResult, FatalError> {
-        let result = split_refusal(self.context(entry, changes)?.apply_extended(command))?;
-        Ok(result.map_err(ExtendedRefusal::Base).flatten())
     }
 
     fn context<'t, 'c>(
@@ -107,10 +96,6 @@ impl Part for Organizations {
         Self::PARTITION
     }
 
-    fn level(command: &Command) -> Level {
-        command.required_level()
-    }
-
     fn tell(&mut self, change: Self::Change, _now_ms: u64) -> Option<PublicChange> {
         Some(public_change(change))
     }
@@ -120,7 +105,7 @@ impl Part for Organizations {
     }
 
     fn may_repeat(command: &Command) -> bool {
-        matches!(command, Command::ForgetAccount(_))
+        matches!(command, Command::ForgetAccount(_) | Command::DeleteApplication(_))
     }
 }
 
@@ -163,127 +148,23 @@ impl ApplyContext<'_, '_> {
                 }
                 let mut extension = self.tables.extension(*organization)?;
                 let mut invitations = self.tables.invitations(*organization, self.now_ms)?;
-                self.edit(&mut record, &mut invitations, *by, edit)?;
-                if let Some(by) = *by
-                    && self.level >= levels::EXTENSIONS
-                {
-                    self.record_creator(&mut extension, by);
-                }
+                self.edit(&mut record, &mut extension, &mut invitations, *by, edit)?;
                 self.store(record, extension, invitations)
             }
             Command::Accept { organization, hash, account, email } => {
                 self.accept(*organization, hash, *account, email)
             }
             Command::ForgetAccount(account) => self.forget_account(*account),
-        }
-    }
-
-    /// `?` returns a [`Refusal`], and `Ok(Err(_))` an extended one.
-    fn apply_extended(mut self, command: &ExtendedCommand) -> Result<ExtendedResult, ApplyError> {
-        match command {
-            ExtendedCommand::DeleteApplication(id) => {
+            Command::DeleteApplication(id) => {
                 if let Some(record) = self.tables.get(*id)? {
                     ensure(record.status.is_deletable(), Refusal::AlreadyApproved)?;
                     self.tables.delete(&record)?;
                     *self.has_erased = true;
                     self.changes.push(Arc::new(Organization { version: 0, ..record }));
                 }
-            }
-            ExtendedCommand::Change { organization, implicit_name, by, edit } => {
-                let mut record = self.load(*organization, implicit_name.as_deref())?;
-                if let Some(by) = *by {
-                    check_permission(&record, by, edit.permission(), false)?;
-                }
-                let mut extension = self.tables.extension(*organization)?;
-                let mut invitations = self.tables.invitations(*organization, self.now_ms)?;
-                match &**edit {
-                    ExtendedEdit::Controls(controls) => extension.controls = *controls,
-                    ExtendedEdit::Invoicing(settings) => extension.invoicing.clone_from(settings),
-                    ExtendedEdit::AccountMapping(mapping) => extension.account_mapping.clone_from(mapping),
-                    ExtendedEdit::Terms { scope, version, layer } => {
-                        if let Err(refusal) = extension.set_terms(&record, *scope, *version, layer.as_deref())
-                        {
-                            return Ok(Err(ExtendedRefusal::Terms(refusal)));
-                        }
-                    }
-                    ExtendedEdit::Slug(slug) => {
-                        if let Some(refusal) = extension.set_slug(&self.tables, record.id, slug)? {
-                            return Ok(Err(refusal));
-                        }
-                    }
-                    ExtendedEdit::Takedown(event, true) => _ = extension.taken_down.insert(*event),
-                    ExtendedEdit::Takedown(event, false) => _ = extension.taken_down.remove(event),
-                    ExtendedEdit::PayoutVenue(venue) => extension.payout_venue = Some(*venue),
-                    ExtendedEdit::ImportOperatorAccount(is_on) => extension.imports_operator_account = *is_on,
-                    ExtendedEdit::WithCreator { edit, creator } => {
-                        if !matches!(**edit, Edit::CreateApiKey { .. } | Edit::PayoutAccount(Some(_))) {
-                            return Ok(Err(ExtendedRefusal::UnexpectedCreator));
-                        }
-                        let previous_payout = record.payout_account.clone();
-                        self.edit(&mut record, &mut invitations, *by, edit)?;
-                        self.record_creator(&mut extension, *creator);
-                        if record.payout_account != previous_payout {
-                            extension.payout = PayoutOrigin::created_by(*creator);
-                        } else if matches!(**edit, Edit::PayoutAccount(_)) {
-                            extension.payout.editors.insert(*creator);
-                        }
-                    }
-                    ExtendedEdit::RevokeAccess(account, access) => {
-                        self.edit(
-                            &mut record,
-                            &mut invitations,
-                            *by,
-                            &Edit::for_access(*account, access.clone()),
-                        )?;
-                        extension.revoke_integrations(&mut record, *account);
-                    }
-                    ExtendedEdit::EndSignIns(account) => extension.end_sign_ins(&mut record, *account),
-                    ExtendedEdit::HostName(Some(name)) if self.level >= levels::HOST_REPLACEMENTS => {
-                        extension.host_names.request(name, *by, self.now_ms);
-                    }
-                    ExtendedEdit::HostName(name) => extension.host_names.set(name.as_deref(), self.now_ms),
-                    ExtendedEdit::HostCheck { name, claimed_ms, check } => {
-                        extension.host_names.record(name, *claimed_ms, *check, self.now_ms);
-                        if let Some(claim) = extension.host_names.verified() {
-                            self.take_over_host(&claim.name, record.id)?;
-                        }
-                    }
-                    ExtendedEdit::ConfirmPayoutAccount => extension.payout.confirm(&record),
-                    ExtendedEdit::PaymentBlock(block) => {
-                        let previous = extension.payment_block.take();
-                        extension.payment_block =
-                            block.clone().map(|block| block.continuing(previous.as_ref(), self.now_ms));
-                    }
-                    ExtendedEdit::StartPayoutReplacement(payout, owner) => {
-                        ensure(record.permits(*owner, Permission::ManageTeam, None), Refusal::NotAllowed)?;
-                        extension.payout.replacement = Some((payout.clone(), *owner));
-                    }
-                    ExtendedEdit::FinishPayoutReplacement(account) => {
-                        let pending =
-                            extension.payout.replacement.take_if(|pending| pending.0.account == *account);
-                        if let Some((mut payout, owner)) = pending {
-                            ensure(
-                                self.tables.payout_owner(&payout)?.is_none(),
-                                Refusal::PayoutAccountTaken,
-                            )?;
-                            payout.is_ready = true;
-                            record.payout_account = Some(payout);
-                            extension.payout = PayoutOrigin::created_by(owner);
-                        }
-                    }
-                    ExtendedEdit::AllowOverlap(share, allows) => {
-                        if record.shares.contains(share) {
-                            extension.overlaps.insert((share.venue, share.guest), *allows);
-                        }
-                    }
-                    ExtendedEdit::TillConsent(venue, consent) => {
-                        extension.set_till_consent(*venue, *consent)?;
-                    }
-                }
-                self.store(record, extension, invitations)?;
+                Ok(())
             }
         }
-        Ok(Ok(ExtendedOutcome::Base(self.outcome)))
     }
 
     fn load(&self, id: OrganizationId, implicit_name: Option<&str>) -> Result<Organization, ApplyError> {
@@ -314,6 +195,7 @@ impl ApplyContext<'_, '_> {
     fn edit(
         &mut self,
         record: &mut Organization,
+        extension: &mut OrganizationExtension,
         invitations: &mut Vec<Invitation>,
         by: Option<AccountId>,
         edit: &Edit,
@@ -353,6 +235,11 @@ impl ApplyContext<'_, '_> {
                 ensure(record.api_keys.len() < API_KEYS_MAX, Refusal::TooManyApiKeys)?;
                 let id = self.tables.next_id(now_ms, record.id.partition())?;
                 self.outcome.api_key = Some(id);
+                if let Some(by) = by
+                    && self.level >= levels::EXTENSIONS
+                {
+                    self.record_creator(extension, by);
+                }
                 record.api_keys.push(ApiKey {
                     id,
                     name: name.clone(),
@@ -401,6 +288,76 @@ impl ApplyContext<'_, '_> {
                 if !is_stale {
                     record.payout_account.clone_from(payout);
                 }
+            }
+            Edit::Controls(controls) => extension.controls = *controls,
+            Edit::Invoicing(settings) => extension.invoicing.clone_from(settings),
+            Edit::AccountMapping(mapping) => extension.account_mapping.clone_from(mapping),
+            Edit::Terms { scope, version, layer } => {
+                extension.set_terms(record, *scope, *version, layer.as_deref()).map_err(Refusal::Terms)?;
+            }
+            Edit::Slug(slug) => {
+                if let Some(refusal) = extension.set_slug(&self.tables, record.id, slug)? {
+                    return Err(refusal.into());
+                }
+            }
+            Edit::Takedown(event, true) => _ = extension.taken_down.insert(*event),
+            Edit::Takedown(event, false) => _ = extension.taken_down.remove(event),
+            Edit::PayoutVenue(venue) => extension.payout_venue = Some(*venue),
+            Edit::ImportOperatorAccount(is_on) => extension.imports_operator_account = *is_on,
+            Edit::WithCreator { edit, creator } => {
+                if !matches!(**edit, Edit::CreateApiKey { .. } | Edit::PayoutAccount(Some(_))) {
+                    return Err(Refusal::UnexpectedCreator.into());
+                }
+                let previous_payout = record.payout_account.clone();
+                self.edit(record, extension, invitations, by, edit)?;
+                self.record_creator(extension, *creator);
+                if record.payout_account != previous_payout {
+                    extension.payout = PayoutOrigin::created_by(*creator);
+                } else if matches!(**edit, Edit::PayoutAccount(_)) {
+                    extension.payout.editors.insert(*creator);
+                }
+            }
+            Edit::RevokeAccess(account, access) => {
+                self.edit(record, extension, invitations, by, &Edit::for_access(*account, access.clone()))?;
+                extension.revoke_integrations(record, *account);
+            }
+            Edit::EndSignIns(account) => extension.end_sign_ins(record, *account),
+            Edit::HostName(Some(name)) if self.level >= levels::HOST_REPLACEMENTS => {
+                extension.host_names.request(name, by, self.now_ms);
+            }
+            Edit::HostName(name) => extension.host_names.set(name.as_deref(), self.now_ms),
+            Edit::HostCheck { name, claimed_ms, check } => {
+                extension.host_names.record(name, *claimed_ms, *check, self.now_ms);
+                if let Some(claim) = extension.host_names.verified() {
+                    self.take_over_host(&claim.name, record.id)?;
+                }
+            }
+            Edit::ConfirmPayoutAccount => extension.payout.confirm(record),
+            Edit::PaymentBlock(block) => {
+                let previous = extension.payment_block.take();
+                extension.payment_block =
+                    block.clone().map(|block| block.continuing(previous.as_ref(), self.now_ms));
+            }
+            Edit::StartPayoutReplacement(payout, owner) => {
+                ensure(record.permits(*owner, Permission::ManageTeam, None), Refusal::NotAllowed)?;
+                extension.payout.replacement = Some((payout.clone(), *owner));
+            }
+            Edit::FinishPayoutReplacement(account) => {
+                let pending = extension.payout.replacement.take_if(|pending| pending.0.account == *account);
+                if let Some((mut payout, owner)) = pending {
+                    ensure(self.tables.payout_owner(&payout)?.is_none(), Refusal::PayoutAccountTaken)?;
+                    payout.is_ready = true;
+                    record.payout_account = Some(payout);
+                    extension.payout = PayoutOrigin::created_by(owner);
+                }
+            }
+            Edit::AllowOverlap(share, allows) => {
+                if record.shares.contains(share) {
+                    extension.overlaps.insert((share.venue, share.guest), *allows);
+                }
+            }
+            Edit::TillConsent(venue, consent) => {
+                extension.set_till_consent(*venue, *consent)?;
             }
         }
         Ok(())

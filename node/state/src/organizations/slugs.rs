@@ -2,8 +2,8 @@
 
 use marquee_ledger::{FatalError, OrganizationId};
 
+use super::command::Refusal;
 use super::entity::{Organization, OrganizationProfile};
-use super::extended::ExtendedRefusal;
 use super::extension::OrganizationExtension;
 use super::tables::Tables;
 use crate::slugs::{self, SlugCode};
@@ -29,13 +29,13 @@ impl OrganizationExtension {
         tables: &Tables<'_>,
         id: OrganizationId,
         slug: &str,
-    ) -> Result<Option<ExtendedRefusal>, FatalError> {
+    ) -> Result<Option<Refusal>, FatalError> {
         if SlugCode::parse(slug).is_some() || tables.slug_owner(slug)?.is_some_and(|owner| owner != id) {
-            return Ok(Some(ExtendedRefusal::SlugTaken));
+            return Ok(Some(Refusal::SlugTaken));
         }
         self.slugs.retain(|former| former != slug);
         if self.slugs.len() >= SLUGS_MAX {
-            return Ok(Some(ExtendedRefusal::TooManySlugs));
+            return Ok(Some(Refusal::TooManySlugs));
         }
         self.slugs.push(slug.to_owned());
         Ok(None)

@@ -101,7 +101,7 @@ fn nothing_is_stored_below_feature_level_11() {
     let write = fixture.state.begin_write().unwrap();
     fixture.part.open(&write, &mut Vec::new()).unwrap();
     assert_eq!(write.list_tables().unwrap().count(), 0);
-    assert_eq!(Organizations::level(&Command::ForgetAccount(ANN)), levels::ORGANIZATIONS);
+    assert_eq!(marquee_schema::Stored::required_level(&Command::ForgetAccount(ANN)), levels::ORGANIZATIONS);
 }
 
 #[test]

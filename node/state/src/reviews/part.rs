@@ -1,7 +1,6 @@
 //! The reviews part of the state machine. All writes to its tables happen here.
 
 use marquee_ledger::{AccountId, EventId, FatalError, TableVisitor};
-use marquee_schema::{Level, Stored as _};
 use redb::{ReadTransaction, WriteTransaction};
 
 use super::command::{Change, Command, Outcome, Refusal};
@@ -69,10 +68,6 @@ impl Part for Reviews {
     /// Returns the events' partition, since reviews are stored with the events.
     fn partition(_command: &Command) -> Partition {
         Partition::Venue(0)
-    }
-
-    fn level(command: &Command) -> Level {
-        command.required_level()
     }
 
     /// Publishes a review summary to all nodes as a catalog change.

@@ -26,8 +26,8 @@ use super::{
 };
 use crate::levels;
 use crate::machine::{
-    self, Answer, ChangePublisher, GroupStateMachine, PublicChange, PublicSnapshot, Subscribers,
-    encode_command,
+    self, Answer, ChangePublisher, GroupStateMachine, PublicChange, PublicExtensions, PublicSnapshot,
+    Subscribers,
 };
 
 const GROUP: GroupId = GroupId(1);
@@ -42,9 +42,10 @@ struct TestCatalog {
 }
 
 impl ChangePublisher for TestCatalog {
-    fn opened(&self, _group: GroupId, _opened: PublicSnapshot) {}
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicExtensions) {}
 
-    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>) {}
+    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>, _extensions: &PublicExtensions) {
+    }
 
     fn owner_of(&self, _event: EventId) -> Option<OrganizationId> {
         self.knows_seller.load(Ordering::Relaxed).then_some(SCOPE.seller)
@@ -137,9 +138,7 @@ impl TestGroup {
             level: levels::LATEST,
         };
         let (command, mut answers) = (machine::Command::Ledger(Request { key: None, command }), Vec::new());
-        self.step(|machine, state| {
-            machine.apply(state, at, &[encode_command(&command)], &mut answers).unwrap()
-        });
+        self.step(|machine, state| machine.apply(state, at, &[command.encode()], &mut answers).unwrap());
         let Some(Answer::Ledger(answer)) = answers.pop() else { panic!("no answer to {command:?}") };
         answer.result.unwrap()
     }

@@ -3,7 +3,6 @@
 use marquee_ledger::migration::StoredAnswer;
 use marquee_ledger::record::encode;
 use marquee_ledger::{FatalError, TableVisitor};
-use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::command::{Command, Refusal, ShardPhase, ShardState, Step};
@@ -152,10 +151,6 @@ impl Part for Shards {
 
     fn partition(_command: &Command) -> Partition {
         Partition::Here
-    }
-
-    fn level(command: &Command) -> Level {
-        command.required_level()
     }
 
     fn tell(&mut self, _shard: u32, _now_ms: u64) -> Option<PublicChange> {

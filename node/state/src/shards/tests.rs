@@ -13,21 +13,20 @@ use redb::backends::InMemoryBackend;
 use redb::{Database, ReadableDatabase as _, TableHandle as _};
 
 use super::rows::{Owner, ShardTables, TABLES};
-use super::{Command, Refusal, RowReader, ShardBatch, ShardPhase, ShardState, Shards, Step, journal_owner};
+use super::{Command, Refusal, RowReader, ShardBatch, ShardPhase, ShardState, Step, journal_owner};
 use crate::accounts::command::{CreateAccount, OpenSession, TokenLifetimes};
 use crate::accounts::passwords::PasswordHash;
 use crate::accounts::refresh_token::RefreshHash;
 use crate::accounts::{self, Accounts, EmailAddress, Password, Roles, SessionId, UserAgent, shard_of};
-use crate::audit::{self, Audit, AuditEntry, Capacity};
-use crate::directory::{self, DIRECTORY_GROUP, Directory, GroupKind, NodeDescription};
+use crate::audit::{self, AuditEntry, Capacity};
+use crate::directory::{self, DIRECTORY_GROUP, GroupKind, NodeDescription};
 use crate::levels;
 use crate::machine::{
-    self, Answer, GroupStateMachine, LogCommand, RegisteredPart, Subscribers, parts_journal_name,
+    self, Answer, GroupStateMachine, RegisteredCommand, RegisteredPart, Subscribers, parts_journal_name,
 };
-use crate::messages::{self, MessageDraft, MessageId, MessageSubject, Messages};
-use crate::part::CommandResult;
+use crate::messages::{self, MessageDraft, MessageId, MessageSubject};
 use crate::support::command::OpenConversation;
-use crate::support::{self, Requester, Support};
+use crate::support::{self, Requester};
 use crate::webhooks::{self, DeliveryId, EndpointId, WebhookEvent, WebhookEventType, Webhooks};
 
 /// All commands have the same time, so only the counter distinguishes account ids.
@@ -82,10 +81,6 @@ impl Group {
     }
 
     fn apply(&mut self, command: &machine::Command) -> Answer {
-        self.apply_log_command(&LogCommand::Base(command.clone()))
-    }
-
-    fn apply_log_command(&mut self, command: &LogCommand) -> Answer {
         self.index += 1;
         let (write, mut answers) = (self.state.begin_write().unwrap(), Vec::new());
         let at = EntryPosition { index: self.index, now_ms: NOW_MS, level: levels::LATEST };
@@ -94,19 +89,19 @@ impl Group {
         answers.remove(0)
     }
 
-    fn submit<P: RegisteredPart>(&mut self, command: P::Command) -> CommandResult<P> {
-        P::decision(self.apply(&P::command(None, command))).unwrap()
+    fn submit<C: RegisteredCommand>(&mut self, command: C) -> C::Answer {
+        C::answer(self.apply(&command.with_key(None))).unwrap()
     }
 
     /// Applies a step and restarts the machine, so that every phase is also tested after a crash.
     fn step(&mut self, epoch: u64, step: Step) -> Result<ShardState, Refusal> {
-        let result = self.submit::<Shards>(Command { shard: moved_shard(), epoch, step });
+        let result = self.submit(Command { shard: moved_shard(), epoch, step });
         self.machine = Self::open(self.id, &self.state);
         result
     }
 
     fn create_account(&mut self, email: EmailAddress) -> AccountId {
-        let created = self.submit::<Accounts>(sign_up(email));
+        let created = self.submit(sign_up(email));
         let Ok(accounts::Outcome::Created(account)) = created else { panic!("{created:?}") };
         account
     }
@@ -124,11 +119,10 @@ impl Group {
             agent: UserAgent::default(),
             code: None,
         };
-        self.submit::<Accounts>(accounts::Command::OpenSession(session)).unwrap();
-        self.submit::<Accounts>(accounts::Command::IndexOrder { account, order }).unwrap();
+        self.submit(accounts::Command::OpenSession(session)).unwrap();
+        self.submit(accounts::Command::IndexOrder { account, order }).unwrap();
         let what = accounts::FollowTarget::Event(marquee_ledger::EventId(1));
-        self.submit::<Accounts>(accounts::Command::Follow { account, what, language: String::new() })
-            .unwrap();
+        self.submit(accounts::Command::Follow { account, what, language: String::new() }).unwrap();
         let draft = MessageDraft {
             id: MessageId::from_cause(to, &[b"booked"]),
             to: to.clone(),
@@ -137,8 +131,7 @@ impl Group {
             about: MessageSubject::Order { order, notice: OrderNotice::Booked },
             performance: None,
         };
-        self.submit::<Messages>(messages::Command::Write { shard: shard_of(to), messages: vec![draft] })
-            .unwrap();
+        self.submit(messages::Command::Write { shard: shard_of(to), messages: vec![draft] }).unwrap();
         let requester = Requester {
             account: Some(account),
             email: to.clone(),
@@ -154,13 +147,13 @@ impl Group {
             text: "I paid.".to_owned(),
             is_mailed: true,
         };
-        self.submit::<Support>(support::Command::Open(conversation.into())).unwrap();
+        self.submit(support::Command::Open(conversation.into())).unwrap();
         let (id, kind) = (EndpointId(!account.0), WebhookEventType::BookingPaid);
         let (url, kinds) = ("https://example.com/".to_owned(), [kind].into_iter().collect());
         let secret = webhooks::Secret([1; 32]);
         let command = Box::new(webhooks::Command::Add { account, id, url, kinds, secret });
-        let add = webhooks::ExtendedCommand::WithCreator { command, creator: account };
-        Webhooks::decision(self.apply_log_command(&LogCommand::Extended(None, add.into()))).unwrap().unwrap();
+        let add = webhooks::Command::WithCreator { command, creator: account };
+        Webhooks::decision(self.apply(&add.with_key(None))).unwrap().unwrap();
         let event = WebhookEvent {
             kind,
             at_ms: 7,
@@ -170,8 +163,7 @@ impl Group {
             ticket: None,
             amount: None,
         };
-        self.submit::<Webhooks>(webhooks::Command::Tell { account, told: vec![(DeliveryId(1), event)] })
-            .unwrap();
+        self.submit(webhooks::Command::Tell { account, told: vec![(DeliveryId(1), event)] }).unwrap();
         let log = marquee_ledger::OrganizationId::from_owner(account);
         let entry = AuditEntry {
             id: 1,
@@ -184,7 +176,7 @@ impl Group {
             request_id: String::new(),
             detail: String::new(),
         };
-        self.submit::<Audit>(audit::Command::Append { log, entries: vec![entry] }).unwrap();
+        self.submit(audit::Command::Append { log, entries: vec![entry] }).unwrap();
         account
     }
 
@@ -368,7 +360,7 @@ fn directory_runs_one_move_at_a_time_and_cannot_cancel_after_the_switch() {
     use directory::{Outcome, Refusal as Refused};
 
     let mut group = Group::new(1);
-    let mut submit = |command: directory::Command| group.submit::<Directory>(command);
+    let mut submit = |command: directory::Command| group.submit(command);
     let facts = |number: u8| NodeDescription {
         name: format!("node-{number}"),
         region: "eu".to_owned(),

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::{ConversationId, FatalError, TableVisitor};
-use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::command::{Change, Command, EMAIL_BATCH_MAX, OpenConversation, Outcome, Refusal};
@@ -128,10 +127,6 @@ impl Part for Support {
 
     fn partition(command: &Command) -> Partition {
         Partition::Shard(command.shard())
-    }
-
-    fn level(command: &Command) -> Level {
-        command.required_level()
     }
 
     fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<PublicChange> {

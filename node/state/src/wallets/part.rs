@@ -3,7 +3,6 @@
 use std::convert::Infallible;
 
 use marquee_ledger::{FatalError, TableVisitor};
-use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::command::{Command, DEVICES_MAX, Outcome, Refusal};
@@ -92,10 +91,6 @@ impl Part for Wallets {
 
     fn partition(_command: &Command) -> Partition {
         Self::PARTITION
-    }
-
-    fn level(command: &Command) -> Level {
-        command.required_level()
     }
 
     fn tell(&mut self, change: Infallible, _now_ms: u64) -> Option<PublicChange> {

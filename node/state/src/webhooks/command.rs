@@ -125,6 +125,24 @@ pub enum Command {
         /// The results, at most [`DELIVERY_BATCH_MAX`].
         results: Vec<AttemptResult>,
     },
+    /// Records who adds an endpoint, changes its URL or rotates its secret.
+    #[stored(since = 13, fields = 2, prefixed)]
+    WithCreator {
+        /// A [`Command::Add`], [`Command::Change`] or [`Command::Roll`].
+        #[serde(deserialize_with = "marquee_schema::unnested")]
+        command: Box<Command>,
+        /// The acting account or API key.
+        creator: AccountId,
+    },
+    /// Disables an endpoint and deletes its oldest deliveries, up to
+    /// [`REMOVAL_BATCH_MAX`], so that removing it takes little work.
+    #[stored(since = 16, fields = 2, prefixed)]
+    PrepareRemoval {
+        /// The endpoint's owner.
+        account: AccountId,
+        /// The endpoint that is about to be removed.
+        id: EndpointId,
+    },
 }
 
 /// The result of a delivery attempt.
@@ -150,7 +168,7 @@ pub struct AttemptResult {
 impl Command {
     /// Returns the shard that the command targets.
     #[must_use]
-    pub const fn shard(&self) -> u32 {
+    pub fn shard(&self) -> u32 {
         match self {
             Self::Add { account, .. }
             | Self::Change { account, .. }
@@ -160,7 +178,9 @@ impl Command {
             | Self::Tell { account, .. }
             | Self::Try { account, .. }
             | Self::Replay { account, .. }
-            | Self::ReplayAfter { account, .. } => account.partition(),
+            | Self::ReplayAfter { account, .. }
+            | Self::PrepareRemoval { account, .. } => account.partition(),
+            Self::WithCreator { command, .. } => command.shard(),
             Self::Settle { shard, .. } => *shard,
         }
     }
@@ -209,6 +229,10 @@ pub enum Refusal {
     #[error("a URL can have at most {URL_BYTES_MAX} bytes, and a request at most {DELIVERY_BATCH_MAX} items")]
     #[stored(since = 6)]
     TooMuch,
+    /// A creator was given for a command that creates nothing.
+    #[error("only a new endpoint can have a creator")]
+    #[stored(since = 13, prefixed)]
+    UnexpectedCreator,
 }
 
 /// A change notification for the delivery worker.

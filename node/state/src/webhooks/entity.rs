@@ -113,11 +113,23 @@ pub enum WebhookEventType {
     /// A booking's tickets replaced those of an earlier booking.
     #[stored(since = 12)]
     BookingExchanged,
+    /// An order awaits a bank transfer, or its due date moved.
+    #[stored(since = 15)]
+    PaymentRequested,
+    /// Staff recorded a payment of an invoice or bank transfer.
+    #[stored(since = 15)]
+    PaymentRecorded,
+    /// An order that awaited a bank transfer expired or was withdrawn.
+    #[stored(since = 15)]
+    BookingExpired,
+    /// Staff took back a recorded payment.
+    #[stored(since = 20)]
+    PaymentReversed,
 }
 
 impl WebhookEventType {
     /// The event types that endpoints can subscribe to.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 17] = [
         Self::BookingPaid,
         Self::BookingUnfulfilled,
         Self::BookingCancelled,
@@ -131,14 +143,11 @@ impl WebhookEventType {
         Self::PerformanceScheduled,
         Self::PerformanceChanged,
         Self::PerformanceCancelled,
+        Self::PaymentRequested,
+        Self::PaymentRecorded,
+        Self::BookingExpired,
+        Self::PaymentReversed,
     ];
-
-    /// Returns the event types that endpoints can subscribe to in a group at this feature level.
-    pub fn available_at(level: Level) -> impl Iterator<Item = Self> {
-        // Below the level that introduced webhooks, the request to subscribe is rejected as a whole.
-        let level = level.max(crate::levels::WEBHOOKS);
-        Self::ALL.into_iter().filter(move |kind| kind.required_level() <= level)
-    }
 
     /// Returns the stable name used in the API.
     #[must_use]
@@ -157,6 +166,10 @@ impl WebhookEventType {
             Self::PerformanceScheduled => "performance.scheduled",
             Self::PerformanceChanged => "performance.changed",
             Self::PerformanceCancelled => "performance.cancelled",
+            Self::PaymentRequested => "booking.payment_requested",
+            Self::PaymentRecorded => "booking.payment_recorded",
+            Self::BookingExpired => "booking.expired",
+            Self::PaymentReversed => "booking.payment_reversed",
             Self::Test => "test",
         }
     }
@@ -183,6 +196,10 @@ impl WebhookEventType {
             Self::BookingRefundSent => 1 << 10,
             Self::BookingReissued => 1 << 11,
             Self::BookingExchanged => 1 << 12,
+            Self::PaymentRequested => 1 << 13,
+            Self::PaymentRecorded => 1 << 14,
+            Self::BookingExpired => 1 << 15,
+            Self::PaymentReversed => 1 << 16,
             Self::Test => 0,
         }
     }
@@ -196,11 +213,7 @@ pub struct WebhookEventTypes(#[stored(level = level_of_kinds)] pub(super) u32);
 
 /// The highest feature level among the event kinds in a bit set.
 fn level_of_kinds(bits: &u32) -> Level {
-    WebhookEventTypes(*bits)
-        .iter_extended()
-        .map(super::ExtendedEventType::level)
-        .max()
-        .unwrap_or(Level::FIRST)
+    WebhookEventTypes(*bits).iter().map(|kind| kind.required_level()).max().unwrap_or(Level::FIRST)
 }
 
 impl WebhookEventTypes {
@@ -263,6 +276,22 @@ pub struct Endpoint {
     pub kept: u32,
 }
 
+/// More fields of an [`Endpoint`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 13, fields = 1)]
+pub struct EndpointExtension {
+    /// The account or API key that added the endpoint, or `None` if it is unknown.
+    pub creator: Option<AccountId>,
+    /// The account or API key that last changed the URL.
+    #[stored(since = 13)]
+    #[serde(default)]
+    pub url_changed_by: Option<AccountId>,
+    /// The account or API key that last rotated the secret, and so has seen it.
+    #[stored(since = 13)]
+    #[serde(default)]
+    pub rotated_by: Option<AccountId>,
+}
+
 /// The status of an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum EndpointStatus {
@@ -282,7 +311,8 @@ pub enum EndpointStatus {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
 pub struct WebhookEvent {
-    /// The stored event type. Read it with [`ExtendedEventType::of`](super::ExtendedEventType::of).
+    /// The stored event type. Read it with [`WebhookEventType::of`].
+    #[serde(deserialize_with = "WebhookEventType::deserialize_stored")]
     pub kind: WebhookEventType,
     /// The time the event occurred, in Unix milliseconds.
     pub at_ms: u64,

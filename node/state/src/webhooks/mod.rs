@@ -23,7 +23,6 @@
 pub mod command;
 pub mod entity;
 mod event_types;
-mod extended;
 mod part;
 mod tables;
 #[cfg(test)]
@@ -31,10 +30,8 @@ mod tests;
 
 pub use command::{AttemptResult, Change, Command, Outcome, Refusal, ReplayProgress};
 pub use entity::{
-    Attempt, Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, Secret,
-    WebhookEvent, WebhookEventType, WebhookEventTypes,
+    Attempt, Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointExtension, EndpointId, EndpointStatus,
+    Secret, WebhookEvent, WebhookEventType, WebhookEventTypes,
 };
-pub use event_types::ExtendedEventType;
-pub use extended::{EndpointExtension, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 pub use part::Webhooks;
 pub use tables::{DeliveryCursor, Snapshot};

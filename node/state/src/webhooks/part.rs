@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::{AccountId, FatalError, TableVisitor};
-use marquee_schema::{Level, Stored as _};
+use marquee_schema::Level;
 use redb::WriteTransaction;
 
 use super::command::{
@@ -13,9 +13,8 @@ use super::command::{
 };
 use super::entity::{
     Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, WebhookEvent,
+    WebhookEventType,
 };
-use super::event_types::ExtendedEventType;
-use super::extended::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use super::tables::{DeliveryCursor, TableNames, Tables};
 use crate::apply_error::{self, PartRefusal, split_refusal};
 use crate::machine::PublicChange;
@@ -54,18 +53,6 @@ impl Webhooks {
             Ok(BTreeSet::new())
         }
     }
-
-    pub(crate) fn apply_extended(
-        &self,
-        entry: &EntryContext<'_>,
-        command: &ExtendedCommand,
-        changes: &mut Vec<Change>,
-    ) -> Result<ExtendedResult, FatalError> {
-        let tables = Tables::open(entry.state, &self.names, entry.level)?;
-        let mut context = ApplyContext { tables, now_ms: entry.at.now_ms, changes };
-        let result = split_refusal(context.apply_extended(command))?;
-        Ok(result.map_err(ExtendedRefusal::Base).flatten())
-    }
 }
 
 impl Part for Webhooks {
@@ -96,10 +83,6 @@ impl Part for Webhooks {
 
     fn partition(command: &Command) -> Partition {
         Partition::Shard(command.shard())
-    }
-
-    fn level(command: &Command) -> Level {
-        command.required_level()
     }
 
     fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<PublicChange> {
@@ -183,7 +166,7 @@ impl ApplyContext<'_> {
                 for endpoint in self.tables.endpoints(*account)? {
                     let kinds = endpoint.kinds;
                     let wanted =
-                        told.iter().filter(|(id, event)| kinds.contains(ExtendedEventType::of(*id, event)));
+                        told.iter().filter(|(id, event)| kinds.has(WebhookEventType::of(*id, event)));
                     self.queue_deliveries(endpoint, wanted)?;
                 }
                 Ok(Outcome::Noted)
@@ -204,18 +187,12 @@ impl ApplyContext<'_> {
                 results.iter().try_for_each(|result| self.record_attempt(result))?;
                 Ok(Outcome::Noted)
             }
-        }
-    }
-
-    /// `?` returns a [`Refusal`], and `Ok(Err(_))` an extended one.
-    fn apply_extended(&mut self, command: &ExtendedCommand) -> Result<ExtendedResult, ApplyError> {
-        match command {
-            ExtendedCommand::WithCreator { command, creator } => {
+            Command::WithCreator { command, creator } => {
                 let (Command::Add { account, id, .. }
                 | Command::Change { account, id, .. }
                 | Command::Roll { account, id, .. }) = **command
                 else {
-                    return Ok(Err(ExtendedRefusal::UnexpectedCreator));
+                    return Err(Refusal::UnexpectedCreator.into());
                 };
                 let before = self.tables.endpoint(account, id)?;
                 let outcome = self.apply_command(command)?;
@@ -228,14 +205,14 @@ impl ApplyContext<'_> {
                     Some(_unchanged) => {}
                 }
                 self.tables.put_extension(account, id, &extension)?;
-                Ok(Ok(ExtendedOutcome::Base(outcome)))
+                Ok(outcome)
             }
-            ExtendedCommand::PrepareRemoval { account, id } => {
+            Command::PrepareRemoval { account, id } => {
                 let mut endpoint = self.endpoint(*account, *id)?;
                 endpoint.standing = EndpointStatus::Off;
                 endpoint.kept =
                     endpoint.kept.saturating_sub(self.tables.remove_oldest(*id, REMOVAL_BATCH_MAX)?);
-                Ok(Ok(ExtendedOutcome::Base(self.save_endpoint(endpoint)?)))
+                self.save_endpoint(endpoint)
             }
         }
     }

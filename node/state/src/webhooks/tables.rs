@@ -9,8 +9,9 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, FatalError, Level};
 use redb::{ReadTransaction, ReadableTable};
 
-use super::entity::{Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus};
-use super::extended::EndpointExtension;
+use super::entity::{
+    Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointExtension, EndpointId, EndpointStatus,
+};
 use crate::shards::ShardStates;
 use crate::tables::{RecordBytes, tables};
 

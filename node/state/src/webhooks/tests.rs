@@ -289,13 +289,10 @@ fn removal_step_disables_the_endpoint_and_deletes_one_batch() {
     for account in [BOB, ANN] {
         let write = bench.state.begin_write().unwrap();
         let (at, level) = (LogPosition { index: 1, now_ms: bench.now_ms }, levels::LATEST);
-        let entry =
+        let mut entry =
             EntryContext { state: &write, at, level, sales: &mut NoDependencies, residents: &NoDependencies };
-        let step = ExtendedCommand::PrepareRemoval { account, id: EndpointId(1) };
-        assert_eq!(
-            bench.part.apply_extended(&entry, &step, &mut Vec::new()).unwrap().is_ok(),
-            account == ANN
-        );
+        let step = Command::PrepareRemoval { account, id: EndpointId(1) };
+        assert_eq!(bench.part.apply(&mut entry, &step, &mut Vec::new()).unwrap().is_ok(), account == ANN);
         write.commit().unwrap();
     }
     assert_eq!((bench.delivery_log(1), bench.endpoints_with_pending()), (vec![252, 251], vec![2]));
@@ -310,13 +307,4 @@ fn ids_round_trip_through_text() {
     for wrong in ["", "whe_", "whe_+0000000000000000000000000000001", &delivery.to_string()] {
         assert!(wrong.parse::<EndpointId>().is_err(), "{wrong}");
     }
-}
-
-#[test]
-fn default_subscription_fits_a_group_that_is_not_upgraded() {
-    let has_refund_failed = |level| {
-        WebhookEventType::available_at(level).any(|kind| kind == WebhookEventType::BookingRefundFailed)
-    };
-    assert!(!has_refund_failed(levels::COUNTER_SALES) && has_refund_failed(levels::AFTER_SALES));
-    assert_eq!(WebhookEventType::available_at(levels::COUNTER_SALES).count(), 9);
 }

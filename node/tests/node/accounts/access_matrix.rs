@@ -8,7 +8,7 @@ use marquee_replication::GroupId;
 use marquee_services::organizations::api_keys::NewApiKey;
 use marquee_state::accounts::{Claims, EmailAddress};
 use marquee_state::catalog::command::{Action, CreatedEntity};
-use marquee_state::organizations::{Command, Edit, MemberRole, Membership, Organizations, ProfileField};
+use marquee_state::organizations::{Command, Edit, MemberRole, Membership, ProfileField};
 use marquee_state::partition::Partition;
 use serde_json::{Value, json};
 
@@ -39,7 +39,7 @@ pub(crate) async fn add_member(
     let invite = Edit::Invite { id: id.into(), hash, email: email.clone(), membership };
     app.organizations().change(None, None, organization, invite).await.unwrap();
     let accept = Command::Accept { organization, hash, account, email };
-    app.replica.submit::<Organizations>(None, accept).await.unwrap().unwrap();
+    app.replica.submit(None, accept).await.unwrap().unwrap();
     app.tokens.sign(&claims(app, account, &[]))
 }
 

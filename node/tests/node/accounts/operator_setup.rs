@@ -106,7 +106,7 @@ async fn legal_pages_are_done_once_their_templates_are_filled_in() {
         email: "globe@example.org".into(),
         pages: Some(folder.path().to_owned()),
     };
-    context.replace_settings(settings, Arc::unwrap_or_clone(context.extended_settings()));
+    context.replace_settings(settings);
     let finished = "We sell in the [EU]. See [FAQ](/help).";
     for name in ["terms.md", "privacy.md", "imprint.md"] {
         fs::write(folder.path().join(name), finished).unwrap();

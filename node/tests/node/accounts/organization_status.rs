@@ -11,7 +11,7 @@ use marquee_services::catalog::publishing::publish_due;
 use marquee_services::organizations::applications::end_abandoned;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_state::organizations::{Edit, ExtendedCommand, PayoutAccount, VenueShare, share_terms};
+use marquee_state::organizations::{Command, Edit, PayoutAccount, VenueShare, share_terms};
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
@@ -242,8 +242,8 @@ async fn a_venue_that_outlasts_its_deleted_application_is_hidden_until_the_next_
     let seller = Seller::apply(&show).await;
     let (venue, _hall) = seller.add_venue().await;
     seller.set_status("declined").await;
-    let deletion = ExtendedCommand::DeleteApplication(seller.id);
-    show.house.app.replica.submit_extended(None, deletion).await.unwrap().unwrap();
+    let deletion = Command::DeleteApplication(seller.id);
+    show.house.app.replica.submit(None, deletion).await.unwrap().unwrap();
     assert_eq!(seller.operator().call("PUT", "~/status", json!({"status": "active"})).await.status, 404);
     assert_eq!(show.house.get(&format!("/venues/{venue}")).await.status, 404);
     assert!(!is_listed(&show, "/v1/venues", &venue).await);
@@ -484,8 +484,10 @@ async fn a_freeze_stops_the_sellers_refunds_and_exports_but_not_the_buyers() {
 #[tokio::test]
 async fn paid_sales_of_a_signed_up_seller_wait_for_its_connected_account() {
     let show = SalesFixture::with_fast_hashing().await;
-    let (app, text) = (&show.house.app, "[cluster.organizations]\nrequire_connected_account = true");
-    app.replica.context().set_extended_settings(Settings::parse_extended(text, "x").unwrap().1);
+    let app = &show.house.app;
+    app.replica
+        .context()
+        .change_settings(|settings| settings.cluster.organizations.require_connected_account = true);
     let seller = Seller::apply(&show).await;
     seller.set_status("active").await;
     let (event, hall) =
@@ -544,9 +546,11 @@ async fn paid_sales_of_a_signed_up_seller_wait_for_its_connected_account() {
 #[tokio::test]
 async fn an_organization_above_its_byte_quota_can_shrink_and_sell_but_not_grow() {
     let show = SalesFixture::with_fast_hashing().await;
-    let (_settings, extended) =
-        Settings::parse_extended("cluster.catalog.applicant_size = '4KiB'", "x").unwrap();
-    show.house.app.replica.context().set_extended_settings(extended);
+    show.house
+        .app
+        .replica
+        .context()
+        .change_settings(|settings| settings.cluster.catalog.applicant_size = ByteSize::kib(4));
     let applicant = Seller::apply(&show).await;
     applicant.ok("POST", "drafts", event_form(3_000)).await;
     let refused =
@@ -595,17 +599,6 @@ async fn a_venue_limited_member_changes_nothing_for_other_venues() {
         assert_eq!(response.status.is_success(), is_valid, "{response:?}");
     }
     show.close().await;
-}
-
-#[test]
-fn extended_settings_are_validated_like_the_others() {
-    let (base, extended) =
-        Settings::parse_extended("[cluster.catalog]\nsize = '2MiB'\nvenues = 7", "x").unwrap();
-    assert_eq!((base.cluster.catalog.venues, extended.catalog_size), (7, ByteSize::mib(2)));
-    let invalid = Settings::parse("[cluster.catalog]\nsize = 'big'", "x").unwrap_err();
-    assert_eq!((invalid.key.as_str(), invalid.line, invalid.column), ("cluster.catalog.size", 2, 8));
-    let unknown = Settings::parse("[cluster.catalog]\nsise = 1", "x").unwrap_err();
-    assert!(unknown.line == 2 && unknown.detail.contains("images, size"), "{unknown}");
 }
 
 #[tokio::test]

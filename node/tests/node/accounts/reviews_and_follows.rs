@@ -3,7 +3,8 @@
 use marquee_ledger::EventId;
 use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::Schedule;
-use marquee_node::catalog::{Action, Actor, Command, Outcome};
+use marquee_node::catalog::{Action, Actor, Outcome};
+use marquee_state::catalog::ActionRequest;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::sign_in_browser;
@@ -35,7 +36,7 @@ async fn move_start_to_past(show: &SalesFixture) {
     let starts_at_ms = show.house.app.now_ms() - 4 * HOUR_MS;
     let schedule = Schedule { starts_at_ms, on_sale_until_ms: starts_at_ms, ..Schedule::PLACEHOLDER };
     let action = Action::Reschedule { performance: show.performance, version: None, schedule };
-    let command = Command { by: Actor { account: ORGANIZER, operator: false }, action };
+    let command = ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action };
     let done = show.house.app.replica.submit_catalog(None, command).await.unwrap();
     assert!(matches!(done, Ok(Outcome::Updated { .. })), "{done:?}");
 }

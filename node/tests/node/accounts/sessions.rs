@@ -366,12 +366,16 @@ async fn organizer_with_performances_on_sale_cannot_be_deleted() {
     let olga = create_staff_user(house, "olga@example.com", Role::Organizer).await;
     let operator = create_staff_user(house, "operator@example.com", Role::Operator).await;
     let by = Actor { account: olga.id.parse().unwrap(), operator: true };
-    let write =
-        async |action| match house.app.replica.submit_catalog(None, catalog::Command { by, action }).await {
-            Ok(Ok(catalog::Outcome::Created(made))) => Some(made[0]),
-            Ok(Ok(_)) => None,
-            refused => panic!("{refused:?}"),
-        };
+    let write = async |action| match house
+        .app
+        .replica
+        .submit_catalog(None, catalog::ActionRequest { by, action })
+        .await
+    {
+        Ok(Ok(catalog::Outcome::Created(made))) => Some(made[0]),
+        Ok(Ok(_)) => None,
+        refused => panic!("{refused:?}"),
+    };
     let made = write(Action::CreateEvents { events: vec![(None, event_facts())] }).await;
     let event = made.and_then(CreatedEntity::event).unwrap();
     let hall = house.app.replica.catalog_cache().read().performance(show.performance).unwrap().hall;

@@ -277,12 +277,12 @@ async fn second_factor_survives_a_reset_after_an_operator_changes_the_email_addr
 
 #[tokio::test]
 async fn unconfirmed_member_of_an_approved_organization_keeps_the_second_factor() {
-    use marquee_state::organizations::{Command, OrganizationStatus, Organizations};
+    use marquee_state::organizations::{Command, OrganizationStatus};
     let (show, catcher) = start_with_mail().await;
     let (app, ann) = (&show.house.app, show.sign_up("ann@example.com", "Ann").await);
     let owner = app.tokens.check(ann.trim_start_matches("Bearer "), app.now_ms()).unwrap().account;
     let create = Command::Create { owner, status: OrganizationStatus::Active, profile: Vec::new() };
-    app.replica.submit::<Organizations>(None, create).await.unwrap().unwrap();
+    app.replica.submit(None, create).await.unwrap().unwrap();
     enroll(show.house.address, &ann, PASSWORD, app.now_ms()).await;
     let link = request_reset_link(&show, &catcher, "ann@example.com").await;
     assert!(body_text(&choose_password(&show, &link).await).contains("action=\"/sign-in/code\""));

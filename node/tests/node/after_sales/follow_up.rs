@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::{EventDetails, VenueDetails};
-use marquee_node::catalog::{Action, Actor, Command};
+use marquee_node::catalog::{Action, Actor};
 use marquee_services::messaging::announcements::count_recipients;
 use marquee_services::selling::waitlist::{join_waitlist, notify_due_waitlists};
+use marquee_state::catalog::ActionRequest;
 use marquee_state::messages::WaitlistMember;
 use serde_json::{Value, json};
 
@@ -20,7 +21,7 @@ const PHONE: &str = "+1 510 555 0100";
 
 async fn apply(show: &SalesFixture, action: Action) {
     let by = Actor { account: ORGANIZER, operator: true };
-    show.house.app.replica.submit_catalog(None, Command { by, action }).await.unwrap().unwrap();
+    show.house.app.replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
 }
 
 async fn reserve(show: &SalesFixture, seat: usize) -> Value {

@@ -13,10 +13,10 @@ use marquee_ledger::office::till::{
 use marquee_ledger::order::Buyer;
 use marquee_ledger::rules::Prohibition;
 use marquee_node::accounts::Role;
-use marquee_node::catalog::{Action, Actor, Command, CreatedEntity, Outcome};
+use marquee_node::catalog::{Action, Actor, CreatedEntity, Outcome};
 use marquee_node::selling::SalesError;
-use marquee_replication::Level;
 use marquee_services::office::{read_ledger, submit_action};
+use marquee_state::catalog::ActionRequest;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{
@@ -143,9 +143,8 @@ async fn counter_tickets_cannot_be_cancelled_online() {
 }
 
 #[tokio::test]
-async fn counter_tickets_cannot_be_cancelled_online_at_feature_level_8() {
-    let shop = SellingFixture::at_level(Level(8)).await;
-    assert_eq!(shop.replica.group().level(), Level(8));
+async fn only_the_seller_cancels_counter_tickets() {
+    let shop = SellingFixture::open().await;
     let best = BestAvailable { concessions: vec![0], section: None, category: None, accessible: false };
     let sale = Sale {
         performance: shop.performance,
@@ -440,7 +439,7 @@ async fn open_balances_omit_orders_of_another_organizers_event() {
     let app = show.house.app.clone();
     let create = async |action| {
         let by = Actor { account: STRANGER, operator: true };
-        match app.replica.submit_catalog(None, Command { by, action }).await.unwrap() {
+        match app.replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap() {
             Ok(Outcome::Created(created)) => created[0],
             other => panic!("{other:?}"),
         }

@@ -1,7 +1,6 @@
 //! A venue that is assigned to a confined box office: its links, opening, closing, suspension and e-mails.
 
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_ledger::{AccountId, OfficeId};
@@ -184,9 +183,9 @@ async fn owners_and_operators_are_emailed_about_an_overdue_opening_and_an_outage
     join(app, AccountId(1), operator, MemberRole::Owner).await;
     for node in [1, 2] {
         let context = cluster.trio.town.app(node).replica.context();
-        let mut extended = Arc::unwrap_or_clone(context.extended_settings());
-        extended.alert_after = Duration::from_millis(500);
-        context.set_extended_settings(extended);
+        context.change_settings(|settings| {
+            settings.cluster.mail.alert_after = Duration::from_millis(500);
+        });
     }
     cluster.assign().await;
     cluster.trio.town.stop(3).await;

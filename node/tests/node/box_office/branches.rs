@@ -2,7 +2,7 @@
 
 use marquee_config::Settings;
 use marquee_ledger::commerce::{Initiator, StatementCommand, StatementItem, StatementItemKind};
-use marquee_ledger::{AllotmentId, Command, ExtendedCommand, Money, OfficeId, PackageId};
+use marquee_ledger::{AllotmentId, Command, Money, OfficeId, PackageId};
 use marquee_services::selling::codes::TicketClaims;
 use serde_json::{Value, json};
 
@@ -71,7 +71,7 @@ async fn a_reseller_sells_its_share_and_gives_back_the_rest() {
         replica.now_ms(),
         items,
     );
-    replica.submit_extended(None, ExtendedCommand::Statement(Box::new(statement))).await.unwrap();
+    replica.submit(None, Command::Statement(Box::new(statement))).await.unwrap();
     let report = organizer.get(&format!("venues/{}/reports?from=2020-01-01", expect_str(&venue))).await;
     let figures = ["voided", "commission", "remitted", "owed"].map(|name| &report["resellers"][0][name]);
     assert_eq!(json!(figures), json!([9_000, 400, 4_000, 100]));

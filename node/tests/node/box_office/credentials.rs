@@ -5,7 +5,7 @@ use marquee_ledger::{AccountId, OfficeId, OrganizationId};
 use marquee_node::accounts::Role;
 use marquee_node::http::App;
 use marquee_state::accounts::EmailAddress;
-use marquee_state::organizations::{Command, Edit, MemberRole, Membership, Organizations};
+use marquee_state::organizations::{Command, Edit, MemberRole, Membership};
 use serde_json::{Value, json};
 
 use super::branches::operator_client;
@@ -25,7 +25,7 @@ pub(crate) async fn join(app: &App, owner: AccountId, account: AccountId, role: 
     let invite =
         Command::Change { organization, implicit_name: Some("Riverside".to_owned()), by: None, edit };
     for command in [invite, Command::Accept { organization, hash, account, email }] {
-        app.replica.submit::<Organizations>(None, command).await.unwrap().unwrap();
+        app.replica.submit(None, command).await.unwrap().unwrap();
     }
 }
 

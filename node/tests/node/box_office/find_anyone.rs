@@ -106,7 +106,7 @@ async fn a_phone_number_finds_its_order_until_it_is_corrected_or_erased() {
     assert!(!is_found_by_stranger(&show, "3125550199").await);
 
     let email = "ada@example.com".parse().unwrap();
-    Box::pin(show.house.app.selling.erase_guest(&email, true)).await.unwrap();
+    Box::pin(show.house.app.selling.erase_guest(&email)).await.unwrap();
     for number in current {
         assert!(names(&find(&show, &clerk, number).await["items"]).is_empty(), "{number}");
     }

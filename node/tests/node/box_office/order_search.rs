@@ -250,7 +250,7 @@ async fn an_erased_order_leaves_no_term() {
     show.book(&show.hold(&[0]).await, "card_ok").await;
     assert_eq!(count_terms(), 2);
     let email = "ADA@example.com".parse().unwrap();
-    let erasure = Box::pin(show.house.app.selling.erase_guest(&email, true)).await.unwrap();
+    let erasure = Box::pin(show.house.app.selling.erase_guest(&email)).await.unwrap();
     assert_eq!((erasure.erased.len(), count_terms()), (1, 0));
     show.close().await;
 }

@@ -1,7 +1,7 @@
 //! Wheelchair spaces and companion seats, wherever their tickets are named.
 
 use marquee_state::catalog::seat_map::SeatFlags;
-use marquee_state::catalog::{Action, Actor, Command};
+use marquee_state::catalog::{Action, ActionRequest, Actor};
 use serde_json::{Value, json};
 
 use super::{OfficeClient, expect_str, open_till};
@@ -36,7 +36,7 @@ async fn mark_seats(show: &SalesFixture) {
 }
 
 async fn apply(show: &SalesFixture, action: Action) {
-    let command = Command { by: Actor { account: ORGANIZER, operator: false }, action };
+    let command = ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action };
     Box::pin(show.house.app.replica.submit_catalog(None, command)).await.unwrap().unwrap();
 }
 

@@ -1,20 +1,24 @@
 //! The terms between a venue's host and a guest organization.
 
+use std::sync::Arc;
+
 use marquee_config::Settings;
 use marquee_ledger::{EventId, OrganizationId, PerformanceId};
 use marquee_node::accounts::{Role, Roles, SessionId};
 use marquee_node::http::App;
+use marquee_node::replica::Replica;
+use marquee_state::catalog::{self, Action, ActionRequest, Actor};
 use marquee_state::levels;
-use marquee_state::organizations::{Command, Edit, Organizations, Resource, VenueShare, share_terms};
+use marquee_state::machine::RegisteredCommand;
+use marquee_state::organizations::{Command, Edit, Resource, VenueShare, share_terms};
 use serde_json::{Value, json};
 
 use super::branches::operator_client;
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::accounts::organizations::call_ok;
 use crate::cluster::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
-use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture, venue_facts};
 use crate::organizer::signed_in_browser;
-use crate::selling::unpaid_seat_limits::SellingFixture;
 
 pub(super) struct Share {
     pub(super) guest: OfficeClient,
@@ -226,15 +230,24 @@ async fn only_the_host_allows_an_overlap() {
 #[tokio::test]
 async fn a_share_from_before_terms_existed_has_all_rights() {
     for (level, has_rights) in [(levels::ORDER_LINES, true), (levels::EXTENSIONS, false)] {
-        let fixture = SellingFixture::at_level(level).await;
-        let catalog = fixture.replica.catalog_cache();
-        let venue = catalog.read().venues_all().next().cloned().unwrap();
-        let share = VenueShare { venue: venue.id, guest: OrganizationId::from_owner(STRANGER) };
-        let (organization, edit) =
-            (OrganizationId::from_owner(venue.stamp.owner), Box::new(Edit::Share(share)));
+        let (replica, _store) = Replica::in_memory_at_first_level(Arc::new(|| 1_800_000_000_000)).await;
+        let raise = levels::raise_level_command(replica.initial_limits()).encode();
+        replica.group().raise_level(level, raise).await.unwrap();
+        let action = Action::CreateVenue { number: None, key: None, facts: venue_facts("Fox Theater") };
+        let create = catalog::Command::Act(ActionRequest {
+            by: Actor { account: ORGANIZER, operator: false },
+            action,
+        });
+        replica.propose_locally(create.with_key(None).encode()).await.unwrap();
+        let venue = replica.catalog_cache().read().venues_all().next().unwrap().id;
+
+        let share = VenueShare { venue, guest: OrganizationId::from_owner(STRANGER) };
+        let (organization, edit) = (OrganizationId::from_owner(ORGANIZER), Box::new(Edit::Share(share)));
         let command = Command::Change { organization, implicit_name: Some("Fox".to_owned()), by: None, edit };
-        fixture.replica.submit::<Organizations>(None, command).await.unwrap().unwrap();
-        let terms = share_terms(&catalog.read(), share);
+        let answer = replica.propose_locally(command.with_key(None).encode()).await.unwrap();
+        Command::answer(answer).unwrap().unwrap();
+        replica.raise_feature_level().await.unwrap();
+        let terms = share_terms(&replica.catalog_cache().read(), share);
         assert_eq!([terms.allows_overlap, terms.consent.refunds, terms.consent.comps], [has_rights; 3]);
     }
 }

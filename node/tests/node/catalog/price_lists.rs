@@ -6,15 +6,11 @@ use std::time::Duration;
 use marquee_config::Settings;
 use marquee_ledger::{OrganizationId, PerformanceId};
 use marquee_node::accounts::Role;
-use marquee_node::catalog::service::{CatalogWriter, WriteError};
+use marquee_node::backup;
 use marquee_node::http::App;
 use marquee_node::node::store_options;
-use marquee_node::replica::Failure;
-use marquee_node::{backup, levels};
-use marquee_state::catalog::Action;
-use marquee_state::catalog::terms::{TermsLayer, TermsRequest, TermsScope};
-use marquee_state::catalog::validation::FieldFaults;
-use marquee_state::organizations::{ExtendedCommand, ExtendedEdit};
+use marquee_state::catalog::terms::{TermsLayer, TermsScope};
+use marquee_state::organizations::{Command, Edit};
 use serde_json::{Value, json};
 
 use crate::cluster::administration::CERTIFICATE_LIFETIME;
@@ -23,7 +19,6 @@ use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{TestNode, build_request, send, with_json_body};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
 use crate::images::write_backup;
-use crate::selling::unpaid_seat_limits::SellingFixture;
 
 /// Sends `METHOD PATH` as the organizer, and checks the status.
 async fn call(fixture: &SalesFixture, request: &str, body: Value, status: u16) -> Value {
@@ -133,16 +128,13 @@ async fn interrupt_change(fixture: &SalesFixture) -> String {
     let path = create(fixture, "/v1/performances", new_performance(fixture).await).await;
     let mut layer = TermsLayer::default();
     layer.terms.ticket_limit = Some(3);
-    let edit = Box::new(ExtendedEdit::Terms {
-        scope: TermsScope::Organization,
-        version: 0,
-        layer: Some(Arc::new(layer)),
-    });
+    let edit =
+        Box::new(Edit::Terms { scope: TermsScope::Organization, version: 0, layer: Some(Arc::new(layer)) });
     let organization = OrganizationId::from_owner(ORGANIZER);
-    let command = ExtendedCommand::Change { organization, implicit_name: None, by: None, edit };
+    let command = Command::Change { organization, implicit_name: None, by: None, edit };
     let replica = &fixture.house.app.replica;
-    replica.submit_extended(None, command.clone()).await.unwrap().unwrap();
-    assert!(replica.submit_extended(None, command).await.unwrap().is_err(), "the version is outdated");
+    replica.submit(None, command.clone()).await.unwrap().unwrap();
+    assert!(replica.submit(None, command).await.unwrap().is_err(), "the version is outdated");
     path
 }
 
@@ -171,28 +163,6 @@ async fn interrupted_change_finishes_by_itself_after_a_restore() {
     .await;
     assert_eq!((stored().sale.pace.hold_ms, stored().sale.prices[0].amount), (420_000, 1_000));
     node.close().await;
-}
-
-#[tokio::test]
-async fn resolved_terms_become_own_terms_below_the_feature_level() {
-    let fixture = SellingFixture::at_level(levels::BOUNDED_WORK).await;
-    let (id, cache) = (fixture.performance, fixture.replica.catalog_cache());
-    let performance = cache.read().performance(id).cloned().unwrap();
-    let mut terms = cache.read().current_terms(&performance);
-    terms.ticket_limit = Some(3);
-    let request = TermsRequest::for_performance(&cache.read(), &performance).unwrap();
-    let writer = CatalogWriter::new(fixture.replica.clone(), ORGANIZER, false);
-    let resolved = writer.resolve_terms(&request.without_overrides().with_values(terms));
-    let offer = resolved.to_offer(performance.schedule, &mut FieldFaults::default()).unwrap();
-    let action = Action::UpdatePerformance { performance: id, version: None, offer };
-
-    let mut limited = resolved.extension();
-    limited.limits.set_add_on("parking", Some(30));
-    let refused = writer.write_with_terms(None, action.clone(), limited).await;
-    assert!(matches!(refused, Err(WriteError::Failed(Failure::TooNew { .. }))), "{refused:?}");
-    writer.write_with_terms(None, action, resolved.extension()).await.unwrap();
-    assert_eq!(cache.read().performance(id).unwrap().sale.ticket_limit, 3);
-    assert!(cache.read().performance_extension(id).is_empty());
 }
 
 #[tokio::test]

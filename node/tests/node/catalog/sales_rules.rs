@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use marquee_ledger::{AccountId, PerformanceId, VenueId};
 use marquee_node::http::selling::seats::geometry_version_for;
-use marquee_state::catalog::{Action, Actor, Command, VENUE_UPDATE_BATCH_SIZE};
+use marquee_state::catalog::{Action, ActionRequest, Actor, VENUE_UPDATE_BATCH_SIZE};
 use serde_json::{Value, json};
 
 use crate::catalog::editing::{CatalogClient, CatalogFixture, performance_body, venue_body};
@@ -86,7 +86,7 @@ async fn a_venue_tax_reaches_later_batches_with_or_without_its_request() {
 
     // As after a failover, no request continues this change.
     let by = Actor { account: AccountId(1), operator: true };
-    let command = Command { by, action: Action::UpdateVenue { venue, version: None, facts } };
+    let command = ActionRequest { by, action: Action::UpdateVenue { venue, version: None, facts } };
     house.app.replica.submit_catalog(None, command).await.unwrap().unwrap();
     let finished = async {
         while !house.app.replica.snapshot().unwrap().catalog().updating_venues().unwrap().is_empty() {

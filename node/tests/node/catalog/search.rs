@@ -7,7 +7,8 @@ use marquee_ledger::layout::SeatKind;
 use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::EventDetails;
 use marquee_node::catalog::seat_map::SeatFlags;
-use marquee_node::catalog::{Action, Actor, Command, CreatedEntity, EventKind, Outcome};
+use marquee_node::catalog::{Action, Actor, CreatedEntity, EventKind, Outcome};
+use marquee_state::catalog::ActionRequest;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{
@@ -52,7 +53,7 @@ pub(crate) async fn wait_for_index(show: &SalesFixture, is_so: impl AsyncFn() ->
 
 pub(super) async fn apply_catalog_action(house: &TestNode, action: Action) -> Outcome {
     let by = Actor { account: ORGANIZER, operator: false };
-    house.app.replica.submit_catalog(None, Command { by, action }).await.unwrap().unwrap()
+    house.app.replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap()
 }
 
 /// Creates an event with one performance in the fixture's first hall.

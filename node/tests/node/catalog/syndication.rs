@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use marquee_ledger::EventId;
-use marquee_node::catalog::{Action, Actor, Change, Command, Event, Outcome};
+use marquee_node::catalog::{Action, Actor, Change, Event, Outcome};
+use marquee_state::catalog::ActionRequest;
 use serde_json::Value;
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture, event_facts};
@@ -30,7 +31,7 @@ async fn rename_event(show: &SalesFixture, title: &str) {
     let mut facts = event_facts();
     (facts.title, facts.description) = (title.to_owned(), "Fish & chips; <b>bold</b>,\nand more".to_owned());
     let action = Action::UpdateEvent { event: show.event, version: None, facts };
-    let command = Command { by: Actor { account: ORGANIZER, operator: false }, action };
+    let command = ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action };
     let done = show.house.app.replica.submit_catalog(None, command).await.unwrap();
     assert!(matches!(done, Ok(Outcome::Updated { .. })), "{done:?}");
 }

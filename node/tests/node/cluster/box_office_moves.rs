@@ -17,7 +17,7 @@ use marquee_replication::GroupId;
 use marquee_services::selling::use_cases::buyer_proof;
 use marquee_state::catalog::migration::{CatalogMigrationStep, Manifest};
 use marquee_state::catalog::{self, Action, Actor, Refusal};
-use marquee_state::machine::{Answer, Command, encode_command};
+use marquee_state::machine::{Answer, Command};
 use serde_json::{Value, json};
 
 use crate::cluster::administration::PASSWORD;
@@ -243,8 +243,8 @@ fn encode_step(venue: u32, epoch: u64, act: MigrationAction, manifest: Option<Ma
     let ledger = MigrationStep { venue, epoch, act };
     let step = CatalogMigrationStep { ledger, items: Vec::new(), manifest, answers: Vec::new() };
     let by = Actor { account: AccountId(0), operator: true };
-    let command = catalog::Command { by, action: Action::Transfer(Box::new(step)) };
-    encode_command(&Command::Catalog { key: None, command })
+    let command = catalog::ActionRequest { by, action: Action::Transfer(Box::new(step)) };
+    Command::Catalog { key: None, command: catalog::Command::Act(command) }.encode()
 }
 
 /// Returns a cutover that brings `rows`.
@@ -288,10 +288,10 @@ async fn the_region_rejects_steps_that_would_stop_it_or_reach_another_venue() {
         (cutover(region, Vec::new()), Manifest { stamp: u64::MAX, ..empty_manifest() }, "counters"),
     ] {
         let step = encode_step(venue, 1, MigrationAction::Settle(cutover), Some(manifest));
-        let Reply::Answer(answer) = handle_command(Some(&region.replica), step).await else {
+        let Reply::Answer(answer) = handle_command(Some(&region.replica), step.clone()).await else {
             panic!("{fault}")
         };
-        let answer = Answer::decode(&answer).unwrap();
+        let answer = Answer::decode(&answer, &step).unwrap();
         assert!(
             matches!(&answer, Answer::Catalog(Err(Refusal::Invalid(why))) if why.contains(fault)),
             "{answer:?}"

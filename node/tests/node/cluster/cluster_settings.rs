@@ -158,7 +158,7 @@ async fn valid_changes_reach_every_node_and_secrets_only_full_nodes() {
     }
     let query: SettingsQuery = serde_json::from_value(json!({"with_secrets": true})).unwrap();
     let office = cluster.app(3).replica.context();
-    let fetched = office.query_extended(DIRECTORY_GROUP, Partition::Directory, query).await;
+    let fetched = office.query_owner(DIRECTORY_GROUP, Partition::Directory, query).await;
     assert!(matches!(fetched, Err(Failure::Confined)), "{fetched:?}");
 
     for node in [3, 2, 1] {
@@ -253,7 +253,7 @@ async fn site_logo_is_served_by_every_node_until_it_is_removed() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_standalone_nodes_brand_applies_in_its_cluster_and_is_adopted() {
     const NAME: &str = "cluster.site.name";
-    let site_name = |app: &App| app.replica.context().extended_settings().site_name.clone();
+    let site_name = |app: &App| app.replica.context().settings().cluster.site.name.clone();
     let mut cluster = TestCluster::open(2, 1).await;
     cluster
         .wait_until("records are supported", 1, |app| app.replica.feature_level() >= levels::CLUSTER_CONTROL)

@@ -18,7 +18,7 @@ use marquee_node::cluster::queries::orders::OrdersByIdQuery;
 use marquee_node::directory::{self, ConfinedOffice, DIRECTORY_GROUP, NodeStatus};
 use marquee_node::http::{App, routes};
 use marquee_node::keys::KeyFolder;
-use marquee_node::machine::{Answer, Command, encode_command};
+use marquee_node::machine::{Answer, Command};
 use marquee_node::messages::{self, MessageDraft, MessageId, MessageSubject};
 use marquee_node::node::{ServeError, describe_node, store_options};
 use marquee_node::replica::Failure;
@@ -182,7 +182,10 @@ fn full_node_commands(other: &PerformanceOnSale) -> Vec<Command> {
         accounts(accounts::Command::IndexOrder { account: BY_OPERATOR.account, order }),
         letter(MessageSubject::Password { account: BY_OPERATOR.account, credential: 1 }),
         letter(MessageSubject::Order { order, notice: marquee_ledger::change::OrderNotice::Booked }),
-        Command::Catalog { key: None, command: catalog::Command { by: BY_OPERATOR, action: rename } },
+        Command::Catalog {
+            key: None,
+            command: catalog::Command::Act(catalog::ActionRequest { by: BY_OPERATOR, action: rename }),
+        },
     ]
 }
 
@@ -191,13 +194,13 @@ async fn peers_accept_only_office_requests_about_its_own_venues() {
     let fair = BoxOfficeCluster::open_confined().await;
     let (other, office) = (fair.trio.put_on_sale(1).await, &fair.app(BOX_OFFICE_NODE).replica);
     for command in full_node_commands(&other) {
-        let answered = office.context().send_command(DIRECTORY_GROUP, encode_command(&command), true).await;
+        let answered = office.context().send_command(DIRECTORY_GROUP, command.encode(), true).await;
         assert!(matches!(answered, Err(Failure::Confined)), "{command:?}: {answered:?}");
     }
     let reservation = marquee_ledger::HoldId::from_parts(1, other.venue.partition(), 1);
-    let about = messages::ExtendedSubject::PaymentLink(reservation);
-    let draft = messages::ExtendedDraft::new("ann@example.com".parse().unwrap(), "en", about, &[]);
-    let queued = office.submit_extended(None, messages::ExtendedCommand::Queue(Box::new(draft))).await;
+    let about = messages::DirectSubject::PaymentLink(reservation);
+    let draft = messages::DirectEmail::new("ann@example.com".parse().unwrap(), "en", about, &[]);
+    let queued = office.submit(None, messages::Command::Queue(Box::new(draft))).await;
     assert!(matches!(queued, Err(Failure::Confined)), "{queued:?}");
     let orders = OrdersByIdQuery(vec![OrderId::from_parts(1, other.venue.partition(), 1)]);
     assert!(matches!(office.context().query(DIRECTORY_GROUP, orders).await, Err(Failure::Confined)));
@@ -225,8 +228,11 @@ async fn peers_accept_only_office_requests_about_its_own_venues() {
     let number = other.venue.partition() + 1;
     let action =
         Action::CreateVenue { number: Some(number), key: None, facts: sales_fixture::venue_facts("Early") };
-    let create = Command::Catalog { key: None, command: catalog::Command { by: BY_OPERATOR, action } };
-    let made = office.propose_locally(encode_command(&create)).await.unwrap();
+    let create = Command::Catalog {
+        key: None,
+        command: catalog::Command::Act(catalog::ActionRequest { by: BY_OPERATOR, action }),
+    };
+    let made = office.propose_locally(create.encode()).await.unwrap();
     let Answer::Catalog(Ok(catalog::Outcome::Created(made))) = made else { panic!("{made:?}") };
     let CreatedEntity::Venue(early) = made[0] else { panic!() };
     let (venue, facts) = (fair.on_sale.venue, sales_fixture::venue_facts("Renamed"));

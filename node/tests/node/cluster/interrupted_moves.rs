@@ -204,7 +204,7 @@ pub(super) async fn sell_in_office_ledger(cluster: &BoxOfficeCluster, card: &str
 }
 
 async fn apply_locally(app: &App, command: Command) -> Outcome {
-    let command = machine::encode_command(&machine::Command::Ledger(Request { key: None, command }));
+    let command = machine::Command::Ledger(Request { key: None, command }).encode();
     let answer = app.replica.propose_locally(command).await.unwrap();
     let machine::Answer::Ledger(answer) = answer else { panic!("{answer:?}") };
     answer.result.unwrap()

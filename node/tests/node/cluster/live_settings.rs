@@ -32,7 +32,7 @@ async fn change(app: &App, edit: impl FnOnce(&mut marquee_config::Cluster)) {
     let (context, before) = (app.replica.context(), app.outbox.providers());
     let mut settings = Arc::unwrap_or_clone(context.settings());
     edit(&mut settings.cluster);
-    context.replace_settings(settings, Arc::unwrap_or_clone(context.extended_settings()));
+    context.replace_settings(settings);
     wait_until("the settings are applied", || !Arc::ptr_eq(&before, &app.outbox.providers())).await;
 }
 

@@ -7,7 +7,7 @@ mod cluster_settings;
 mod confined_box_office;
 mod confined_responses;
 mod edge_nodes;
-mod extended_commands;
+mod forwarded_changes;
 mod interrupted_moves;
 mod key_rotation;
 pub(crate) mod live_settings;

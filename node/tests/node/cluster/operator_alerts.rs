@@ -23,9 +23,8 @@ async fn the_lowest_live_node_emails_a_lost_quorum_and_its_end() {
         let context = cluster.app(node).replica.context();
         let mut settings = Arc::unwrap_or_clone(context.settings());
         settings.cluster.mail = mail.clone();
-        let mut extended = Arc::unwrap_or_clone(context.extended_settings());
-        extended.alert_after = Duration::from_secs(2);
-        context.replace_settings(settings, extended);
+        settings.cluster.mail.alert_after = Duration::from_secs(2);
+        context.replace_settings(settings);
     }
     for node in [1, 3] {
         let net = cluster.app(node).net.as_ref().unwrap();
@@ -62,9 +61,9 @@ async fn the_lowest_live_node_emails_a_lost_quorum_and_its_end() {
 async fn a_live_installation_is_told_that_it_lacks_alerts_and_continuous_backup() {
     let show = SalesFixture::open().await;
     let (app, context) = (&show.house.app, show.house.app.replica.context());
-    let mut extended = Arc::unwrap_or_clone(context.extended_settings());
-    extended.alert_after = Duration::from_secs(2);
-    context.set_extended_settings(extended);
+    context.change_settings(|settings| {
+        settings.cluster.mail.alert_after = Duration::from_secs(2);
+    });
     for (is_test_mode, expected) in [(false, 2), (true, 0)] {
         let status = wait_for_status("the notices", app, &|status| {
             // The change of the settings may reset the mode.

@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use marquee_config::ExtendedSettings;
 use marquee_node::accounts::Role;
 use marquee_node::http::App;
 use marquee_replication::{GroupId, NodeId};
@@ -19,9 +18,10 @@ const REPAIR: &str = "/v1/cluster/repair";
 fn enable_repair(cluster: &TestCluster) {
     for (_node, member) in cluster.members() {
         let context = member.app.replica.context();
-        let mut settings = ExtendedSettings::clone(&context.extended_settings());
-        (settings.repair_enabled, settings.repair_dead_after) = (true, Duration::from_secs(1));
-        context.set_extended_settings(settings);
+        context.change_settings(|settings| {
+            (settings.cluster.repair.enabled, settings.cluster.repair.dead_after) =
+                (true, Duration::from_secs(1));
+        });
     }
 }
 
@@ -125,8 +125,7 @@ async fn operator_pauses_and_resumes_on_the_page() {
         }
     };
     with_timeout("the feature level is raised", is_upgraded).await;
-    let settings = ExtendedSettings { repair_enabled: true, ..ExtendedSettings::default() };
-    replica.context().set_extended_settings(settings);
+    replica.context().change_settings(|settings| settings.cluster.repair.enabled = true);
     let mut browser = Browser::new(&node);
     let token = create_and_sign_in(&node, "ops@example.com", Some(Role::Operator)).await;
     browser.cookies.insert("marquee_access".to_owned(), token);

@@ -7,7 +7,7 @@ use marquee_ledger::{AccountId, OrderId};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{self, shard_of};
 use marquee_state::directory::{self, DIRECTORY_GROUP};
-use marquee_state::shards::{self, ShardPhase, Shards, Step};
+use marquee_state::shards::{self, ShardPhase, Step};
 use marquee_state::webhooks::{self, EndpointId, Secret, WebhookEventType};
 use serde_json::{Value, json};
 
@@ -24,7 +24,7 @@ async fn begin_stuck_move(cluster: &mut TestCluster, shard: u32) -> u64 {
     let begun = replica.submit_directory(None, begin).await.unwrap();
     let Ok(directory::Outcome::ShardMoving(epoch)) = begun else { panic!("{begun:?}") };
     for step in [Step::Drain, Step::Freeze] {
-        replica.submit::<Shards>(None, shards::Command { shard, epoch, step }).await.unwrap().unwrap();
+        replica.submit(None, shards::Command { shard, epoch, step }).await.unwrap().unwrap();
     }
     epoch
 }

@@ -116,7 +116,11 @@ async fn conditions_and_backups_reach_other_nodes_by_gossip() {
     record_backup(data_dir).unwrap();
     let has_low_disk = |status: &ClusterStatusBody| {
         // The node's own monitor withdraws the condition in each round.
-        affected.health.publish(affected, vec![Condition::new(ConditionKind::DiskLow, 1_000, 7)], None);
+        affected.health.publish(
+            affected,
+            vec![Condition::new(ConditionKind::DiskLow, 1_000).with_amount(7)],
+            None,
+        );
         find(status, "disk-low").is_some()
     };
     let status = wait_for_status("a full disk", asked, &has_low_disk).await;

@@ -4,19 +4,17 @@ use std::sync::{Arc, Weak};
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use marquee_ledger::{AccountId, HallId};
-use marquee_node::catalog::entity::EventDetails;
-use marquee_node::catalog::{Action, Actor, Command};
+use marquee_ledger::AccountId;
+use marquee_node::catalog::{Action, Actor};
 use marquee_node::cluster::context::NodeContext;
 use marquee_node::cluster::leader_client::{LocalHandler, RpcResponse};
 use marquee_node::cluster::rpc::{Reply, RpcRequest};
 use marquee_node::cluster::{migration, rpc_handlers};
 use marquee_node::directory::{self, DIRECTORY_GROUP, NodeDescription, Outcome};
 use marquee_node::levels;
-use marquee_node::replica::{Clock, Failure, Replica, ReplicaOptions};
-use marquee_replication::{GroupId, GroupNetwork, GroupOptions, Level, NodeId, Store, StoreOptions};
-use marquee_state::catalog::SeatMap;
-use marquee_state::catalog::best_seats::BestSeatsRule;
+use marquee_node::replica::{Clock, Replica, ReplicaOptions};
+use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
+use marquee_state::catalog::ActionRequest;
 
 use crate::fixtures::sales_fixture;
 use crate::fixtures::test_cluster::with_timeout;
@@ -104,26 +102,6 @@ async fn move_waits_until_the_target_group_reaches_the_feature_level() {
     direct(directory::Command::IssueToken { hash: token, expires_ms: u64::MAX }).await;
     direct(directory::Command::Join { token, facts: node_facts("west"), group: Default::default() }).await;
     let by = Actor { account: AccountId(1), operator: true };
-    let movie = EventDetails { subtitle_languages: vec!["de".to_owned()], ..sales_fixture::event_facts() };
-    let action = Action::CreateEvents { events: vec![(None, movie)] };
-    let command = Command { by, action };
-    let too_early = old.submit_catalog(None, command.clone()).await;
-    assert!(matches!(too_early, Err(Failure::TooNew { .. })), "earlier versions could not read this command");
-    let kept_of = |best| {
-        let mut map = SeatMap { best: Some(best), ..sales_fixture::default_seat_map() };
-        marquee_services::catalog::downgrade_seat_map(&old, 1, &mut map);
-        Action::PutSeatMap { hall: HallId(1), version: None, seat_map: Box::new(map) }.level()
-    };
-    assert_eq!(
-        kept_of(BestSeatsRule::BeforeScreen(1, 1)),
-        Level::FIRST,
-        "cinema maps can still be saved at the first level"
-    );
-    assert_eq!(kept_of(BestSeatsRule::Around(1, 1)), levels::FOCAL_POINTS);
-    old.raise_feature_level(old.initial_limits()).await.unwrap();
-    assert_eq!(kept_of(BestSeatsRule::BeforeScreen(1, 1)), levels::FOCAL_POINTS);
-    old.submit_catalog(None, command).await.unwrap().unwrap();
-
     let placed = direct(directory::Command::PlaceVenue { group: DIRECTORY_GROUP }).await;
     let Outcome::Placed(venue) = placed else { panic!("{placed:?}") };
     let action = Action::CreateVenue {
@@ -131,7 +109,7 @@ async fn move_waits_until_the_target_group_reaches_the_feature_level() {
         key: None,
         facts: sales_fixture::venue_facts("Move Theater"),
     };
-    old.submit_catalog(None, Command { by, action }).await.unwrap().unwrap();
+    old.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
 
     let mover = tokio::spawn(migration::run_move_worker(old.clone()));
     direct(directory::Command::BeginMove { venue, to: NEW_GROUP }).await;
@@ -143,7 +121,7 @@ async fn move_waits_until_the_target_group_reaches_the_feature_level() {
         "the source group keeps selling"
     );
 
-    new.raise_feature_level(old.initial_limits()).await.unwrap();
+    new.raise_feature_level().await.unwrap();
     wait_until("the venue to move", || context.views.current().group_of_venue(venue) == NEW_GROUP).await;
     assert!(new.sells_venue(venue).unwrap() && !old.sells_venue(venue).unwrap());
     mover.abort();

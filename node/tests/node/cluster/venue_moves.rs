@@ -12,12 +12,13 @@ use marquee_ledger::AccountId;
 use marquee_ledger::audit::Report;
 use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationStep};
 use marquee_node::catalog::migration::CatalogMigrationStep;
-use marquee_node::catalog::{Action, Actor, Change, Command, Outcome};
+use marquee_node::catalog::{Action, Actor, Change, Outcome};
 use marquee_node::cluster::migration;
 use marquee_node::directory;
 use marquee_node::http::App;
 use marquee_node::replica::Replica;
 use marquee_replication::GroupId;
+use marquee_state::catalog::ActionRequest;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
@@ -186,7 +187,7 @@ pub(crate) async fn assert_stuck_move_fails_requests(
         let ledger = MigrationStep { venue, epoch, act };
         let step = CatalogMigrationStep { ledger, items: Vec::new(), manifest: None, answers: Vec::new() };
         let by = Actor { account: AccountId(0), operator: true };
-        replica.submit_catalog(None, Command { by, action: Action::Transfer(Box::new(step)) })
+        replica.submit_catalog(None, ActionRequest { by, action: Action::Transfer(Box::new(step)) })
     };
     let freeze = async {
         // Retry, because the move's own coordinator starts attempts that supersede this one.

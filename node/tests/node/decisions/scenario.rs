@@ -14,7 +14,7 @@ use marquee_node::payments::{Secret, StandardWebhook};
 use marquee_services::selling::use_cases::buyer_proof;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::accounts::second_factor::TotpSecret;
-use marquee_state::organizations::{Command, Edit, MemberRole, Membership, Organizations};
+use marquee_state::organizations::{Command, Edit, MemberRole, Membership};
 use regex::Regex;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -280,7 +280,7 @@ impl Scenario {
         let invite = Edit::Invite { id: self.counter.into(), hash, email: email.clone(), membership };
         app.organizations().change(None, None, organization, invite).await.unwrap();
         let accept = Command::Accept { organization, hash, account, email };
-        app.replica.submit::<Organizations>(None, accept).await.unwrap().unwrap();
+        app.replica.submit(None, accept).await.unwrap().unwrap();
     }
 
     /// Waits until the response to `CALLER REQUEST` contains `text`.

@@ -16,7 +16,7 @@ use marquee_node::accounts::service::NewAccount;
 use marquee_node::accounts::{self, FollowTarget, Password, PasswordHasher, Role, Roles, create_account};
 use marquee_node::catalog::command::PerformanceOffer;
 use marquee_node::catalog::entity::Schedule;
-use marquee_node::catalog::{Action, Actor, Command, CreatedEntity, Outcome};
+use marquee_node::catalog::{Action, Actor, CreatedEntity, Outcome};
 use marquee_node::follower_notifications::notify_followers;
 use marquee_node::reminders::{ReminderProgress, queue_due_reminders};
 use marquee_node::replica::Replica;
@@ -24,6 +24,7 @@ use marquee_pages::messaging::emails::MessageComposer;
 use marquee_replication::Store;
 use marquee_services::messaging::announcements;
 use marquee_services::messaging::email_delivery::{EmailComposer as _, emails_for_order};
+use marquee_state::catalog::ActionRequest;
 use marquee_state::messages::command::ProfileChange;
 use marquee_state::messages::preferences::{Preferences, ReminderLeadTime};
 use marquee_state::messages::{
@@ -158,7 +159,7 @@ impl ReplicaFixture {
 
 pub(crate) async fn create_in_catalog(replica: &Replica, action: Action) -> CreatedEntity {
     let by = Actor { account: ORGANIZER, operator: true };
-    match replica.submit_catalog(None, Command { by, action }).await.unwrap() {
+    match replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap() {
         Ok(Outcome::Created(created)) => created[0],
         other => panic!("{other:?}"),
     }
@@ -185,7 +186,7 @@ async fn ticket_holders_are_reminded_once_the_day_before() {
     stage.apply_ledger_command(cancel).await;
     let by = Actor { account: ORGANIZER, operator: true };
     let action = Action::CancelPerformance { performance: off, version: None, reason: "Storm".to_owned() };
-    stage.replica.submit_catalog(None, Command { by, action }).await.unwrap().unwrap();
+    stage.replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
 
     stage.set_time("2026-06-11T18:00:00-07:00");
     stage.book(friday, 2, "late").await;
@@ -198,7 +199,7 @@ async fn ticket_holders_are_reminded_once_the_day_before() {
     let starts_at_ms = parse_time_ms("2026-06-14T19:30:00-07:00");
     let schedule = Schedule { starts_at_ms, on_sale_until_ms: starts_at_ms, ..Schedule::PLACEHOLDER };
     let action = Action::Reschedule { performance: friday, version: None, schedule };
-    stage.replica.submit_catalog(None, Command { by, action }).await.unwrap().unwrap();
+    stage.replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
     stage.set_time("2026-06-12T22:00:00-07:00");
     assert_eq!(stage.send_reminders().await, ["ann"]);
     stage.set_time("2026-06-13T23:00:00-07:00");

@@ -11,7 +11,7 @@ use marquee_ledger::{OrganizationId, PerformanceId};
 use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::{EventDetails, Schedule};
 use marquee_node::catalog::seat_map::SeatMap;
-use marquee_node::catalog::{Action, Actor, Command, CreatedEntity};
+use marquee_node::catalog::{Action, Actor, CreatedEntity};
 use marquee_node::cluster::leader_client::{LocalHandler, RpcResponse};
 use marquee_node::cluster::rpc::RpcRequest;
 use marquee_node::cluster::rpc_handlers;
@@ -19,6 +19,7 @@ use marquee_node::replica::Replica;
 use marquee_replication::GroupId;
 use marquee_services::messaging::scheduled::{self, FanoutProgress, queue_due_messages};
 use marquee_services::selling::waitlist::{self, notify_due_waitlists};
+use marquee_state::catalog::ActionRequest;
 use marquee_state::messages::{MessageAudience, ScheduledMessageSpec, WaitlistMember};
 use serde_json::json;
 
@@ -55,7 +56,7 @@ impl ReplicaFixture {
     /// Applies a catalog action as the organizer.
     async fn apply_catalog_action(&self, action: Action) {
         let by = Actor { account: ORGANIZER, operator: true };
-        self.replica.submit_catalog(None, Command { by, action }).await.unwrap().unwrap();
+        self.replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
     }
 
     async fn schedule_message(
@@ -314,7 +315,7 @@ async fn on_sale_reminder_is_sent_when_the_sale_starts() {
         };
         let action = Action::Reschedule { performance: show.performance, version: None, schedule };
         let by = Actor { account: ORGANIZER, operator: false };
-        replica.submit_catalog(None, Command { by, action }).await.unwrap().unwrap();
+        replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
     };
     let called = async || {
         let mut free = BTreeSet::new();

@@ -264,7 +264,7 @@ async fn ticket_types_follow_a_new_seat_map() {
         Action::UpdatePerformance { performance: before.id, version: None, offer },
     ] {
         let by = Actor { account: ORGANIZER, operator: false };
-        replica.submit_catalog(None, catalog::Command { by, action }).await.unwrap().unwrap();
+        replica.submit_catalog(None, catalog::ActionRequest { by, action }).await.unwrap().unwrap();
     }
     show.book(&show.hold(&[2]).await, "card_ok").await;
     assert_eq!(

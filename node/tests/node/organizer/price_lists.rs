@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use marquee_ledger::OrganizationId;
 use marquee_state::catalog::terms::{PartialTerms, TermsLayer, TermsScope};
-use marquee_state::organizations::{ExtendedCommand, ExtendedEdit};
+use marquee_state::organizations::{Command, Edit};
 
 use super::sales_rules::{between, submit};
 use super::{element_text, expect_redirect, invalid_fields, organizer_browser};
@@ -127,12 +127,10 @@ async fn interrupted_change_is_shown_and_resumed() {
     Box::pin(fixture.house.app.replica.context().workers.drain_groups()).await;
     let mut layer = TermsLayer::default();
     layer.terms.ticket_limit = Some(3);
-    let stored =
-        ExtendedEdit::Terms { scope: TermsScope::Organization, version: 0, layer: Some(Arc::new(layer)) };
+    let stored = Edit::Terms { scope: TermsScope::Organization, version: 0, layer: Some(Arc::new(layer)) };
     let organization = OrganizationId::from_owner(ORGANIZER);
-    let command =
-        ExtendedCommand::Change { organization, implicit_name: None, by: None, edit: Box::new(stored) };
-    fixture.house.app.replica.submit_extended(None, command).await.unwrap().unwrap();
+    let command = Command::Change { organization, implicit_name: None, by: None, edit: Box::new(stored) };
+    fixture.house.app.replica.submit(None, command).await.unwrap().unwrap();
 
     assert_eq!(
         element_text(&browser.get(UPDATES).await, "affected-count"),

@@ -9,7 +9,7 @@ use marquee_ledger::accounting::JournalSelection;
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
 use marquee_ledger::commerce::{Initiator, StatementCommand, StatementItem, StatementItemKind};
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{Command, ExtendedCommand, Money, OrganizationId, Outcome};
+use marquee_ledger::{Command, Money, OrganizationId, Outcome};
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
@@ -197,12 +197,7 @@ async fn an_unconnected_seller_and_the_operator_see_the_same_amount_owed() {
     let items = vec![StatementItem::new(StatementItemKind::OperatorPayment, money)];
     let (venue, now_ms) = (show.performance.partition(), replica.now_ms());
     let payment = StatementCommand::record(venue, seller, Initiator::System, "May".to_owned(), now_ms, items);
-    replica
-        .submit_extended(None, ExtendedCommand::Statement(Box::new(payment)))
-        .await
-        .unwrap()
-        .result
-        .unwrap();
+    replica.submit(None, Command::Statement(Box::new(payment))).await.unwrap().result.unwrap();
 
     let expected = json!([{
         "seller_id": seller, "owed_by": "operator", "currency": "USD", "collected": 4_000, "paid": 1_000, "owed": 3_000,
@@ -239,12 +234,7 @@ async fn the_index_gives_the_same_books_as_a_scan() {
         let items = vec![StatementItem::new(kind, money)];
         let command =
             StatementCommand::record(venue.partition(), guest, Initiator::System, reference, now_ms, items);
-        replica
-            .submit_extended(None, ExtendedCommand::Statement(Box::new(command)))
-            .await
-            .unwrap()
-            .result
-            .unwrap();
+        replica.submit(None, Command::Statement(Box::new(command))).await.unwrap().result.unwrap();
     }
     buy(&show, 1, "card_ok").await;
 

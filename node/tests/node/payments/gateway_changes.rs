@@ -5,11 +5,12 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use marquee_config::Settings;
 use marquee_ledger::command::PaymentResult;
-use marquee_ledger::{AccountId, ExtendedCommand, OrderId, Request};
+use marquee_ledger::{AccountId, OrderId, Request};
 use marquee_node::accounts::Role;
-use marquee_node::catalog::{Action, Actor, Command, CreatedEntity, Outcome};
+use marquee_node::catalog::{Action, Actor, CreatedEntity, Outcome};
 use marquee_node::payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
 use marquee_node::payments::{Secret, StandardWebhook};
+use marquee_state::catalog::ActionRequest;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{self, HoldTerms, ORGANIZER, SalesFixture};
@@ -80,8 +81,8 @@ async fn reconciliation_repairs_what_lost_webhooks_missed() {
 async fn reconciliation_is_incomplete_unless_it_reaches_back_to_the_loss() {
     let show = SalesFixture::open().await;
     let lost_since_ms = show.house.app.now_ms() - 10 * 86_400_000;
-    let pause = ExtendedCommand::PauseSales { venue: show.performance.partition(), lost_since_ms };
-    show.house.app.replica.submit_extended(None, pause).await.unwrap().result.unwrap();
+    let pause = marquee_ledger::Command::PauseSales { venue: show.performance.partition(), lost_since_ms };
+    show.house.app.replica.submit(None, pause).await.unwrap().result.unwrap();
 
     let operator = show.bearer(ORGANIZER, &[Role::Operator]);
     for (days, is_incomplete) in [(7, true), (11, false)] {
@@ -235,7 +236,7 @@ pub(crate) async fn create_performance(show: &mut SalesFixture, owner: AccountId
     let replica = show.house.app.replica.clone();
     let create = async |action: Action| {
         let by = Actor { account: owner, operator: false };
-        match replica.submit_catalog(None, Command { by, action }).await.unwrap() {
+        match replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap() {
             Ok(Outcome::Created(created)) => created[0],
             other => panic!("{other:?}"),
         }

@@ -7,7 +7,7 @@ use marquee_node::accounts::Role;
 use marquee_node::catalog::{Action, CreatedEntity};
 use marquee_node::payments::sandbox::DEFAULT_API_KEY;
 use marquee_services::NodeServices;
-use marquee_services::cluster::ExtendedConditionKind;
+use marquee_services::cluster::ConditionKind;
 use marquee_services::outbox::{run_event_polling, run_gateway_jobs};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
@@ -262,7 +262,7 @@ async fn polling_records_missed_events_of_current_and_former_accounts_and_stores
     let node: &dyn NodeServices = &show.house.app;
     // The second worker finds nothing new, so it can know of the missed webhooks only from the cursors.
     for _leader in 0..2 {
-        node.health().report(ExtendedConditionKind::WebhooksMissed, Vec::new());
+        node.health().report(ConditionKind::WebhooksMissed, Vec::new());
         let app = show.house.app.clone();
         let worker = tokio::spawn(async move { run_event_polling(&app).await });
         let reported = async {

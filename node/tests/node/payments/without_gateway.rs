@@ -1,7 +1,5 @@
 //! Online sales with `gateway = "none"`. An adult's seat costs $45.00, and a child's $20.00.
 
-use std::sync::Arc;
-
 use marquee_node::accounts::Role;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use serde_json::{Value, json};
@@ -20,9 +18,9 @@ const NO_GATEWAY: &str = "no-payment-gateway";
 
 pub(crate) async fn turn_gateway_off(show: &SalesFixture) {
     let context = show.house.app.replica.context();
-    let mut extended = Arc::unwrap_or_clone(context.extended_settings());
-    extended.has_no_gateway = true;
-    context.set_extended_settings(extended);
+    context.change_settings(|settings| {
+        settings.cluster.payments.gateway = marquee_config::GatewayKind::None;
+    });
     wait_until(async || !context.has_gateway()).await;
 }
 

@@ -24,7 +24,7 @@ use crate::selling::order_imports::{order_of, upload};
 async fn schedule_guest(show: &SalesFixture) -> PerformanceId {
     let app = &show.house.app;
     let create = async |operator, action| {
-        let command = catalog::Command { by: Actor { account: STRANGER, operator }, action };
+        let command = catalog::ActionRequest { by: Actor { account: STRANGER, operator }, action };
         let outcome = app.replica.submit_catalog(None, command).await.unwrap().unwrap();
         let Outcome::Created(created) = outcome else { panic!("{outcome:?}") };
         created[0]

@@ -5,11 +5,7 @@ use std::time::Duration;
 use axum::http::{HeaderMap, header};
 use marquee_http::web::campaigns::visitor_campaign;
 use marquee_ledger::campaigns::Campaign;
-use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, Secret, Selection};
-use marquee_ledger::order::Buyer;
-use marquee_ledger::{
-    Command, ExtendedCommand, ExtendedOutcome, Level, OrganizationId, Outcome, Request, levels,
-};
+use marquee_ledger::{Command, OrganizationId, Request};
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
@@ -19,7 +15,6 @@ use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
 use crate::organizer::organizer_browser;
 use crate::selling::checkout_page::{add_performance, assert_shows};
-use crate::selling::unpaid_seat_limits::SellingFixture;
 use crate::selling::waitlist_offers::hold_all_seats;
 use crate::web::branding::open_branded_sale;
 use crate::web::pages::{Browser, body_text};
@@ -188,38 +183,6 @@ async fn a_campaign_agrees_with_the_totals_after_an_exchange_a_refund_and_an_era
     }
     assert_eq!(sales_report(&show, "to=2020-01-01").await["campaigns"], json!([]));
     show.close().await;
-}
-
-#[tokio::test]
-async fn below_the_feature_level_an_order_is_placed_without_its_campaign() {
-    for level in [Level(17), levels::CAMPAIGNS] {
-        let fixture = SellingFixture::at_level(level).await;
-        let hold = HoldRequest {
-            performance: fixture.performance,
-            holder: Holder::Guest(1),
-            selection: Selection::Seats(vec![(0, 0), (1, 0)]),
-            secret: Secret(1),
-            options: None,
-        };
-        let buyer = Buyer { email: "ann@example.org".to_owned(), ..Buyer::default() };
-        let payment = PaymentChoice {
-            gateway: "sandbox".to_owned(),
-            method: "card_ok".to_owned(),
-            return_url: String::new(),
-            seller: String::new(),
-            connected: None,
-            marketing: None,
-            checkout: None,
-        };
-        let command = ExtendedCommand::WithCampaign {
-            command: Box::new(Command::Buy { hold, buyer, payment }),
-            campaign: Box::new(Campaign::new(["app", "", "", "", ""]).unwrap()),
-        };
-        let bought = fixture.replica.submit_extended(None, command).await.unwrap().result;
-        let Ok(ExtendedOutcome::Base(Outcome::Ordered { order, .. })) = bought else { panic!("{bought:?}") };
-        let stored = fixture.replica.snapshot().unwrap().ledger().unwrap().order_campaign(order).unwrap();
-        assert_eq!(stored.is_some(), level == levels::CAMPAIGNS);
-    }
 }
 
 #[tokio::test]

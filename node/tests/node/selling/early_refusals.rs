@@ -5,14 +5,13 @@ use std::sync::atomic::Ordering;
 use futures_util::FutureExt as _;
 use marquee_ledger::command::{HoldRequest, Holder, PlacedHold, Secret, Selection};
 use marquee_ledger::{Command, Refusal, Request, RequestKey};
-use marquee_node::levels;
 use marquee_node::selling::SalesError;
 
 use crate::selling::unpaid_seat_limits::SellingFixture;
 
 /// Returns a fixture in which only seat 0 is for sale.
 async fn last_seat_on_sale() -> SellingFixture {
-    let home = SellingFixture::at_level(levels::LATEST).await;
+    let home = SellingFixture::open().await;
     let command = Command::Kill {
         performance: home.performance,
         seats: (1..600).collect(),

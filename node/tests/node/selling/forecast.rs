@@ -5,11 +5,12 @@ use marquee_config::{ByteSize, PasswordCost, Settings};
 use marquee_ledger::Request;
 use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::Schedule;
-use marquee_node::catalog::{Action, Actor, Command};
+use marquee_node::catalog::{Action, Actor};
 use marquee_node::forecast_worker::ForecastWorker;
 use marquee_node::http::web::group_servers::{GroupServer, GroupServers};
 use marquee_node::messages::WaitlistMember;
 use marquee_node::selling::waitlist::join_waitlist;
+use marquee_state::catalog::ActionRequest;
 use serde_json::{Value, json};
 
 use crate::cluster::workers::fetch_metrics;
@@ -34,7 +35,7 @@ async fn signals_lead_to_a_plan_a_metric_and_a_recorded_outcome() {
     };
     let action = Action::Reschedule { performance: show.performance, version: None, schedule };
     let by = Actor { account: ORGANIZER, operator: false };
-    replica.submit_catalog(None, Command { by, action }).await.unwrap().unwrap();
+    replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
 
     let ann = show.sign_up("ann@example.com", "Ann").await;
     let follow = format!("/v1/accounts/me/follows/event/{}", show.event);

@@ -1,6 +1,6 @@
 //! The contact details that imports give to customers.
 
-use marquee_ledger::ExtendedCommand;
+use marquee_ledger::Command;
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::customers::{Customer, CustomerAction, CustomerCommand, CustomerRef};
 use serde_json::{Value, json};
@@ -60,8 +60,8 @@ async fn a_renamed_subscriber_is_recognized_under_either_name() {
     let customer = replica.snapshot().unwrap().ledger().unwrap().customers(venue, None, 1).unwrap().remove(0);
     let rename = CustomerAction::Rename("Ada King".to_owned());
     let command = CustomerCommand::new(customer.seller, CustomerRef::Id(customer.id), rename);
-    let command = ExtendedCommand::Customer(Box::new(command));
-    replica.submit_extended(None, command).await.unwrap().result.unwrap();
+    let command = Command::Customer(Box::new(command));
+    replica.submit(None, command).await.unwrap().result.unwrap();
     for (name, imported) in [("Ada Kign", 1), ("Ada King", 1), ("Bo", 0)] {
         let preview = season.import(&package, "dry_run=true", &file(name)).await;
         assert_eq!(preview["counts"]["imported"], imported, "{preview}");

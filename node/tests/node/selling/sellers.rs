@@ -3,7 +3,8 @@
 use marquee_config::Settings;
 use marquee_ledger::{AccountId, EventId, OrganizationId};
 use marquee_node::accounts::Role;
-use marquee_node::catalog::{Action, Actor, Command};
+use marquee_node::catalog::{Action, Actor};
+use marquee_state::catalog::ActionRequest;
 use serde_json::json;
 
 use crate::fixtures::sales_fixture::{self, HoldTerms, ORGANIZER, STRANGER, SalesFixture};
@@ -20,7 +21,7 @@ async fn creating_a_performance_records_the_owner_of_its_event() {
     let terms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
     let offer = sales_fixture::default_offer(&terms, app.now_ms() + 30 * 86_400_000);
     let action = Action::CreatePerformance { key: None, event, event_owner: Some(STRANGER), hall, offer };
-    app.replica.submit_catalog(None, Command { by, action }).await.unwrap().unwrap();
+    app.replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
     let [host, guest] = [ORGANIZER, STRANGER].map(|owner| Some(OrganizationId::from_owner(owner)));
     for (event, expected) in [(show.event, (host, None)), (event, (guest, host))] {
         let snapshot = app.replica.snapshot().unwrap();

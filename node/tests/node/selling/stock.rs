@@ -4,7 +4,7 @@ use marquee_ledger::pricing::{AddOn, Reduction, Tier, TierEnd};
 use marquee_node::accounts::Role;
 use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::terms::RecordExtension;
-use marquee_state::catalog::{Action, Actor, Command, ExtendedCommand};
+use marquee_state::catalog::{Action, ActionRequest, Actor, Command};
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture, default_offer};
@@ -25,9 +25,9 @@ async fn set_limits(show: &SalesFixture, quantity: Option<u32>) {
     offer.schedule = show.house.app.selling.performance(show.performance).unwrap().schedule;
     offer.rules = vec![RuleChange::Tiers(vec![tier]), RuleChange::AddOns(vec![add_on])];
     let action = Action::UpdatePerformance { performance: show.performance, version: None, offer };
-    let command = Box::new(Command { by: Actor { account: ORGANIZER, operator: false }, action });
-    let command = ExtendedCommand::WithTerms { command, extension };
-    show.house.app.replica.submit_extended(None, command).await.unwrap().unwrap();
+    let command = Box::new(ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action });
+    let command = Command::WithTerms { command, extension };
+    show.house.app.replica.submit(None, command).await.unwrap().unwrap();
 }
 
 async fn at_till(show: &SalesFixture) -> Value {

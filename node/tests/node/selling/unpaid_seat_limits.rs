@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use marquee_config::Settings;
 use marquee_ledger::command::{BestAvailable, HoldRequest, Holder, PlacedHold, Secret, Selection};
 use marquee_ledger::{PerformanceId, Refusal};
-use marquee_node::catalog::{Action, Actor, Command, CreatedEntity, Outcome};
+use marquee_node::catalog::{Action, Actor, CreatedEntity, Outcome};
 use marquee_node::cluster::context::NodeContext;
 use marquee_node::directory::DIRECTORY_GROUP;
 use marquee_node::keys::KeyFolder;
@@ -17,7 +17,8 @@ use marquee_node::selling::codes::TicketKeys;
 use marquee_node::selling::live::LiveUpdates;
 use marquee_node::selling::unpaid_limit::{ClientNetwork, UnpaidSeatLimiter};
 use marquee_node::selling::{SalesError, SalesService};
-use marquee_replication::{GroupNetwork, GroupOptions, Level, NodeId, Store, StoreOptions};
+use marquee_replication::{GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
+use marquee_state::catalog::ActionRequest;
 use serde_json::json;
 
 use crate::fixtures::sales_fixture::{self, BUYER, HoldTerms, ORGANIZER, SalesFixture};
@@ -35,11 +36,7 @@ pub(crate) struct SellingFixture {
 }
 
 impl SellingFixture {
-    async fn open() -> Self {
-        Self::at_level(levels::LATEST).await
-    }
-
-    pub(crate) async fn at_level(level_max: Level) -> Self {
+    pub(crate) async fn open() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(StoreOptions::new(folder.path())).unwrap();
         let time = Arc::new(AtomicU64::new(1_800_000_000_000));
@@ -53,12 +50,12 @@ impl SellingFixture {
             network: GroupNetwork::standalone(),
             founds: true,
             ledger: marquee_ledger::Options::default(),
-            level_max,
+            level_max: levels::LATEST,
             clock: Arc::clone(&clock),
             context: NodeContext::standalone(clock),
         };
         let replica = Replica::open(&store, options, vec![Arc::clone(&unpaid) as _]).await.unwrap();
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        replica.raise_feature_level().await.unwrap();
         let keys = Arc::new(TicketKeys::open(&KeyFolder::open(folder.path()).unwrap()).unwrap());
         let settings = Settings::default().cluster;
         let selling =
@@ -66,7 +63,7 @@ impl SellingFixture {
 
         let create = async |action| {
             let by = Actor { account: ORGANIZER, operator: false };
-            match replica.submit_catalog(None, Command { by, action }).await.unwrap() {
+            match replica.submit_catalog(None, ActionRequest { by, action }).await.unwrap() {
                 Ok(Outcome::Created(created)) => created[0],
                 other => panic!("{other:?}"),
             }

@@ -4,9 +4,10 @@ use marquee_config::Settings;
 use marquee_mail::MailCatcher;
 use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::EventDetails;
-use marquee_node::catalog::{Action, Actor, Command, CreatedEntity};
+use marquee_node::catalog::{Action, Actor, CreatedEntity};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::selling::waitlist_offers::process_waitlists;
+use marquee_state::catalog::ActionRequest;
 use marquee_state::catalog::seat_map::SeatFlags;
 use serde_json::{Value, json};
 
@@ -22,7 +23,7 @@ use crate::web::pages::{Browser, assert_page, body_text, field_value};
 pub(super) async fn set_offers(show: &SalesFixture, waitlist_offers: bool) {
     let facts = EventDetails { waitlist_offers, ..sales_fixture::event_facts() };
     let action = Action::UpdateEvent { event: show.event, version: None, facts };
-    let command = Command { by: Actor { account: ORGANIZER, operator: false }, action };
+    let command = ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action };
     show.house.app.replica.submit_catalog(None, command).await.unwrap().unwrap();
     let applied = async {
         while show.house.app.selling.takes_waiting_parties(show.performance) != waitlist_offers {
@@ -149,7 +150,7 @@ async fn erasure_and_opting_out_delete_entries() {
     let ann = Box::pin(join(&show, &catcher, "ann@example.com", party)).await;
     let bob = Box::pin(join(&show, &catcher, "bob@example.com", json!({"quantity": 2}))).await;
 
-    Box::pin(show.house.app.selling.erase_guest(&"ann@example.com".parse().unwrap(), false)).await.unwrap();
+    Box::pin(show.house.app.selling.erase_guest(&"ann@example.com".parse().unwrap())).await.unwrap();
     assert_eq!(show.get(&entry, &[("x-waitlist-token", &ann)]).await.status, 410);
     assert_eq!(show.get(&entry, &[("x-waitlist-token", &bob)]).await.status, 200);
     Box::pin(set_offers(&show, false)).await;

@@ -1,7 +1,6 @@
 //! A purchase has one brand and one legal seller in its e-mail, PDF, passes and receipt.
 
 use http_body_util::Full;
-use marquee_config::Settings;
 use marquee_ledger::OrganizationId;
 use marquee_node::accounts::Role;
 use marquee_services::branding::Color;
@@ -25,8 +24,11 @@ const SITE: &str = "Kartenbüro";
 
 /// Names the site, and gives the seller a brand with too little contrast. Returns the path of its logo.
 async fn set_brands(show: &SalesFixture, mut profile: Value) -> String {
-    let site = Settings::parse_extended(&format!("cluster.site.name = '{SITE}'"), "site.toml").unwrap().1;
-    show.house.app.replica.context().set_extended_settings(site);
+    show.house
+        .app
+        .replica
+        .context()
+        .change_settings(|settings| SITE.clone_into(&mut settings.cluster.site.name));
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let path = format!("organizations/{}", OrganizationId::from_owner(ORGANIZER));
     profile["name"] = json!(BRAND);

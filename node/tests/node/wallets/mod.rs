@@ -12,7 +12,7 @@ use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_node::accounts::Role;
 use marquee_node::http::App;
-use marquee_state::wallets::{Command, DEVICES_MAX, Registration, Wallets};
+use marquee_state::wallets::{Command, DEVICES_MAX, Registration};
 use providers::{MockProviders, PASS_TYPE, UNREGISTERED_TOKEN, run_shell};
 use serde_json::{Value, json};
 
@@ -373,7 +373,7 @@ async fn registrations_are_validated_limited_and_settled_per_revision() {
     let key = sale.wait_until_settled().await.remove(0).key;
     providers.told.send_modify(|told| told.is_out = true);
     for command in [Command::Revise(vec![(key.clone(), 2)]), Command::Settle(vec![(key, 1)])] {
-        replica.submit::<Wallets>(None, command).await.unwrap().unwrap();
+        replica.submit(None, command).await.unwrap().unwrap();
     }
     assert!(
         !wait_for_registrations(&sale.show.house.app, sale.show.performance, |_any| true).await[0].is_settled

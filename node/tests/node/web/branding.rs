@@ -1,6 +1,6 @@
 //! The brand of the site and of a seller's pages.
 
-use marquee_config::ExtendedSettings;
+use marquee_config::Settings;
 use marquee_ledger::OrganizationId;
 use marquee_node::accounts::Role;
 use marquee_node::cluster::settings::standalone_brand;
@@ -166,9 +166,9 @@ async fn brand_does_not_reveal_another_buyers_booking() {
 async fn single_seller_brands_pages_without_a_subject() {
     let show = open_branded_sale().await;
     let context = show.house.app.replica.context();
-    let mut settings = ExtendedSettings::clone(&context.extended_settings());
-    settings.single_seller = SELLER.to_string();
-    context.set_extended_settings(settings);
+    context.change_settings(|settings| {
+        settings.cluster.site.single_seller = SELLER.to_string();
+    });
     for path in ["/help", "/sign-in", "/terms", "/help/no-such-article"] {
         assert_sellers_brand(&Browser::new(&show.house).get(path).await, "/");
     }
@@ -212,7 +212,10 @@ async fn operator_names_the_site_of_a_standalone_node() {
     assert!(body_text(&operator.get("/cluster/setup").await).contains("launch-brand\" data-done=\"true"));
 
     // A restart begins with the settings of the configuration file.
-    node.app.replica.context().set_extended_settings(ExtendedSettings::default());
+    node.app
+        .replica
+        .context()
+        .change_settings(|settings| settings.cluster.site = Settings::default().cluster.site);
     standalone_brand::load(node.app.replica.context()).await.unwrap();
     assert_eq!(Branding::for_site(&node.app.selling).name, name.1);
     show.close().await;

@@ -58,9 +58,9 @@ impl NameServer {
         let file = settings.storage.data_dir.join("city.mmdb");
         cluster.start(1).await;
         let context = cluster.app(1).replica.context();
-        let mut extended = context.extended_settings().as_ref().clone();
-        extended.geoip_database = Some(file.clone());
-        context.set_extended_settings(extended);
+        context.change_settings(|settings| {
+            settings.dns.geoip_database = Some(file.clone());
+        });
         let server = Self { cluster, file };
         server.edit_nodes(|_node| {});
         server.wait_for_notice("geoip-unusable", "cannot read").await;

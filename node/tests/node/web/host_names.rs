@@ -144,9 +144,9 @@ async fn only_proven_ownership_takes_a_name_from_the_platform() {
 async fn an_unverified_name_serves_no_page_over_plain_http() {
     let show = SalesFixture::open().await;
     let context = show.house.app.replica.context();
-    let mut extended = Arc::unwrap_or_clone(context.extended_settings());
-    extended.shop_hosts = vec!["shop.platform.test".to_owned().try_into().unwrap()];
-    context.set_extended_settings(extended);
+    context.change_settings(|settings| {
+        settings.cluster.shop.hosts = vec!["shop.platform.test".to_owned().try_into().unwrap()];
+    });
     assert_eq!(claim(&show, ORGANIZER, HOST).await.json()["is_verified"], false);
     let send = async |method: &str, scheme: &str, host: &str, path: &str| {
         let request = build_request(method, path).header("x-forwarded-proto", scheme);
@@ -218,9 +218,9 @@ async fn owners_get_an_email_when_their_name_fails_or_changes() {
 async fn the_platforms_names_and_an_eleventh_name_are_refused() {
     let show = SalesFixture::open().await;
     let context = show.house.app.replica.context();
-    let mut extended = Arc::unwrap_or_clone(context.extended_settings());
-    extended.shop_hosts = vec!["shop.platform.test".to_owned().try_into().unwrap()];
-    context.set_extended_settings(extended);
+    context.change_settings(|settings| {
+        settings.cluster.shop.hosts = vec!["shop.platform.test".to_owned().try_into().unwrap()];
+    });
     for name in ["shop.platform.test", "platform.test", "other.platform.test"] {
         claim(&show, ORGANIZER, name).await.assert_problem(422, "invalid");
     }

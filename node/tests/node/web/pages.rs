@@ -8,9 +8,9 @@ use axum::http::request::Builder;
 use data_encoding::BASE64;
 use http_body_util::Full;
 use marquee_node::accounts::Role;
-use marquee_node::catalog::{
-    Action, Actor, Command, CreatedEntity, EventKind, Outcome, entity::EventDetails,
-};
+use marquee_node::catalog::entity::EventDetails;
+use marquee_node::catalog::{Action, Actor, CreatedEntity, EventKind, Outcome};
+use marquee_state::catalog::ActionRequest;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
@@ -302,7 +302,7 @@ async fn user_input_is_html_escaped() {
         subtitle_languages: vec![evil.to_owned()],
         ..EventDetails::default()
     };
-    let command = Command {
+    let command = ActionRequest {
         by: Actor { account: ORGANIZER, operator: false },
         action: Action::CreateEvents { events: vec![(None, facts)] },
     };

@@ -16,14 +16,10 @@ const HEALTH: &str = "GET /health HTTP/1.1\r\nhost: x\r\n\r\n";
 const NEVER: Duration = Duration::from_secs(3_600);
 
 async fn start_node(lines: &[&str], header_timeout: Duration) -> TestNode {
-    let (mut settings, extended) = Settings::parse_extended(&lines.join("\n"), "test").unwrap();
+    let mut settings = Settings::parse(&lines.join("\n"), "test").unwrap();
     settings.limits.header_timeout = header_timeout;
     settings.limits.shutdown_timeout = NEVER;
-    TestNode::start_with(settings, None, |app, router| {
-        app.replica.context().set_extended_settings(extended);
-        router
-    })
-    .await
+    TestNode::start_with(settings, None, |_app, router| router).await
 }
 
 /// Returns a header of version 1 for the client `203.0.113.host`.

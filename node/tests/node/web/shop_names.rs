@@ -29,9 +29,8 @@ const SHOP: &str = "tickets.test";
 const OFFICE: u64 = 4;
 
 fn set_hosts(app: &App, hosts: &[&str]) {
-    let (_settings, extended) =
-        Settings::parse_extended(&format!("cluster.shop.hosts = {hosts:?}"), "x.toml").unwrap();
-    app.replica.context().set_extended_settings(extended);
+    let shop = Settings::parse(&format!("cluster.shop.hosts = {hosts:?}"), "x.toml").unwrap().cluster.shop;
+    app.replica.context().change_settings(|settings| settings.cluster.shop = shop);
 }
 
 /// Stops a node, and configures it for ACME with the names `node-N.tickets.test` and `tickets.test`.

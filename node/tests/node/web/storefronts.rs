@@ -239,9 +239,9 @@ async fn a_single_sellers_storefront_replaces_the_marketplace() {
     let seller = approved_seller(&show).await;
     let (venue, tale) = share_a_hall(&show, &seller).await;
     let context = show.house.app.replica.context();
-    let mut settings = Arc::unwrap_or_clone(context.extended_settings());
-    settings.single_seller = seller.id.to_string();
-    context.set_extended_settings(settings);
+    context.change_settings(|settings| {
+        settings.cluster.site.single_seller = seller.id.to_string();
+    });
 
     for (path, id) in [
         ("/v1/events".to_owned(), tale.to_string()),

@@ -330,7 +330,6 @@ repair-shard-evacuated = Konten-Shard { $shard } wechselt zu { $to }, weil der K
 repair-venue-balanced = Spielstätte { $venue } wechselt von { $from } zu { $to }, weil dort weniger Spielstätten liegen.
 repair-venue-evacuated = Spielstätte { $venue } wechselt zu { $to }, weil der Knoten fehlt, der { $from } angelegt hat.
 repair-balancing-finished = Der Ausgleich für { $nodes } ist abgeschlossen, weil kein erlaubter Umzug die Verteilung verbessert.
-repair-upgrade-pending = Die Selbstreparatur beginnt, sobald alle Knoten aktualisiert sind.
 repair-many-nodes-down = Die Selbstreparatur ruht, weil { $down } von { $total } Knoten zugleich ausgefallen sind. Prüfen Sie das Netzwerk und starten oder entfernen Sie diese Knoten.
 repair-grace-period = { $node } antwortet nicht und gilt in { $seconds } s als ausgefallen.
 repair-node-unstable = { $node } ist erst seit Kurzem erreichbar, fährt herunter oder nutzt eine ältere Version.

@@ -650,7 +650,6 @@ org-transfer-link = Link zum Annehmen des Tickets, falls die E-Mail nicht ankomm
 org-transfer-used = Dieses Ticket wurde bereits zum Einlass benutzt und kann nicht weitergegeben werden.
 org-transfer-held = Dieses Ticket wurde bereits weitergegeben. Sein Inhaber kann es über den eigenen Link weitergeben.
 org-transfer-no-ticket = Diese Bestellung hat kein gültiges Ticket. Unbezahlte Tickets, Gutscheine und Mehrfachkarten lassen sich nicht weitergeben.
-org-transfer-after-upgrade = Ihr Team kann Tickets weitergeben, sobald das laufende Software-Upgrade abgeschlossen ist. Bis dahin können Käufer das auf ihrer Buchungsseite tun.
 org-history-buyer = Name oder Adresse wurde geändert.
 org-history-given-back = { $count ->
     [one] Ein Ticket wurde storniert, für das nichts zurückging.

@@ -327,7 +327,6 @@ repair-shard-evacuated = Account shard { $shard } moves to { $to }, because the 
 repair-venue-balanced = Venue { $venue } moves from { $from } to { $to }, which has fewer venues.
 repair-venue-evacuated = Venue { $venue } moves to { $to }, because the node that created { $from } is gone.
 repair-balancing-finished = Balancing for { $nodes } is complete, because no permitted move improves the distribution.
-repair-upgrade-pending = Self-repair starts once all nodes are upgraded.
 repair-many-nodes-down = Self-repair has stopped, because { $down } of { $total ->
     [one] { $total } node
    *[other] { $total } nodes

@@ -650,7 +650,6 @@ org-transfer-link = Link for accepting the ticket, in case the e-mail does not a
 org-transfer-used = This ticket was already used for entry, so it cannot be transferred.
 org-transfer-held = This ticket was already transferred. Its holder can pass it on from their own link.
 org-transfer-no-ticket = This order has no valid ticket to transfer. Unpaid tickets, gift cards and passes cannot be transferred.
-org-transfer-after-upgrade = Staff can transfer tickets once the current software upgrade has finished. Until then, buyers can do it on their booking page.
 org-history-buyer = The name or e-mail address was changed.
 org-history-given-back = { $count ->
     [one] One ticket was canceled without a refund.

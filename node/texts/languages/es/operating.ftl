@@ -330,7 +330,6 @@ repair-shard-evacuated = El fragmento de cuentas { $shard } pasa a { $to }, porq
 repair-venue-balanced = El recinto { $venue } pasa de { $from } a { $to }, que tiene menos recintos.
 repair-venue-evacuated = El recinto { $venue } pasa a { $to }, porque falta el nodo que creó { $from }.
 repair-balancing-finished = El reparto para { $nodes } ha terminado, porque ningún traslado permitido mejora la distribución.
-repair-upgrade-pending = La reparación automática empezará cuando todos los nodos estén actualizados.
 repair-many-nodes-down = La reparación automática se ha detenido, porque { $down } de { $total ->
     [one] { $total } nodo
    *[other] { $total } nodos

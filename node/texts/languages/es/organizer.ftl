@@ -653,7 +653,6 @@ org-transfer-link = Enlace para aceptar la entrada, por si el correo no llega
 org-transfer-used = Esta entrada ya se usó para entrar, así que no se puede ceder.
 org-transfer-held = Esta entrada ya se cedió. Su titular puede cederla desde su propio enlace.
 org-transfer-no-ticket = Este pedido no tiene ninguna entrada válida. Las entradas sin pagar, las tarjetas regalo y los bonos no se pueden ceder.
-org-transfer-after-upgrade = El personal podrá ceder entradas cuando termine la actualización del software. Hasta entonces, los compradores pueden hacerlo en la página de su reserva.
 org-history-buyer = El pedido cambió de nombre o dirección.
 org-history-given-back = { $count ->
     [one] Se canceló una entrada por la que no se devolvió nada.

@@ -241,9 +241,6 @@ impl Records {
                 continue;
             }
             self.violations.extend(check_row(row));
-            if row.transaction().is_some() && row.order().is_some_and(|order| journal.has_entries(order.id)) {
-                self.count("changes to converted purchases");
-            }
             self.journal.insert((venue, *number), row.clone());
         }
     }

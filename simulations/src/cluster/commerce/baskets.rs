@@ -3,7 +3,7 @@
 use marquee_ledger::basket::{BasketHold, BasketOrder, PlacedBasket};
 use marquee_ledger::command::{HoldRequest, Selection};
 use marquee_ledger::order::OrderStatus;
-use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, Order, OrderId, PerformanceId};
+use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId};
 
 use super::books::FinalState;
 use super::buyers::{Shopper, guest, payment_choice};
@@ -57,8 +57,8 @@ impl Shopper {
 
     /// Returns `None` if the basket is rejected, for example because a fault outlasted its holds.
     pub(super) async fn place_basket(&mut self, request: BasketOrder) -> Option<PlacedBasket> {
-        let result = self.client.send_extended(ExtendedCommand::OrderHolds(Box::new(request))).await?;
-        let Ok(ExtendedOutcome::BasketOrdered(placed)) = result else { return None };
+        let result = self.client.submit(Command::OrderHolds(Box::new(request))).await?;
+        let Ok(Outcome::BasketOrdered(placed)) = result else { return None };
         Some(placed)
     }
 

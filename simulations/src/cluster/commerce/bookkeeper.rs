@@ -3,7 +3,7 @@
 use marquee_ledger::commerce::{
     Initiator, StatementCommand, StatementItem, StatementItemKind, StatementRefusal, Tender,
 };
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, Money, OrganizationId};
+use marquee_ledger::{Command, Money, OrganizationId, Refusal};
 use marquee_node::cluster::partition::Partition;
 use marquee_node::replica::Replica;
 use marquee_services::office::read_ledger;
@@ -34,7 +34,7 @@ impl Shopper {
     /// Retries until the venue's group is at feature level 15.
     pub(super) async fn record_sellers(&mut self, host: OrganizationId, guest: OrganizationId) -> Option<()> {
         let (venue, events) = (self.venue.id.partition(), vec![(HOST_EVENT, host), (GUEST_EVENT, guest)]);
-        self.require_extended(ExtendedCommand::RecordSellers { venue, venue_owner: host, events }).await
+        self.require(Command::RecordSellers { venue, venue_owner: host, events }).await
     }
 
     async fn close_seller_period(
@@ -53,7 +53,7 @@ impl Shopper {
             std::future::ready(closing.ok_or(RequestError::NotDone))
         };
         let closing = self.client.call_with_retries("preparing a closing".to_owned(), prepare).await?;
-        self.client.send_extended(ExtendedCommand::CloseSellerPeriod(Box::new(closing))).await?.ok()?;
+        self.client.submit(Command::CloseSellerPeriod(Box::new(closing))).await?.ok()?;
         self.audit.update_books(|books| books.closings.insert((guest, last_entry)));
         self.audit.count(outcome);
         Some(())
@@ -71,18 +71,18 @@ impl Shopper {
             let items = items.map(|(kind, amount)| StatementItem::new(kind, Money { amount, currency }));
             let command =
                 StatementCommand::record(venue, HOST, by, reference.clone(), START_MS, items.to_vec());
-            ExtendedCommand::Statement(Box::new(command))
+            Command::Statement(Box::new(command))
         };
-        self.require_extended(record(payout)).await?;
-        self.require_extended(record(payout)).await?;
-        let result = self.client.send_extended(record(payout + 1)).await?;
-        if result != Err(ExtendedRefusal::Statement(StatementRefusal::ReferenceInUse)) {
+        self.require(record(payout)).await?;
+        self.require(record(payout)).await?;
+        let result = self.client.submit(record(payout + 1)).await?;
+        if result != Err(Refusal::Statement(StatementRefusal::ReferenceInUse)) {
             self.client.public.auditor.record_violation(format!("reusing {reference} returned {result:?}"));
         }
         if is_reversed {
             let reversal = Box::new(StatementCommand::reverse(venue, HOST, by, reference, START_MS));
-            self.require_extended(ExtendedCommand::Statement(reversal.clone())).await?;
-            self.require_extended(ExtendedCommand::Statement(reversal)).await?;
+            self.require(Command::Statement(reversal.clone())).await?;
+            self.require(Command::Statement(reversal)).await?;
             self.audit.count("reversed statements");
         } else {
             self.audit.record_movement(None, Tender::Gateway, -payout - fee);

@@ -10,9 +10,7 @@ use marquee_ledger::documents::{DocumentCommand, DocumentHeading, DocumentReques
 use marquee_ledger::exchange::ExchangeRequest;
 use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::promo_codes::PromoRefusal;
-use marquee_ledger::{
-    Command, ExtendedCommand, HoldId, Order, OrderId, OrganizationId, Outcome, PerformanceId, Refusal,
-};
+use marquee_ledger::{Command, HoldId, Order, OrderId, OrganizationId, Outcome, PerformanceId, Refusal};
 
 use super::CommerceAudit;
 use super::venue::{ADD_ON, TIER, UNLIMITED_CODE, Venue, current_limited_code};
@@ -238,13 +236,6 @@ impl Shopper {
     pub(super) async fn require(&mut self, command: Command) -> Option<()> {
         let (request, Err(refusal)) = self.client.send_command(command).await? else { return Some(()) };
         self.client.public.auditor.record_violation(format!("{request:?} was rejected: {refusal}"));
-        None
-    }
-
-    /// See [`require`](Self::require).
-    pub(super) async fn require_extended(&mut self, command: ExtendedCommand) -> Option<()> {
-        let Err(refusal) = self.client.send_extended(command.clone()).await? else { return Some(()) };
-        self.client.public.auditor.record_violation(format!("{command:?} was rejected: {refusal}"));
         None
     }
 

@@ -11,7 +11,7 @@ use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::door::{DoorCommand, Scan};
 use marquee_ledger::order::GatewayRefundState::{self, DisputeLost, DisputeWon, Disputed};
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, RefundId};
-use marquee_ledger::{Command, ExtendedCommand, Order, OrderId, Outcome};
+use marquee_ledger::{Command, Order, OrderId, Outcome};
 
 use super::baskets::BasketCase;
 use super::books::FinalState;
@@ -215,7 +215,7 @@ impl Shopper {
         let price = order.tickets[0].place.price;
         let refund = *self.client.dice.pick(&[0, 1, price / 3, price])?;
         let command = RefundCommand::Cancel { cancellation: cancel_first_ticket(order.id), refund };
-        self.require_extended(ExtendedCommand::Refund(Box::new(command))).await?;
+        self.require(Command::Refund(Box::new(command))).await?;
         Some((order.id, FinalState { refunded: refund, ..FinalState::with_tickets(1) }))
     }
 
@@ -226,7 +226,7 @@ impl Shopper {
         let amount = self.client.dice.pick(&[1, price / 3, price]).copied();
         let Cancellation { tickets, reason, by, .. } = cancel_first_ticket(order.id);
         let command = RefundCommand::Reduce { order: order.id, tickets, amount, reason, by };
-        self.require_extended(ExtendedCommand::Refund(Box::new(command))).await?;
+        self.require(Command::Refund(Box::new(command))).await?;
         self.require(Command::Cancel(cancel_first_ticket(order.id))).await?;
         Some((order.id, FinalState { refunded: price, ..FinalState::with_tickets(1) }))
     }
@@ -271,7 +271,7 @@ impl Shopper {
         self.audit.record_movement(Some(order), Tender::Bank, amount);
         let (value_at_ms, by) = (START_MS - 86_400_000, organizer_identity().account);
         let payment = BankPayment::new(order, Some(amount), value_at_ms, String::new(), by);
-        self.require_extended(ExtendedCommand::RecordPayment(Box::new(payment))).await
+        self.require(Command::RecordPayment(Box::new(payment))).await
     }
 
     async fn settle(&mut self, order: OrderId, action: DebtAction) -> Option<()> {

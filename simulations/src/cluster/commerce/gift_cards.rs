@@ -8,9 +8,7 @@ use marquee_ledger::command::{Holder, Secret};
 use marquee_ledger::commerce::Tender;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::read::Reader;
-use marquee_ledger::{
-    Command, EventId, ExtendedCommand, ExtendedOutcome, FatalError, Order, OrderId, Outcome, PerformanceId,
-};
+use marquee_ledger::{Command, EventId, FatalError, Order, OrderId, Outcome, PerformanceId};
 use marquee_node::cluster::partition::Partition;
 use marquee_node::replica::Replica;
 use marquee_services::office::read_ledger;
@@ -77,16 +75,16 @@ impl Shopper {
             CardProductKind::GiftCard { suggested: vec![VALUE], min: VALUE, max: VALUE }
         };
         let product = Box::new(CardProduct::new("Card".to_owned(), "USD".parse().ok()?, kind));
-        self.require_extended(ExtendedCommand::OfferCards { performance, product }).await?;
+        self.require(Command::OfferCards { performance, product }).await?;
         let events = vec![(EventId::for_card_product(performance), GUEST)];
-        self.require_extended(ExtendedCommand::RecordSellers { venue, venue_owner: HOST, events }).await?;
+        self.require(Command::RecordSellers { venue, venue_owner: HOST, events }).await?;
 
         let price = if is_pass { VALUE * i64::from(VISITS) } else { VALUE };
         let secret = Secret(self.client.dice.next_u128());
         let mut request = CardHoldRequest::new(performance, Holder::Guest(secret.0), secret);
         request.amount = Some(price);
-        let held = self.client.send_extended(ExtendedCommand::HoldCards(Box::new(request))).await?;
-        let Ok(ExtendedOutcome::Base(Outcome::Held(held))) = held else { return None };
+        let held = self.client.submit(Command::HoldCards(Box::new(request))).await?;
+        let Ok(Outcome::Held(held)) = held else { return None };
         let placed =
             self.place_basket(basket_order(vec![BasketHold::new(held.hold, secret)], CARD_OK)).await?;
         self.await_basket(&placed).await?;

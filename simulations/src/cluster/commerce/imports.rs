@@ -5,7 +5,7 @@ use marquee_ledger::command::{CancellingParty, SeatOrArea, Secret};
 use marquee_ledger::commerce::Tender;
 use marquee_ledger::imported_orders::RowVerdict::{self, AlreadyImported, Canceled, Imported, Skipped};
 use marquee_ledger::imported_orders::{ImportBatch, ImportId, ImportKey, ImportedOrder, ImportedTicket};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, OrderId, TicketId};
+use marquee_ledger::{Command, OrderId, Outcome, TicketId};
 use marquee_node::cluster::partition::Partition;
 use marquee_node::replica::Replica;
 use marquee_services::office::read_ledger;
@@ -47,9 +47,9 @@ impl Shopper {
                 Some((order, FinalState { owed: PRICE, ..FinalState::default() }))
             }
             ImportCase::Undone => {
-                let undo = ExtendedCommand::UndoImport { import, by: organizer_identity().account };
-                self.require_extended(undo.clone()).await?;
-                self.require_extended(undo).await?;
+                let undo = Command::UndoImport { import, by: organizer_identity().account };
+                self.require(undo.clone()).await?;
+                self.require(undo).await?;
                 Some((order, FinalState::default()))
             }
         }
@@ -59,8 +59,8 @@ impl Shopper {
         let key = ImportKey::new(self.venue.id.partition(), GUEST, ImportId(self.client.dice.next_u128()));
         let mut batch = ImportBatch::new(key, organizer_identity().account, "orders.csv".to_owned());
         batch.orders.push(exported.clone());
-        let result = self.client.send_extended(ExtendedCommand::ImportOrders(Box::new(batch))).await?;
-        if result != Ok(ExtendedOutcome::OrdersImported(vec![expected.to_vec()])) {
+        let result = self.client.submit(Command::ImportOrders(Box::new(batch))).await?;
+        if result != Ok(Outcome::OrdersImported(vec![expected.to_vec()])) {
             self.client
                 .public
                 .auditor

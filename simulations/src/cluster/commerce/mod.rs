@@ -1,7 +1,7 @@
 //! The commerce scenario: buyers use taxes, fees, promo codes, exchanges, a waitlist and documents during faults.
 //!
 //! 1. One venue sells two performances with different sales rules, and a third one that is usually sold out.
-//!    Staff handle the money of a guest's two performances. Some runs start at feature level 14 and upgrade.
+//!    Staff handle the money of a guest's two performances. Some runs include a rolling upgrade.
 //! 2. The faults end, and the buyers continue until the rare outcomes have occurred.
 //! 3. All nodes lose power for longer than a waitlist offer lasts. Virtual time skips the outage.
 //!
@@ -36,9 +36,8 @@ mod stock;
 mod till;
 mod venue;
 
-use marquee_node::levels;
+use marquee_replication::NodeId;
 use marquee_replication::testing::SeededRng;
-use marquee_replication::{Level, NodeId};
 
 pub(super) use self::audit::CommerceAudit;
 pub(crate) use self::audit::CommerceStats;
@@ -76,8 +75,6 @@ const AWAITED_OUTCOMES: [&str; 17] = [
     "reversed statements",
 ];
 const OVERTIME_MS_MAX: u64 = 10_000;
-/// The last feature level without transactions.
-const EARLIER_LEVEL: Level = Level(levels::TRANSACTIONS.0 - 1);
 /// Time between the upgrades of two nodes, in milliseconds.
 const UPGRADE_INTERVAL_MS: u64 = 600;
 /// The time to accept an offer for a performance that starts within two hours, in milliseconds.
@@ -124,12 +121,6 @@ fn run_script(world: &mut World, has_imports: bool) -> Option<()> {
     run_scenario(world, &audit, STEP_TIMEOUT_MS, has_imports)
 }
 
-/// Like [`reach_every_outcome`], but the first purchases precede the upgrade to transactions.
-pub(super) fn convert_purchases(world: &mut World) -> Option<()> {
-    (world.plan.begins_earlier, world.plan.storm_ms) = (true, 3_000);
-    reach_every_outcome(world)
-}
-
 /// After the faults, buyers continue for up to `overtime_ms`.
 fn run_scenario(world: &mut World, audit: &CommerceAudit, overtime_ms: u64, has_imports: bool) -> Option<()> {
     let venue = set_up_cluster(world)?;
@@ -161,7 +152,6 @@ fn run_scenario(world: &mut World, audit: &CommerceAudit, overtime_ms: u64, has_
 }
 
 fn set_up_cluster(world: &mut World) -> Option<Venue> {
-    world.earlier_level = EARLIER_LEVEL;
     world.add_node(NodeId(1));
     let (mut admin, nodes) = (world.new_admin_client(), world.plan.nodes);
     world.wait_for(async move {
@@ -169,7 +159,7 @@ fn set_up_cluster(world: &mut World) -> Option<Venue> {
         admin.visitor.public.stage.mark_idle(&admin.visitor.name);
         Some(())
     })?;
-    world.wait_until_ready_at(if world.plan.begins_earlier { EARLIER_LEVEL } else { levels::LATEST })?;
+    world.wait_until_ready()?;
     let admin = world.new_admin_client();
     world.wait_for(Venue::open(admin))
 }

@@ -12,7 +12,7 @@ use marquee_ledger::packages::{
     PackageAction, PackageCommand, PackageDefinition, PackageHoldRequest, PackageKind, PackagePrice,
     RenewalTerms, Subscriber,
 };
-use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, OrderId, Outcome, TillId};
+use marquee_ledger::{Command, OrderId, Outcome, TillId};
 use marquee_node::cluster::partition::Partition;
 use marquee_node::replica::Replica;
 use marquee_services::office::read_ledger;
@@ -54,7 +54,7 @@ impl Shopper {
         }
         let placed = self.place_basket(basket_order(holds, method)).await?;
         self.save_series(seat, Some(0)).await?;
-        self.require_extended(self.package_command(seat, PackageAction::Advance)).await?;
+        self.require(self.package_command(seat, PackageAction::Advance)).await?;
         let selection = Selection::Seats(vec![(seat + 1, 0)]);
         let released = HoldRequest { selection, ..self.hold_request(self.venue.guest[1], 1) };
         self.require(Command::Hold(released)).await?;
@@ -76,8 +76,8 @@ impl Shopper {
             secret,
             "Kim".to_owned(),
         );
-        let result = self.client.send_extended(ExtendedCommand::TradeAtTill(Box::new(request))).await?;
-        let Ok(ExtendedOutcome::Base(Outcome::Office(outcome))) = result else {
+        let result = self.client.submit(Command::TradeAtTill(Box::new(request))).await?;
+        let Ok(Outcome::Office(outcome)) = result else {
             self.client.public.auditor.record_violation(format!("a till did not sell a series: {result:?}"));
             return None;
         };
@@ -112,8 +112,7 @@ impl Shopper {
             prices,
         );
         definition.renewal = renew_until_ms.map(|until_ms| RenewalTerms::new(None, until_ms));
-        self.require_extended(self.package_command(seat, PackageAction::Save { seller: GUEST, definition }))
-            .await
+        self.require(self.package_command(seat, PackageAction::Save { seller: GUEST, definition })).await
     }
 
     /// Keeps `seat` and the next one, and returns the id and secret of the renewal.
@@ -124,7 +123,7 @@ impl Shopper {
         let package = self.package_id(seat);
         let id = subscriber.renewal_id(package);
         let import = PackageAction::Import { subscribers: vec![subscriber], seed };
-        self.require_extended(self.package_command(seat, import)).await?;
+        self.require(self.package_command(seat, import)).await?;
         let find = move |own: Replica| {
             let context = own.context();
             let replica = context.replica(context.owning_group(Partition::Venue(id.partition()), own.id()));
@@ -146,14 +145,14 @@ impl Shopper {
         let mut request = PackageHoldRequest::new(Holder::Guest(secret.0), secret, dates);
         request.renewal = renewal;
         let command = self.package_command(seat, PackageAction::Hold(request));
-        let Ok(ExtendedOutcome::PackageHeld(holds)) = self.client.send_extended(command).await? else {
+        let Ok(Outcome::PackageHeld(holds)) = self.client.submit(command).await? else {
             return None;
         };
         Some(holds.iter().map(|(_performance, held)| BasketHold::new(held.hold, secret)).collect())
     }
 
-    fn package_command(&self, seat: u32, action: PackageAction) -> ExtendedCommand {
-        ExtendedCommand::Package(Box::new(PackageCommand::new(self.package_id(seat), action)))
+    fn package_command(&self, seat: u32, action: PackageAction) -> Command {
+        Command::Package(Box::new(PackageCommand::new(self.package_id(seat), action)))
     }
 
     fn package_id(&self, seat: u32) -> PackageId {

@@ -2,7 +2,7 @@
 
 use marquee_ledger::pricing::{LineKind, OrderLine, QuantityLimits};
 use marquee_ledger::read::Reader;
-use marquee_ledger::{ExtendedCommand, FatalError, Order, PerformanceId};
+use marquee_ledger::{Command, FatalError, Order, PerformanceId};
 
 use super::buyers::Shopper;
 use super::venue::{ADD_ON, TIER};
@@ -20,7 +20,7 @@ impl Shopper {
         let (performance, mut limits) = (self.venue.large[0], QuantityLimits::default());
         limits.set_tier(TIER, Some(QUANTITY));
         limits.set_add_on(ADD_ON, Some(QUANTITY));
-        self.require_extended(ExtendedCommand::LimitQuantities { performance, limits }).await
+        self.require(Command::LimitQuantities { performance, limits }).await
     }
 }
 

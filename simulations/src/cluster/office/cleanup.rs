@@ -8,7 +8,7 @@ use marquee_ledger::office::allotment::{AllotmentCommand, AllotmentStatus};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{FatalError, Request};
 use marquee_node::catalog::{self, Action};
-use marquee_node::machine::{Command, encode_command};
+use marquee_node::machine::Command;
 use marquee_services::office::read_ledger;
 
 use super::{BOX_OFFICE_GROUP, VenueWithBranch};
@@ -72,7 +72,7 @@ fn collect_venue_tasks(
             read_ledger(&homes.get(&BOX_OFFICE_GROUP)?.replica, |ledger| verdict_commands(ledger, venue))
                 .ok()?;
         chores.extend(
-            verdicts.iter().map(|command| ClientRequest::Command(BOX_OFFICE_GROUP, encode_command(command))),
+            verdicts.iter().map(|command| ClientRequest::Command(BOX_OFFICE_GROUP, command.encode())),
         );
     }
     Some(open)
@@ -96,8 +96,9 @@ fn verdict_commands(ledger: &Reader<'_>, venue: u32) -> Result<Vec<Command>, Fat
             manifest: None,
             answers: Vec::new(),
         };
-        let command = catalog::Command { by: organizer_identity(), action: Action::Transfer(Box::new(step)) };
-        return Ok(vec![Command::Catalog { key: None, command }]);
+        let command =
+            catalog::ActionRequest { by: organizer_identity(), action: Action::Transfer(Box::new(step)) };
+        return Ok(vec![Command::Catalog { key: None, command: catalog::Command::Act(command) }]);
     }
     let judge = |conflict: &Conflict| {
         let verdict = match conflict.origin {

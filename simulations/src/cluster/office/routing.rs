@@ -6,14 +6,11 @@ use std::time::Duration;
 use marquee_ledger::office::member::MemberCommand;
 use marquee_ledger::office::till::Receipt;
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{
-    AccountId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OfficeId, Outcome, Refusal, Request,
-    RequestKey, record,
-};
+use marquee_ledger::{AccountId, OfficeId, Outcome, Refusal, Request, RequestKey, record};
 use marquee_node::cluster::partition::Partition;
 use marquee_node::cluster::rpc::{HttpReply, HttpRequest, Reply, RpcRequest};
 use marquee_node::cluster::rpc_handlers;
-use marquee_node::machine::{Answer, Command, encode_command};
+use marquee_node::machine::{Answer, Command};
 use marquee_node::replica::{Failure, Replica};
 use marquee_replication::GroupId;
 use marquee_services::office::read_ledger;
@@ -111,8 +108,7 @@ async fn apply_action(home: &Replica, body: &[u8]) -> Result<OfficeResponse, Fai
     }
     let till = if let OfficeCommand::Till(number, _) = act { Some(office.till(number)) } else { None };
     let command = marquee_ledger::Command::Office(office, Box::new(act));
-    let command =
-        encode_command(&Command::Ledger(Request { key: Some(RequestKey { id, body: id }), command }));
+    let command = Command::Ledger(Request { key: Some(RequestKey { id, body: id }), command }).encode();
     let answer = home.context().send_command(group, command, true).await?;
     let (false, Answer::Ledger(answer)) = (answer.is_transient(), answer) else {
         return Err(Failure::Moved { group });
@@ -137,12 +133,12 @@ async fn enroll(
     command: MemberCommand,
 ) -> Result<OfficeResponse, Failure> {
     let (creator, team_version) = MEMBER_CREATOR;
-    let command = ExtendedCommand::WithCreator { office, command, creator, team_version };
-    let answer = leader.submit_extended(Some(key), command).await?;
+    let command = marquee_ledger::Command::WithCreator { office, command, creator, team_version };
+    let answer = leader.submit(Some(key), command).await?;
     let result = match answer.result {
-        Ok(ExtendedOutcome::Base(Outcome::Office(outcome))) => Ok(Some(*outcome)),
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal),
-        Ok(_) | Err(_) => return Err(Failure::OutcomeUnknown),
+        Ok(Outcome::Office(outcome)) => Ok(Some(*outcome)),
+        Err(refusal) => Err(refusal),
+        Ok(_) => return Err(Failure::OutcomeUnknown),
     };
     Ok(OfficeResponse { by: LogPosition { group: leader.id(), index: answer.index }, result, receipt: None })
 }

@@ -10,7 +10,7 @@ use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{AllotmentId, OfficeId, OrderId, Request, TillId};
 use marquee_node::cluster::migration::pending_cancellations;
 use marquee_node::directory::Placement;
-use marquee_node::machine::{Command, encode_command};
+use marquee_node::machine::Command;
 use marquee_node::replica::Replica;
 use marquee_replication::GroupId;
 use marquee_services::office::read_ledger;
@@ -216,7 +216,7 @@ impl ScenarioRun<'_> {
         let epoch = self.world.directory_view()?.placements().get(&venue)?.epoch;
         let step = MigrationStep { venue, epoch, act: MigrationAction::Judge { order, verdict } };
         let command = marquee_ledger::Command::Transfer(Box::new(step));
-        let command = encode_command(&Command::Ledger(Request { key: None, command }));
+        let command = Command::Ledger(Request { key: None, command }).encode();
         let books = Arc::clone(&self.books);
         let verdicts = || books.lock().conflicts[&order].verdicts;
         let before = verdicts();

@@ -17,11 +17,9 @@ use marquee_state::catalog::example::small_map;
 use marquee_state::catalog::rules::TaxSetting;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::catalog::{self, Action};
-use marquee_state::organizations::{ExtendedEdit, Organizations};
+use marquee_state::organizations::{Edit, Organizations};
 use marquee_state::partition::Partition;
-use marquee_state::webhooks::{
-    self, DeliveryId, EndpointId, Secret, WebhookEvent, WebhookEventType, Webhooks,
-};
+use marquee_state::webhooks::{self, DeliveryId, EndpointId, Secret, WebhookEvent, WebhookEventType};
 
 use super::organizations;
 use super::steps::{Admission, FIRST_NODE, LEADER};
@@ -52,8 +50,8 @@ pub(super) fn remove_endpoint(world: &mut World) -> Option<()> {
     submit_webhooks(world, webhooks::Command::Tell { account, told: deliveries })?;
     for remaining in [350, 100] {
         let (replica, step) =
-            (world.replica(FIRST_NODE)?, webhooks::ExtendedCommand::PrepareRemoval { account, id: ENDPOINT });
-        world.run_on_first_node(async move { replica.submit_extended(None, step).await.ok()?.ok() })?;
+            (world.replica(FIRST_NODE)?, webhooks::Command::PrepareRemoval { account, id: ENDPOINT });
+        world.run_on_first_node(async move { replica.submit(None, step).await.ok()?.ok() })?;
         world.restart_all()?;
         wait_for_deliveries(world, account, remaining)?;
     }
@@ -64,7 +62,7 @@ pub(super) fn remove_endpoint(world: &mut World) -> Option<()> {
 
 fn submit_webhooks(world: &mut World, command: webhooks::Command) -> Option<webhooks::Outcome> {
     let replica = world.replica(FIRST_NODE)?;
-    world.run_on_first_node(async move { replica.submit::<Webhooks>(None, command).await.ok()?.ok() })
+    world.run_on_first_node(async move { replica.submit(None, command).await.ok()?.ok() })
 }
 
 fn wait_for_deliveries(world: &mut World, account: AccountId, expected: usize) -> Option<()> {
@@ -104,9 +102,8 @@ pub(super) fn change_tax(world: &mut World) -> Option<()> {
     world.restart_all()?;
     world.move_venue_and_wait(number, GroupId(3))?;
     wait_for_taxed(world, venue, catalog::VENUE_UPDATE_BATCH_SIZE)?;
-    let (replica, step) =
-        (world.replica(FIRST_NODE)?, catalog::ExtendedCommand::ContinueVenueUpdate { venue });
-    world.run_on_first_node(async move { replica.submit_extended(None, step).await.ok()?.ok() })?;
+    let (replica, step) = (world.replica(FIRST_NODE)?, catalog::Command::ContinueVenueUpdate { venue });
+    world.run_on_first_node(async move { replica.submit(None, step).await.ok()?.ok() })?;
     wait_for_taxed(world, venue, 30)?;
     world.end_script()
 }
@@ -122,14 +119,10 @@ pub(super) fn change_prices(world: &mut World) -> Option<()> {
     let mut layer = TermsLayer::default();
     layer.terms.currency = Some(terms.currency);
     layer.terms.prices = vec![TermsPrice::new(None, None, Some(1_000))];
-    let command = catalog::ExtendedCommand::SetEventTerms {
-        by,
-        event,
-        version: 0,
-        layer: Some(Arc::new(layer.clone())),
-    };
+    let command =
+        catalog::Command::SetEventTerms { by, event, version: 0, layer: Some(Arc::new(layer.clone())) };
     let replica = world.replica(FIRST_NODE)?;
-    world.run_on_first_node(async move { replica.submit_extended(None, command).await.ok()?.ok() })?;
+    world.run_on_first_node(async move { replica.submit(None, command).await.ok()?.ok() })?;
     world.wait_until("every node has the hall and the event's terms", |world| {
         world.replicas().into_iter().all(|(_node, replica)| {
             let catalog = replica.catalog_cache().read();
@@ -154,12 +147,9 @@ pub(super) fn change_prices(world: &mut World) -> Option<()> {
     }
     layer.terms.prices = vec![TermsPrice::new(None, None, Some(1_200))];
     (layer.name, layer.is_automatic) = ("Standard".to_owned(), true);
-    let edit = ExtendedEdit::Terms {
-        scope: TermsScope::List(PriceListId(1)),
-        version: 0,
-        layer: Some(Arc::new(layer)),
-    };
-    organizations::submit_extended(world, seller, edit)?;
+    let edit =
+        Edit::Terms { scope: TermsScope::List(PriceListId(1)), version: 0, layer: Some(Arc::new(layer)) };
+    organizations::submit_edit(world, seller, edit)?;
     world.restart_all()?;
     world.move_venue_and_wait(number, GroupId(3))?;
     wait_for_price(world, venue, 1_000)?;
@@ -228,7 +218,7 @@ fn offer_on_day(terms: &Terms, day: u64) -> PerformanceOffer {
 
 fn submit_catalog(world: &mut World, action: Action) -> Option<catalog::Outcome> {
     let (replica, command) =
-        (world.replica(FIRST_NODE)?, catalog::Command { by: organizer_identity(), action });
+        (world.replica(FIRST_NODE)?, catalog::ActionRequest { by: organizer_identity(), action });
     world.run_on_first_node(async move { replica.submit_catalog(None, command).await.ok()?.ok() })
 }
 

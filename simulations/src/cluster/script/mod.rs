@@ -92,7 +92,6 @@ impl Script {
         "thirty-box-offices": office::chain::keep_chain_connected => [],
         "commerce": commerce::reach_every_outcome => [],
         "imports": commerce::import_orders => [],
-        "conversion": commerce::convert_purchases => [],
         "lost-exchanges": recovery::scripts::rebook_exchanges => [],
         "restore": recovery::scripts::restore_after_move => [],
         "recover-leader": recovery::scripts::recover_deposed_leader => [],

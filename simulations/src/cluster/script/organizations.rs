@@ -4,8 +4,7 @@ use marquee_ledger::{AccountId, EventId, OrganizationId};
 use marquee_node::accounts::EmailAddress;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::organizations::{
-    Capability, Command, Edit, ExtendedCommand, ExtendedEdit, Membership, OrganizationStatus, Organizations,
-    Resource, TillConsent, VenueShare, share_terms,
+    Capability, Command, Edit, Membership, OrganizationStatus, Resource, TillConsent, VenueShare, share_terms,
 };
 
 use super::steps::{FIRST_NODE, FOLLOWER, LEADER};
@@ -34,8 +33,8 @@ pub(super) fn withdraw_rights_during_partition(world: &mut World) -> Option<()> 
 
     world.partition(&[FOLLOWER], &[FIRST_NODE, LEADER]);
     submit(world, change_host(None, Edit::Status(OrganizationStatus::Suspended)))?;
-    submit_extended(world, host(), ExtendedEdit::RevokeAccess(MEMBER, None))?;
-    submit_extended(world, host(), ExtendedEdit::Takedown(EVENT, true))?;
+    submit_edit(world, host(), Edit::RevokeAccess(MEMBER, None))?;
+    submit_edit(world, host(), Edit::Takedown(EVENT, true))?;
     set_share_terms(world, share, false)?;
     world
         .require(rights(world, FOLLOWER, share)? == [true; 5], "the disconnected node misses the changes")?;
@@ -75,8 +74,8 @@ fn add_member_with_key(world: &mut World) -> Option<()> {
 }
 
 fn set_share_terms(world: &mut World, share: VenueShare, allows: bool) -> Option<()> {
-    submit_extended(world, host(), ExtendedEdit::AllowOverlap(share, allows))?;
-    submit_extended(world, GUEST, ExtendedEdit::TillConsent(share.venue, TillConsent::new(allows, allows)))
+    submit_edit(world, host(), Edit::AllowOverlap(share, allows))?;
+    submit_edit(world, GUEST, Edit::TillConsent(share.venue, TillConsent::new(allows, allows)))
 }
 
 fn change_host(by: Option<AccountId>, edit: Edit) -> Command {
@@ -90,17 +89,10 @@ fn change_host(by: Option<AccountId>, edit: Edit) -> Command {
 
 fn submit(world: &mut World, command: Command) -> Option<()> {
     let replica = world.replica(FIRST_NODE)?;
-    world.run_on_first_node(async move {
-        replica.submit::<Organizations>(None, command).await.ok()?.ok().map(drop)
-    })
+    world.run_on_first_node(async move { replica.submit(None, command).await.ok()?.ok().map(drop) })
 }
 
-pub(super) fn submit_extended(
-    world: &mut World,
-    organization: OrganizationId,
-    edit: ExtendedEdit,
-) -> Option<()> {
-    let (replica, implicit_name) = (world.replica(FIRST_NODE)?, Some("Seller".to_owned()));
-    let command = ExtendedCommand::Change { organization, implicit_name, by: None, edit: Box::new(edit) };
-    world.run_on_first_node(async move { replica.submit_extended(None, command).await.ok()?.ok().map(drop) })
+pub(super) fn submit_edit(world: &mut World, organization: OrganizationId, edit: Edit) -> Option<()> {
+    let implicit_name = Some("Seller".to_owned());
+    submit(world, Command::Change { organization, implicit_name, by: None, edit: Box::new(edit) })
 }

@@ -9,8 +9,7 @@ use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::pricing::{Question, SalesRules};
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{Command, ExtendedCommand, HallId, Order, OrderId, Outcome, PerformanceId, Refusal};
-use marquee_node::levels;
+use marquee_ledger::{Command, HallId, Order, OrderId, Outcome, PerformanceId, Refusal};
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::office::read_ledger;
 use parking_lot::Mutex;
@@ -36,19 +35,12 @@ struct Race {
     results: Arc<Mutex<Vec<Option<OrderId>>>>,
 }
 
-/// One person's count must survive an upgrade, a failover, an erasure, a venue move and a power cut.
+/// One person's count must survive a failover, an erasure, a venue move and a power cut.
 pub(super) fn race_for_ticket_limit(world: &mut World) -> Option<()> {
-    world.plan.begins_earlier = true;
     world.set_up_cluster()?;
     let show = open_limited_sale(world, None)?;
     let performance = show.performance;
     let oldest = Race::start(world, &show, 1).finish(world, 1)?[0];
-    let level = world.replica(LEADER)?.group().level();
-    world.require(level < levels::PEOPLE, "the first order precedes the upgrade")?;
-    for node in [FOLLOWER, LEADER, FIRST_NODE] {
-        world.restart(node)?;
-    }
-    world.wait_until_ready()?;
     world.wait_for_preferred_leader()?;
 
     let race = Race::start(world, &show, RACERS);
@@ -105,7 +97,7 @@ pub(super) fn resize_hold(world: &mut World) -> Option<()> {
             HoldResize::new(holds[index], Secret(secret), vec![(0, 0); size], HoldOptions::default());
         let mut client = world.new_admin_client().visitor;
         let result = world.wait_for(async move {
-            let result = client.send_extended(ExtendedCommand::ResizeHold(Box::new(resize))).await;
+            let result = client.submit(Command::ResizeHold(Box::new(resize))).await;
             client.public.stage.mark_idle(&client.name);
             result
         })?;
@@ -146,7 +138,7 @@ fn send_answer(world: &mut World, order: OrderId, answer: &str) -> Option<()> {
     let correction = AnswerCorrection::new(order, answers, String::new(), organizer_identity().account);
     let mut client = world.new_admin_client().visitor;
     world.wait_for(async move {
-        client.send_extended(ExtendedCommand::CorrectAnswers(Box::new(correction))).await?.ok()?;
+        client.submit(Command::CorrectAnswers(Box::new(correction))).await?.ok()?;
         client.public.stage.mark_idle(&client.name);
         Some(())
     })

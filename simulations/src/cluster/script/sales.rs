@@ -1,7 +1,7 @@
 //! Scripts for expired holds, venue moves and batched edits.
 
 use marquee_ledger::migration::MigrationPhase;
-use marquee_ledger::{EventId, ExtendedCommand, OrderId, OrganizationId};
+use marquee_ledger::{EventId, OrderId, OrganizationId};
 use marquee_node::directory::{Command, NodeStatus};
 use marquee_replication::GroupId;
 use marquee_services::office::read_ledger;
@@ -59,9 +59,9 @@ pub(super) fn index_sales(world: &mut World) -> Option<()> {
             (spec.performance.partition(), vec![(EventId::from_parts(START_MS, 0, 1), seller)]);
         let (replica, command) = (
             world.replica(FIRST_NODE)?,
-            ExtendedCommand::RecordSellers { venue, venue_owner: seller, events },
+            marquee_ledger::Command::RecordSellers { venue, venue_owner: seller, events },
         );
-        world.run_on_first_node(async move { replica.submit_extended(None, command).await.ok() })?;
+        world.run_on_first_node(async move { replica.submit(None, command).await.ok() })?;
     }
     let venue = world.performance(Admission::Paid)?.performance.partition();
     // A simulated node indexes waiting rows only when it starts.

@@ -57,8 +57,8 @@ pub(super) fn create_directory() -> std::io::Result<TempDir> {
 
 /// Returns the ticket limit, and the grace period in milliseconds.
 pub(super) fn values_in_effect(node: &NodeServices) -> [u64; 2] {
-    let (settings, extended) = (node.context().settings(), node.context().extended_settings());
-    [settings.cluster.selling.ticket_limit.into(), extended.repair_dead_after.as_millis() as u64]
+    let settings = node.context().settings();
+    [settings.cluster.selling.ticket_limit.into(), settings.cluster.repair.dead_after.as_millis() as u64]
 }
 
 pub(super) fn ticket_limit(limit: u64) -> SharedSettings {
@@ -75,20 +75,17 @@ impl Scenario {
     /// Puts the configuration file and the local copy into effect, before a node opens its groups.
     pub(in crate::cluster) fn load_settings(&self, groups: &GroupManager) -> anyhow::Result<()> {
         let (node, context, source) = (groups.own(), &groups.context, self.read_configuration()?);
-        let (mut settings, extended) = Settings::parse_extended(CONFIGURATION, FILE_NAME)?;
+        let mut settings = Settings::parse(CONFIGURATION, FILE_NAME)?;
         settings.storage.data_dir = self.directory.path().join(node_name(node));
         std::fs::create_dir_all(&settings.storage.data_dir)?;
         let copy = SettingsFile::new(&settings.storage.data_dir, &context.secret_files());
-        let (settings, extended) = copy.apply_to((settings, extended), Some(&source))?;
-        context.replace_settings(settings, extended);
+        let settings = copy.apply_to(settings, Some(&source))?;
+        context.replace_settings(settings);
         // The simulated gateway does not depend on the settings, so there are no providers to check.
-        let store = SettingsStore::for_node(
-            context,
-            node,
-            Some(SecretKey::default()),
-            Some(&source),
-            |_settings, _extended| Ok(()),
-        );
+        let store =
+            SettingsStore::for_node(context, node, Some(SecretKey::default()), Some(&source), |_settings| {
+                Ok(())
+            });
         context.set_settings_store(Arc::new(store));
         Ok(())
     }

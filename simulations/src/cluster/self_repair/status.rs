@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use marquee_ledger::{Command as LedgerCommand, Request};
-use marquee_node::machine::{Command, encode_command};
+use marquee_node::machine::Command;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::cluster::{DETECTION_TIME, check_group_commits};
 
@@ -91,7 +91,7 @@ impl Scenario {
         };
         let command = LedgerCommand::FinishTasks { tasks: Vec::new() };
         let (scenario, command) =
-            (Arc::clone(self), encode_command(&Command::Ledger(Request { key: None, command })));
+            (Arc::clone(self), Command::Ledger(Request { key: None, command }).encode());
         node.runtime.spawn(async move {
             if replica.propose_locally(command).await.is_ok() {
                 scenario.status.lock().stalls.remove(&group);

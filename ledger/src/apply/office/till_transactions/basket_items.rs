@@ -12,7 +12,6 @@ use crate::basket::{BasketRefusal, MAX_HOLDS, MAX_TICKETS};
 use crate::cards::{CardCredential, CardRefusal, CardStatus};
 use crate::checkout::HoldOptions;
 use crate::command::PricedSeat;
-use crate::extended::ExtendedRefusal;
 use crate::ids::PerformanceId;
 use crate::office::counter_pricing::PricedSale;
 use crate::office::till::{RequestedSeats, Sale, Tender};
@@ -74,7 +73,7 @@ impl LedgerEntry<'_> {
                                 .flat_map(|draft| &draft.printed_code)
                                 .any(|other| other.key() == code.key()))
                     {
-                        return Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::CodeTaken }.into());
+                        return Err(Refusal::Card { index: 0, reason: CardRefusal::CodeTaken }.into());
                     }
                     let priced = self.price_cards(*product, *amount, 1)?;
                     let draft = self.next_draft(at, &drafts, *product, priced)?;

@@ -5,11 +5,10 @@ use crate::apply::customers::CustomerEntry;
 use crate::apply::holds::lifecycle::ValidatedHold;
 use crate::apply::office::service_desk::pickup_deadline;
 use crate::apply::office::{RESERVATION_HOLDER, invalid_refusal};
-use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{HoldRequest, Selection};
 use crate::contact_records::CustomerRecord;
 use crate::customers::identity::CustomerRows;
-use crate::extended::ExtendedOutcome;
 use crate::office::OfficeOutcome;
 use crate::office::payments::PaymentTotals;
 use crate::office::phone_orders::{PaymentLink, link_deadline};
@@ -24,7 +23,7 @@ impl LedgerEntry<'_> {
         sale: &BasketSale,
         minutes: u32,
         until_ms_before: u64,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         let request = at.request;
         let now_ms = self.at.now_ms;
         if request.is_quote {
@@ -97,7 +96,7 @@ impl LedgerEntry<'_> {
             holds: holds.iter().map(|(id, _hold)| *id).collect(),
         };
         self.save_payment_link(holds, &link, request.secret)?;
-        Ok(Ok(ExtendedOutcome::Base(OfficeOutcome::Reserved(first).into())))
+        Ok(OfficeOutcome::Reserved(first).into())
     }
 }
 

@@ -6,8 +6,8 @@ use crate::apply::after_sales::history::Cause;
 use crate::apply::after_sales::refunds::resolve_ticket_indices;
 use crate::apply::office::tills::check_currency;
 use crate::apply::office::{check_same_venue, not_found_refusal};
-use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
-use crate::extended::ExtendedOutcome;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::command::Outcome;
 use crate::ids::CardId;
 use crate::office::member::ClerkPermission;
 use crate::office::payments::SPLIT_METHOD;
@@ -28,7 +28,7 @@ impl LedgerEntry<'_> {
         receipt: u64,
         reason: &str,
         frees_used_seats: bool,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         let till = at.request.till;
         let basket: Option<ReceiptExtension> = self.tables.offices.one(till.0, receipt.into())?;
         let mut tickets = Vec::new();
@@ -41,13 +41,13 @@ impl LedgerEntry<'_> {
         }
         let (returns, amounts) = self.check_returns(&at, tickets, None, frees_used_seats)?;
         if at.request.is_quote {
-            return Ok(Ok(ExtendedOutcome::TillQuote(Box::new(amounts))));
+            return Ok(Outcome::TillQuote(Box::new(amounts)));
         }
         // All checks passed; no rejection past this point.
         self.apply_returns(at, returns, reason)
     }
 
-    pub(super) fn return_for_credit(&mut self, at: OpenTill<'_>, back: &Return) -> ExtendedCommandResult {
+    pub(super) fn return_for_credit(&mut self, at: OpenTill<'_>, back: &Return) -> CommandResult {
         let request = at.request;
         check_same_venue(request.till.office(), back.order.partition(), Refusal::UnknownOrder)?;
         request.permissions.require(ClerkPermission::Refund)?;
@@ -61,7 +61,7 @@ impl LedgerEntry<'_> {
         let (returns, amounts) =
             self.check_returns(&at, vec![(tickets, order)], Some(NEW_CREDIT), back.frees_used_seats)?;
         if request.is_quote {
-            return Ok(Ok(ExtendedOutcome::TillQuote(Box::new(amounts))));
+            return Ok(Outcome::TillQuote(Box::new(amounts)));
         }
         // All checks passed; no rejection past this point.
         self.with_credit(back.order.partition(), request.secret, |entry| {
@@ -127,7 +127,7 @@ impl LedgerEntry<'_> {
         mut at: OpenTill<'_>,
         returns: Vec<CheckedReturn>,
         reason: &str,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         let id = at.request.till;
         let mut parts = Vec::with_capacity(returns.len());
         let mut card_due = 0;

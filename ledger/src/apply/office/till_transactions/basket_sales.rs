@@ -5,14 +5,14 @@ use super::basket_items::OrderDraft;
 use super::baskets::{OpenTill, ReceiptPart};
 use crate::apply::customers::CustomerEntry;
 use crate::apply::packages::CheckedPackage;
-use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::basket::{FeePart, share_order_fee};
 use crate::cards::{CardRefusal, CardSplit, SaleItem, SplitRules};
 use crate::change::OrderNotice;
+use crate::command::Outcome;
 use crate::contact::InvalidContact;
 use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{CardId, OrderId};
 use crate::levels;
 use crate::office::OfficeRefusal;
@@ -24,13 +24,10 @@ use crate::office::till_basket::{BasketAmounts, BasketSale};
 use crate::order::{Buyer, Order, PaymentStatus};
 use crate::pricing::SaleKind;
 use crate::purchase::TillPayment;
+use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
-    pub(super) fn sell_till_basket(
-        &mut self,
-        mut at: OpenTill<'_>,
-        sale: &BasketSale,
-    ) -> ExtendedCommandResult {
+    pub(super) fn sell_till_basket(&mut self, mut at: OpenTill<'_>, sale: &BasketSale) -> CommandResult {
         let request = at.request;
         let kind = request.tender.sale_kind(None)?;
         let (mut drafts, sets) = self.check_till_items(&at, &sale.items, kind)?;
@@ -55,7 +52,7 @@ impl LedgerEntry<'_> {
             Tender::Cash { given } | Tender::Split { given, .. } => given,
             Tender::Card => None,
             Tender::Free { .. } | Tender::Invoice { .. } if has_cards => {
-                return Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::NotApplicable }.into());
+                return Err(Refusal::Card { index: 0, reason: CardRefusal::NotApplicable }.into());
             }
             Tender::Free { .. } => request.permissions.require(ClerkPermission::Comp).map(|()| None)?,
             Tender::Invoice { .. } => None,
@@ -68,13 +65,13 @@ impl LedgerEntry<'_> {
             return Err(OfficeRefusal::CardsOpen.into());
         }
         if request.is_quote {
-            return Ok(Ok(ExtendedOutcome::TillQuote(Box::new(BasketAmounts {
+            return Ok(Outcome::TillQuote(Box::new(BasketAmounts {
                 amount: split.rest,
                 payments: totals.to_payments(),
                 cards: split.parts.iter().map(|part| part.amount).sum(),
                 prices: drafts.iter().flat_map(|draft| &draft.places).map(|place| place.price).collect(),
                 lines: drafts.into_iter().flat_map(|draft| draft.pricing.lines).collect(),
-            }))));
+            })));
         }
 
         // All checks passed; no rejection past this point.

@@ -1,8 +1,7 @@
 //! The steps that all of a till's [basket trades](crate::office::till_basket) share: checks, the quote and receipts.
 
 use super::check_cash;
-use crate::apply::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
-use crate::extended::ExtendedOutcome;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::history::Actor;
 use crate::ids::CardId;
 use crate::office::payments::PaymentTotals;
@@ -54,7 +53,7 @@ impl OpenTill<'_> {
 }
 
 impl LedgerEntry<'_> {
-    pub(in crate::apply) fn trade_at_till(&mut self, request: &TillBasket) -> ExtendedCommandResult {
+    pub(in crate::apply) fn trade_at_till(&mut self, request: &TillBasket) -> CommandResult {
         let id = request.till;
         if !id.office().is_venue_office() {
             return Err(OfficeRefusal::OtherOffice.into());
@@ -82,7 +81,7 @@ impl LedgerEntry<'_> {
         mut at: OpenTill<'_>,
         parts: Vec<ReceiptPart>,
         reason: Option<&str>,
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         let first_receipt = at.receipt(0);
         let last_receipt = at.receipt(parts.len() - 1);
         for ReceiptPart { lines, tender, cards, issued } in parts {
@@ -95,13 +94,13 @@ impl LedgerEntry<'_> {
             let event = ReceiptEvent::Traded { sold, returned, reason, tender };
             let extension =
                 ReceiptExtension { first_receipt, last_receipt, cards, issued, confirmed_at_ms: None };
-            self.issue_extended_receipt(&mut at, amount, event, &extension)?;
+            self.issue_basket_receipt(&mut at, amount, event, &extension)?;
         }
-        Ok(Ok(ExtendedOutcome::Base(OfficeOutcome::Receipt(last_receipt).into())))
+        Ok(OfficeOutcome::Receipt(last_receipt).into())
     }
 
     /// Issues the till's next receipt. Only the last one of a trade is printed.
-    pub(super) fn issue_extended_receipt(
+    pub(super) fn issue_basket_receipt(
         &mut self,
         at: &mut OpenTill<'_>,
         amount: i64,

@@ -3,12 +3,13 @@
 use super::baskets::OpenTill;
 use super::validate_tender;
 use crate::apply::office::tills::Clerk;
-use crate::apply::{ExtendedCommandResult, LedgerEntry};
+use crate::apply::{CommandResult, LedgerEntry};
 use crate::cards::{CardCredential, CardRefusal, SaleItem, SplitRules};
-use crate::extended::{ExtendedOutcome, ExtendedRefusal};
+use crate::command::Outcome;
 use crate::levels;
 use crate::office::till::{Return, Sale, TillTransaction};
 use crate::office::till_basket::{BasketAmounts, ReceiptExtension};
+use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
     pub(super) fn exchange_with_cards(
@@ -17,7 +18,7 @@ impl LedgerEntry<'_> {
         sale: &Sale,
         back: &Return,
         entered: &[CardCredential],
-    ) -> ExtendedCommandResult {
+    ) -> CommandResult {
         let request = at.request;
         let clerk = Clerk { actor: at.clerk(0), permissions: request.permissions };
         let trade = TillTransaction {
@@ -41,19 +42,19 @@ impl LedgerEntry<'_> {
         let rules = SplitRules { currency: selling.currency, minimum_charge: 0, is_online: false };
         selling.cards = self.card_rows().split(entered, &mut [item], rules)??;
         if selling.cards.parts.is_empty() {
-            return Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::NotApplicable }.into());
+            return Err(Refusal::Card { index: 0, reason: CardRefusal::NotApplicable }.into());
         }
         selling.payments = trade.tender.sale_payments(selling.cards.rest, at.session.cash_increment)?;
         if request.is_quote {
             let (amount, _by_terminal) =
                 validate_tender(&at.till, &at.session, &trade, Some(&*selling), Some(&checked.returning))?;
-            return Ok(Ok(ExtendedOutcome::TillQuote(Box::new(BasketAmounts {
+            return Ok(Outcome::TillQuote(Box::new(BasketAmounts {
                 amount,
                 payments: trade.tender.totals(amount, &selling.payments).to_payments(),
                 cards: selling.cards.paid_for(0),
                 prices: selling.priced.places.iter().map(|place| place.price).collect(),
                 lines: selling.priced.lines().to_vec(),
-            }))));
+            })));
         }
         let number = at.receipt(0);
         let cards = selling.cards.parts.iter().map(|part| (part.card, part.amount)).collect();
@@ -66,6 +67,6 @@ impl LedgerEntry<'_> {
         };
         let (amount, event) =
             self.settle_till_exchange(request.till, &mut at.till, &at.session, &trade, &clerk, checked)?;
-        Ok(Ok(ExtendedOutcome::Base(self.issue_extended_receipt(&mut at, amount, event, &extension)?)))
+        Ok(self.issue_basket_receipt(&mut at, amount, event, &extension)?)
     }
 }

@@ -1,7 +1,7 @@
 //! Corrections and payouts by staff, some of which the ledger must refuse.
 
 use marquee_ledger::cards::{BalanceCorrection, CardAction, CardCommand, CardPayout};
-use marquee_ledger::{AccountId, ExtendedCommand, levels};
+use marquee_ledger::{AccountId, Command, levels};
 
 use super::model::{Model, VISIT_VALUE};
 use crate::fixture::VENUE;
@@ -59,7 +59,7 @@ impl Model {
     fn adjust(&mut self, card: usize, action: CardAction, is_allowed: bool) -> Option<()> {
         let before = self.state(card).card;
         let command = CardCommand::new(VENUE, SELLER, action, AccountId(5));
-        let result = self.shop().apply_extended(&ExtendedCommand::Card(Box::new(command.clone())));
+        let result = self.shop().submit(&Command::Card(Box::new(command.clone())));
         assert_eq!(result.is_ok(), is_allowed, "{command:?} on {before:?}: {result:?}");
         assert_eq!(self.state(card).card != before, is_allowed, "{command:?} on {before:?}");
         self.cards[card].is_adjusted |= is_allowed;

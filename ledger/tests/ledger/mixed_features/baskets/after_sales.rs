@@ -6,7 +6,7 @@ use marquee_ledger::ids::CardId;
 use marquee_ledger::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed};
 use marquee_ledger::order::RefundId;
 use marquee_ledger::sandbox::SandboxSales;
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedOutcome};
+use marquee_ledger::{AccountId, Command, Outcome};
 
 use super::model::{Basket, CARD_PRICE, Channel, Line, Model, SEATS};
 use crate::baskets::{PRICES, seat_request, terms};
@@ -71,9 +71,7 @@ impl Model {
             self.cards[card].is_canceled = true;
         } else if self.rng.u8(..3) == 0 {
             let source = Box::new(CreditSource::Cancellation(by_seller));
-            self.shop()
-                .apply_extended(&ExtendedCommand::RefundToCredit { source, secret: Secret(2) })
-                .unwrap();
+            self.shop().submit(&Command::RefundToCredit { source, secret: Secret(2) }).unwrap();
             let credit = Some(self.baskets[index].refund_line(position)).filter(|credit| *credit > 0)?;
             let order = self.shop().order(line.order);
             let newest =
@@ -179,7 +177,7 @@ impl Model {
         let steps =
             self.ledger().read(|reader| reader.plan_sandbox_removal(&mut SandboxSales::default())).unwrap();
         for step in steps {
-            self.shop().0.apply_extended(None, &ExtendedCommand::RemoveSandboxSales(step)).unwrap();
+            self.shop().0.submit(None, &Command::RemoveSandboxSales(step)).unwrap();
         }
         self.ledger().audit();
         assert!(self.ledger().read(|reader| reader.cards(VENUE, None, 1)).unwrap().is_empty());
@@ -200,8 +198,8 @@ impl Model {
 
     fn change_card(&mut self, action: CardAction) -> CardId {
         let command = CardCommand::new(VENUE, SELLER, action, AccountId(5));
-        let result = self.shop().apply_extended(&ExtendedCommand::Card(Box::new(command)));
-        let Ok(ExtendedOutcome::Card(state)) = result else { panic!("{result:?}") };
+        let result = self.shop().submit(&Command::Card(Box::new(command)));
+        let Ok(Outcome::Card(state)) = result else { panic!("{result:?}") };
         state.card.id
     }
 }

@@ -8,7 +8,7 @@ use marquee_ledger::ids::CardId;
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade};
 use marquee_ledger::packages::PackageRefusal;
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Outcome, Refusal, levels};
+use marquee_ledger::{Command, HoldId, Outcome, Refusal, levels};
 
 use super::model::{Basket, CARD_PRICE, Channel, GIFT_CARD, Line, Model, PASS, SEATS, VISIT_VALUE};
 use crate::baskets::{MINUTE_MS, PRICES, basket, by_transfer, performance, seat_request};
@@ -40,8 +40,8 @@ impl Model {
         let lines = self.baskets[index].lines.clone();
         let mut request = basket(&lines.iter().map(|line| line.hold).collect::<Vec<_>>());
         if let Some(lost) = lines.iter().find(|line| !line.is_live) {
-            let refusal = BasketRefusal::Hold { hold: lost.hold, refusal: Refusal::UnknownHold };
-            assert_eq!(self.shop().place(request), Err(ExtendedRefusal::Basket(refusal)));
+            let refusal = BasketRefusal::Hold { hold: lost.hold, refusal: Box::new(Refusal::UnknownHold) };
+            assert_eq!(self.shop().place(request), Err(Refusal::Basket(refusal)));
             self.baskets[index].lines.retain(|line| line.is_live);
             return self.reach("LineLost", true);
         }
@@ -168,20 +168,18 @@ impl Model {
         items
     }
 
-    fn hold(&mut self, line: &Line) -> Result<Vec<HoldId>, ExtendedRefusal> {
+    fn hold(&mut self, line: &Line) -> Result<Vec<HoldId>, Refusal> {
         if line.is_in_series {
             return self.shop().hold_set(SERIES, packages::request(&[line.performance], &[line.seat]));
         }
         if !line.is_card() {
-            return Ok(vec![
-                self.shop().hold(seat_request(line.performance, line.seat)).map_err(ExtendedRefusal::Base)?,
-            ]);
+            return Ok(vec![self.shop().hold(seat_request(line.performance, line.seat))?]);
         }
         let mut request =
             CardHoldRequest::new(performance(line.performance), Holder::Guest(1), secret_for("ann"));
         request.amount = Some(CARD_PRICE);
-        let outcome = self.shop().apply_extended(&ExtendedCommand::HoldCards(Box::new(request)))?;
-        let ExtendedOutcome::Base(Outcome::Held(held)) = outcome else { panic!("{outcome:?}") };
+        let outcome = self.shop().submit(&Command::HoldCards(Box::new(request)))?;
+        let Outcome::Held(held) = outcome else { panic!("{outcome:?}") };
         Ok(vec![held.hold])
     }
 
@@ -264,8 +262,8 @@ impl Model {
         self.reach("SeriesByGiftCard", !parts.is_empty() && lines.iter().any(|line| line.is_in_series));
     }
 
-    fn expect_refused_card(&mut self, refusal: &ExtendedRefusal) -> Option<()> {
-        assert!(matches!(refusal, ExtendedRefusal::Card { .. }), "{refusal:?}");
+    fn expect_refused_card(&mut self, refusal: &Refusal) -> Option<()> {
+        assert!(matches!(refusal, Refusal::Card { .. }), "{refusal:?}");
         self.reach("CardRefused", true)
     }
 }

@@ -6,7 +6,7 @@ use marquee_ledger::card_products::{CardProduct, CardProductKind};
 use marquee_ledger::cards::CardState;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::order::GatewayRefundState;
-use marquee_ledger::{EventId, ExtendedCommand, HoldId, Level, OrderId};
+use marquee_ledger::{Command, EventId, HoldId, Level, OrderId};
 
 use crate::baskets::{Shop, performance, terms};
 use crate::fixture::{TestLedger, VENUE};
@@ -172,11 +172,9 @@ impl Model {
         };
         for (performance, kind) in [(performance(GIFT_CARD), gift_card), (performance(PASS), pass)] {
             let product = Box::new(CardProduct::new("Card".to_owned(), terms(0).currency, kind));
-            till.0.apply_extended(&ExtendedCommand::OfferCards { performance, product }).unwrap();
+            till.0.submit(&Command::OfferCards { performance, product }).unwrap();
             let events = vec![(EventId::for_card_product(performance), SELLER)];
-            till.0
-                .apply_extended(&ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: SELLER, events })
-                .unwrap();
+            till.0.submit(&Command::RecordSellers { venue: VENUE, venue_owner: SELLER, events }).unwrap();
         }
         let rng = fastrand::Rng::with_seed(seed);
         Self {

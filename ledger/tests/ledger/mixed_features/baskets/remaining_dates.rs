@@ -3,7 +3,7 @@
 use marquee_ledger::cards::CreditSource;
 use marquee_ledger::command::Secret;
 use marquee_ledger::ids::CardId;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, OrderId, Refusal, levels};
+use marquee_ledger::{Command, OrderId, Refusal, levels};
 
 use super::model::Model;
 use crate::packages::remaining_dates::remaining;
@@ -23,13 +23,13 @@ impl Model {
         let is_credit = self.rng.bool();
         let command = if is_credit {
             let source = Box::new(CreditSource::Refund(remaining(order)));
-            ExtendedCommand::RefundToCredit { source, secret: Secret(2) }
+            Command::RefundToCredit { source, secret: Secret(2) }
         } else {
-            ExtendedCommand::Refund(Box::new(remaining(order)))
+            Command::Refund(Box::new(remaining(order)))
         };
-        let result = self.shop().apply_extended(&command);
+        let result = self.shop().submit(&command);
         if tickets.is_empty() {
-            assert_eq!(result, Err(ExtendedRefusal::Base(Refusal::NotBooked)));
+            assert_eq!(result, Err(Refusal::NotBooked));
             return None;
         }
         result.unwrap();

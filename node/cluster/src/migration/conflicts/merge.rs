@@ -9,7 +9,7 @@ use marquee_ledger::migration::{
     ConflictCause, ConflictOutcome, ConflictVerdict, MergeStep, MigrationAction, SEAT_CLAIMS_MAX, SeatClaim,
 };
 use marquee_ledger::order::{Order, OrderStatus};
-use marquee_ledger::{ExtendedCommand, OrderId, levels};
+use marquee_ledger::{Command, OrderId};
 use marquee_state::partition::Partition;
 
 use super::{ConflictResolver, ConflictingOrder, are_orders_equivalent};
@@ -24,19 +24,14 @@ const CHANGED_OBJECTION: &str = "the new owner's version differs in more than a 
 enum StepResult {
     Applied,
     Rejected,
-    /// The owner's feature level is too low.
-    Unsupported,
 }
 
 impl ConflictResolver<'_> {
     /// Books the returns at the owner, and gives the new orders a `Keep` verdict.
     pub(super) async fn merge(&self) -> Result<(), MoveError> {
-        let mut with_new_seats = BTreeSet::new();
-        if self.can_merge() {
-            with_new_seats = self.claim_seats().await?;
-            // The returns come before the sales, because a returned seat may have been sold again.
-            self.merge_changed_orders().await?;
-        }
+        let with_new_seats = self.claim_seats().await?;
+        // The returns come before the sales, because a returned seat may have been sold again.
+        self.merge_changed_orders().await?;
         for ConflictingOrder { conflict, order, .. } in self.open_conflicts()? {
             let is_due = conflict.origin == ConflictCause::Late
                 && conflict.verdict.is_none()
@@ -49,18 +44,12 @@ impl ConflictResolver<'_> {
         Ok(())
     }
 
-    /// Sends an order's scans, and closes its conflict. Returns `false` if the scans must wait for the owner's upgrade.
-    pub(super) async fn close(&self, order: &Order, end: ConflictOutcome) -> Result<bool, MoveError> {
-        if self.can_merge() && !self.send_remaining_records(order).await? {
-            return Ok(false);
-        }
+    /// Sends an order's scans, and closes its conflict.
+    pub(super) async fn close(&self, order: &Order, end: ConflictOutcome) -> Result<(), MoveError> {
+        self.send_remaining_records(order).await?;
         self.apply_local_step(MigrationAction::Close { order: order.id, end }).await?;
         tracing::info!(order = %order.id, ?end, "order conflict resolved");
-        Ok(true)
-    }
-
-    fn can_merge(&self) -> bool {
-        self.replica.group().level() >= levels::TAKEOVER_MERGE
+        Ok(())
     }
 
     /// Takes the seats of new and rejected orders off sale at the owner. Returns the orders that gained a seat.
@@ -77,10 +66,7 @@ impl ConflictResolver<'_> {
         for claims in claims.chunks(SEAT_CLAIMS_MAX) {
             let query = UnclaimedSeatsQuery { venue: self.venue, claims: claims.to_vec() };
             let owner = Partition::Venue(self.venue);
-            let due = match self.replica.context().query_extended(self.replica.id(), owner, query).await {
-                Err(Failure::TooNew { .. }) => break,
-                result => result?,
-            };
+            let due = self.replica.context().query_owner(self.replica.id(), owner, query).await?;
             if !due.is_empty()
                 && self.send_step(MergeStep::ClaimSeats(due.clone())).await? == StepResult::Applied
             {
@@ -120,32 +106,27 @@ impl ConflictResolver<'_> {
         }
         let (record, rows) = self.read_records(order.id, &orders)?;
         match self.send_step(MergeStep::Returns { orders, record, rows }).await? {
-            StepResult::Applied => return self.close(order, ConflictOutcome::Same).await.map(drop),
+            StepResult::Applied => return self.close(order, ConflictOutcome::Same).await,
             StepResult::Rejected => {
                 // The owner's tickets stay valid meanwhile, and must not admit twice.
                 self.send_remaining_records(order).await?;
                 let why = CHANGED_OBJECTION.to_owned();
                 self.apply_local_step(MigrationAction::Withdraw { order: order.id, why }).await?;
             }
-            StepResult::Unsupported => {}
         }
         Ok(())
     }
 
-    /// Returns `false` if there are scans that the owner cannot store yet. An owner without the performance needs none.
-    async fn send_remaining_records(&self, order: &Order) -> Result<bool, MoveError> {
+    /// An owner without the performance rejects the records, and needs none.
+    async fn send_remaining_records(&self, order: &Order) -> Result<(), Failure> {
         let records = Box::new(self.replica.snapshot()?.ledger()?.remaining_records(order)?);
-        let has_scans = records.has_scans();
-        Ok(self.send_step(MergeStep::Finish(records)).await? != StepResult::Unsupported || !has_scans)
+        self.send_step(MergeStep::Finish(records)).await.map(drop)
     }
 
     async fn send_step(&self, step: MergeStep) -> Result<StepResult, Failure> {
         let venue = self.venue;
-        let command = ExtendedCommand::Merge { venue, step: Box::new(step) };
-        let answer = match self.replica.submit_extended(None, command).await {
-            Err(Failure::TooNew { .. }) => return Ok(StepResult::Unsupported),
-            result => result?,
-        };
+        let command = Command::Merge { venue, step: Box::new(step) };
+        let answer = self.replica.submit(None, command).await?;
         let Err(refusal) = answer.result else { return Ok(StepResult::Applied) };
         tracing::warn!(venue, %refusal, "the venue's new owner rejected a change; see `marquee cluster conflicts`");
         Ok(StepResult::Rejected)

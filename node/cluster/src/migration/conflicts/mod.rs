@@ -27,11 +27,11 @@ use marquee_ledger::plural::counted;
 use marquee_ledger::read::Reader;
 use marquee_ledger::rules::PaymentState;
 use marquee_ledger::unmerged::RecordDifference;
-use marquee_ledger::{ExtendedCommand, OrderId, PerformanceId, Request, RequestKey};
+use marquee_ledger::{OrderId, PerformanceId, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::catalog::migration::{ChangedRecord, RecordId, RecordKind};
 use marquee_state::directory::{Command, ForcedTakeover, NodeStatus, Placement};
-use marquee_state::machine::{Answer, encode_command};
+use marquee_state::machine::Answer;
 use marquee_state::partition::Partition;
 
 use super::{MoveCoordinator, MoveError};
@@ -103,8 +103,8 @@ pub(super) async fn end_remaining_claims(
     let has_claims =
         is_closed && state.is_selling() && replica.snapshot()?.ledger()?.has_seat_claims(venue)?;
     if has_claims {
-        let command = ExtendedCommand::Merge { venue, step: Box::new(MergeStep::EndClaims) };
-        replica.submit_extended(None, command).await?;
+        let command = marquee_ledger::Command::Merge { venue, step: Box::new(MergeStep::EndClaims) };
+        replica.submit(None, command).await?;
     }
     Ok(())
 }
@@ -194,8 +194,7 @@ impl ConflictResolver<'_> {
         if !differing_records(self.replica, self.replica.id(), self.venue).await?.is_empty() {
             return Ok(true);
         }
-        let changed =
-            changes_to_review(self.replica, &self.replica.snapshot()?, self.venue, base.link.now_ms)?;
+        let changed = changes_to_review(&self.replica.snapshot()?, self.venue, base.link.now_ms)?;
         if changed.is_empty() {
             return Ok(false);
         }
@@ -251,7 +250,7 @@ impl ConflictResolver<'_> {
                     return Ok(false);
                 }
             }
-            ConflictOutcome::Kept if self.is_sent_whole(order) => {
+            ConflictOutcome::Kept if order.has_other_orders() => {
                 if !self.keep_purchase(order.id).await? {
                     return Ok(false);
                 }
@@ -265,7 +264,8 @@ impl ConflictResolver<'_> {
                 }
             }
         }
-        self.close(order, end).await
+        self.close(order, end).await?;
+        Ok(true)
     }
 
     /// Asks the group that now owns the venue to import an order into its ledger.
@@ -288,7 +288,7 @@ impl ConflictResolver<'_> {
         let command = marquee_state::machine::Command::Ledger(Request { key, command });
         let context = self.replica.context();
         let owner = context.owning_group(Partition::Venue(self.venue), self.replica.id());
-        let answer = context.send_command(owner, encode_command(&command), true).await?;
+        let answer = context.send_command(owner, command.encode(), true).await?;
         if answer.is_transient() {
             return Err(Failure::Moved { group: owner }.into());
         }
@@ -317,32 +317,6 @@ fn order_with_layout(ledger: &Reader<'_>, id: OrderId) -> Result<(Order, u32), F
     Ok((order, performance.terms.layout_version))
 }
 
-/// Returns a venue's changes after `after_ms`: edits to halls and performances, kills, capacities, and box office
-/// activity.
-///
-/// # Errors
-/// If reading the state fails.
-pub(crate) fn changed_since(
-    snapshot: &Snapshot,
-    venue: u32,
-    after_ms: u64,
-) -> Result<Vec<ChangedRecord>, Failure> {
-    list_changes(snapshot, venue, after_ms, false)
-}
-
-/// Like [`changed_since`], without the scans that are merged.
-pub(crate) fn changes_to_review(
-    replica: &Replica,
-    snapshot: &Snapshot,
-    venue: u32,
-    after_ms: u64,
-) -> Result<Vec<ChangedRecord>, Failure> {
-    if replica.group().level() < marquee_ledger::levels::TAKEOVER_MERGE {
-        return changed_since(snapshot, venue, after_ms);
-    }
-    list_changes(snapshot, venue, after_ms, true)
-}
-
 /// Returns whether each scan after `after_ms` belongs to a conflict, and is therefore merged.
 fn are_scans_merged(snapshot: &Snapshot, performance: PerformanceId, after_ms: u64) -> Result<bool, Failure> {
     let ledger = snapshot.ledger()?;
@@ -354,11 +328,12 @@ fn are_scans_merged(snapshot: &Snapshot, performance: PerformanceId, after_ms: u
     Ok(true)
 }
 
-fn list_changes(
+/// Returns a venue's changes after `after_ms`: edits to halls and performances, kills, capacities, and box office
+/// activity other than the scans that are merged.
+pub(crate) fn changes_to_review(
     snapshot: &Snapshot,
     venue: u32,
     after_ms: u64,
-    merges_scans: bool,
 ) -> Result<Vec<ChangedRecord>, Failure> {
     let mut changed = snapshot.catalog().changed_since(venue, after_ms)?;
     for (performance, killed) in snapshot.ledger()?.killed_since(venue, after_ms)? {
@@ -391,9 +366,7 @@ fn list_changes(
                 own.filter(|_own| till.partition() == venue).map(|own| own.0),
                 format!("({} of till {})", counted(count, "receipt", "receipts"), till.number()),
             ),
-            Activity::Scans(performance)
-                if merges_scans && are_scans_merged(snapshot, performance, after_ms)? =>
-            {
+            Activity::Scans(performance) if are_scans_merged(snapshot, performance, after_ms)? => {
                 continue;
             }
             Activity::Scans(performance) => {
@@ -420,14 +393,11 @@ pub async fn differing_records(
     venue: u32,
 ) -> Result<Vec<RecordDifference>, Failure> {
     let context = replica.context();
-    let records = match context.query_extended(from, Partition::Here, UnmergedRecordsQuery(venue)).await {
-        Err(Failure::TooNew { .. }) => Vec::new(),
-        result => result?,
-    };
+    let records = context.query_owner(from, Partition::Here, UnmergedRecordsQuery(venue)).await?;
     if records.is_empty() {
         return Ok(Vec::new());
     }
-    context.query_extended(from, Partition::Venue(venue), RecordDifferencesQuery { venue, records }).await
+    context.query_owner(from, Partition::Venue(venue), RecordDifferencesQuery { venue, records }).await
 }
 
 /// Filters `changed` to the entities that are missing or different at the new owner.

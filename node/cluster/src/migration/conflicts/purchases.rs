@@ -5,24 +5,17 @@
 //! order, refunding an exchange leaves the earlier tickets valid there, and the purchase must not be sent.
 
 use marquee_ledger::commerce::Purchase;
-use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::migration::{
     Conflict, ConflictCause, ConflictVerdict, MergeStep, MigrationAction, OrderImport,
 };
-use marquee_ledger::order::Order;
 use marquee_ledger::order_rows::OrderRows;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, OrderId, RequestKey};
-use marquee_state::levels;
+use marquee_ledger::{Command, OrderId, Refusal, RequestKey};
 
 use super::{ConflictResolver, ConflictingOrder, IDEMPOTENCY_KEY_SALT, order_with_layout};
 use crate::migration::MoveError;
 use crate::replica::Failure;
 
 impl ConflictResolver<'_> {
-    pub(super) fn is_sent_whole(&self, order: &Order) -> bool {
-        order.has_other_orders() && self.replica.group().level() >= levels::CLUSTER_CONTROL
-    }
-
     /// Returns whether the new owner has imported the purchase of a kept order.
     pub(super) async fn keep_purchase(&self, id: OrderId) -> Result<bool, MoveError> {
         let (imports, conflicts) = self.read_purchase(id)?;
@@ -59,7 +52,7 @@ impl ConflictResolver<'_> {
             .iter()
             .any(|other| matches!(other.verdict, Some(ConflictVerdict::Refund | ConflictVerdict::Leave)));
         let is_whole =
-            self.is_sent_whole(order) && (is_new(&imports, &conflicts) || (has_debt && !is_overruled));
+            order.has_other_orders() && (is_new(&imports, &conflicts) || (has_debt && !is_overruled));
         if is_whole && unfinished(&imports, &conflicts).next().is_some() {
             return Ok(false);
         }
@@ -74,10 +67,8 @@ impl ConflictResolver<'_> {
             return Ok(true);
         }
         tracing::warn!(order = %order.id, %refusal, "the venue's new owner rejected an order with a debt; its conflict stays open");
-        if self.replica.group().level() >= marquee_ledger::levels::SHARED_RECOVERY {
-            let why = format!("the venue's owner cannot list the debt ({refusal}); repay the buyer yourself");
-            self.apply_local_step(MigrationAction::Withdraw { order: order.id, why }).await?;
-        }
+        let why = format!("the venue's owner cannot list the debt ({refusal}); repay the buyer yourself");
+        self.apply_local_step(MigrationAction::Withdraw { order: order.id, why }).await?;
         Ok(false)
     }
 
@@ -105,17 +96,15 @@ impl ConflictResolver<'_> {
         if let Some(result) = self.send_with_record(id, Some(key), &orders).await? {
             return Ok(result);
         }
-        let command =
-            ExtendedCommand::AdoptPurchase { venue: self.venue, orders, record: None, rows: Vec::new() };
-        match self.replica.submit_extended(Some(key), command).await {
+        let command = Command::AdoptPurchase { venue: self.venue, orders, record: None, rows: Vec::new() };
+        match self.replica.submit(Some(key), command).await {
             Ok(answer) => Ok(answer.result.map(drop).map_err(|refusal| refusal.to_string())),
-            Err(Failure::TooNew { .. }) => Ok(Err(ExchangeRefusal::NotImportable.to_string())),
             Err(failure) => Err(failure.into()),
         }
     }
 
     /// Has the new owner import the purchase of the order `id` with its lines, payments and rows. Returns `None` if this ledger
-    /// does not store them or the owner is below feature level 15. The owner must then derive them from the orders.
+    /// does not store them. The owner must then derive them from the orders.
     pub(super) async fn send_with_record(
         &self,
         id: OrderId,
@@ -126,11 +115,9 @@ impl ConflictResolver<'_> {
         if record.is_none() && rows.iter().all(|rows| *rows == OrderRows::default()) {
             return Ok(None);
         }
-        let command =
-            ExtendedCommand::AdoptPurchase { venue: self.venue, orders: orders.to_vec(), record, rows };
-        match self.replica.submit_extended(key, command).await {
+        let command = Command::AdoptPurchase { venue: self.venue, orders: orders.to_vec(), record, rows };
+        match self.replica.submit(key, command).await {
             Ok(answer) => Ok(Some(answer.result.map(drop).map_err(|refusal| refusal.to_string()))),
-            Err(Failure::TooNew { .. }) => Ok(None),
             Err(failure) => Err(failure),
         }
     }
@@ -166,19 +153,11 @@ impl ConflictResolver<'_> {
         Ok(())
     }
 
-    /// An owner below [`SHARED_RECOVERY`](marquee_ledger::levels::SHARED_RECOVERY) names none.
     async fn clashing_orders(&self, id: OrderId, orders: Vec<OrderImport>) -> Result<Vec<OrderId>, Failure> {
         let (_record, rows) = self.read_records(id, &orders)?;
         let step = Box::new(MergeStep::CheckOrders { orders, rows });
-        let answer = match self
-            .replica
-            .submit_extended(None, ExtendedCommand::Merge { venue: self.venue, step })
-            .await
-        {
-            Err(Failure::TooNew { .. }) => return Ok(Vec::new()),
-            result => result?,
-        };
-        Ok(if let Err(ExtendedRefusal::OrdersClash(orders)) = answer.result { orders } else { Vec::new() })
+        let answer = self.replica.submit(None, Command::Merge { venue: self.venue, step }).await?;
+        Ok(if let Err(Refusal::OrdersClash(orders)) = answer.result { orders } else { Vec::new() })
     }
 
     /// Returns the orders of an order's purchase, oldest first, and their conflicts.

@@ -2,7 +2,7 @@
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::{EventId, HallId, VenueId};
-use marquee_services::catalog::{CatalogWriter, WriteError, downgrade_seat_map};
+use marquee_services::catalog::{CatalogWriter, WriteError};
 use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
 
@@ -138,7 +138,5 @@ impl Plan<'_> {
 fn has_same_seat_map(replica: &Replica, id: HallId, map: &SeatMap) -> Result<bool, Failure> {
     let latest = replica.catalog_cache().read().hall(id).map(|hall| hall.latest_map_version());
     let known = replica.seat_map(id, latest.unwrap_or_default())?;
-    let mut map = map.clone();
-    downgrade_seat_map(replica, id.partition(), &mut map);
-    Ok(known == Some(map))
+    Ok(known.as_ref() == Some(map))
 }

@@ -31,7 +31,7 @@ use marquee_state::messages::scheduled::{DAY_OFFSET_RANGE, PRICE_CATEGORIES_MAX}
 use marquee_state::reviews::entity::{REVIEW_CHARS_MAX, STARS_RANGE};
 use marquee_state::support::ConversationStatus;
 use marquee_state::support::entity::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX as MESSAGE_CHARS_MAX};
-use marquee_state::webhooks::ExtendedEventType;
+use marquee_state::webhooks::WebhookEventType;
 use marquee_state::webhooks::command::URL_BYTES_MAX;
 use serde_json::{Value, json};
 
@@ -92,8 +92,8 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
     let seat = || matching_pattern("[0-9a-z]{4}-[0-9]{1,6}", "k7m2-118");
     let happenings = || {
         array_of(
-            1..=ExtendedEventType::all().count(),
-            one_of(ExtendedEventType::all().map(ExtendedEventType::as_str)),
+            1..=WebhookEventType::ALL.len(),
+            one_of(WebhookEventType::ALL.into_iter().map(WebhookEventType::as_str)),
         )
     };
     let aids = || json!({"items": one_of(Aid::ALL.iter().map(|aid| aid.word()))});

@@ -88,8 +88,7 @@ pub async fn issue_comps(
     let CompForm { seats, best_available, areas, email, name, reason } = form;
     let resolver = SeatResolver::for_published(app, performance)?;
     let selection = resolver.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?;
-    let recipient =
-        Buyer { language: app.selling.order_language(language.tag()), ..validate_contact(&email, name)? };
+    let recipient = Buyer { language: language.tag().to_owned(), ..validate_contact(&email, name)? };
     use_cases::submit_comps(app, key, CompRequest { performance, selection, secret, recipient, reason, by })
         .await
 }

@@ -18,7 +18,6 @@ use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::use_cases::kill_seats;
 use marquee_state::catalog::command::{Action, OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{Performance, PriceCategory};
-use marquee_state::levels;
 
 use super::bulk_price_list::{ListChange, describe_overrides};
 use crate::organizer::access::OrganizerContext;
@@ -355,10 +354,7 @@ pub(in crate::organizer) async fn read_kills(
     performance: PerformanceId,
     seats: Option<Vec<SeatIndex>>,
 ) -> Result<SeatKills, Failure> {
-    let (group, level) = (app.replica.id(), app.replica.feature_level());
-    if level < levels::ORGANIZATIONS {
-        return Err(Failure::TooNew { group, level });
-    }
+    let group = app.replica.id();
     let query = SeatKillsQuery { performance, seats };
     Box::pin(app.replica.context().query_performances(group, performance, &query)).await
 }

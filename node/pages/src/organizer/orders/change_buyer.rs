@@ -12,7 +12,7 @@ use marquee_ledger::cards::CardStatus;
 use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::packages::RenewalStatus;
 use marquee_ledger::rules::{Action, Party};
-use marquee_ledger::{Order, OrderId, levels};
+use marquee_ledger::{Order, OrderId};
 use marquee_services::catalog::derive_idempotency_key;
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
@@ -92,7 +92,7 @@ pub(in crate::organizer) async fn submit_buyer_change(
     let mut edit = BuyerEdit::default();
     (edit.name, edit.email) = (Some(form.fields.get("name")), Some(form.fields.get("email")));
     (edit.leaves_account, edit.reason) = (form.fields.contains("leaves"), form.fields.get("reason"));
-    let read = edit.validate(&organizer.app, &stored.order);
+    let read = edit.validate(&stored.order);
     let Some((buyer, _reason)) = form.record_result(read, first_pointer_segment)? else {
         return organizer.show_rejected_form(&form, &build_page(&organizer, &stored, &details, &form, None));
     };
@@ -167,9 +167,8 @@ fn build_page(
     trail.push(Breadcrumb::new(back.clone(), localizer.t("org-order")));
     let names = ["name", "email", "reason"];
     let faults = names.into_iter().filter_map(|name| Some((name, form.faulty.message_for(name, localizer)?)));
-    let level = office_level(&organizer.app.replica, order.performance.office());
     let is_transferable = |index| order.permits(Action::Transfer, Party::Buyer, index, false).is_ok();
-    let has_transfers = level >= levels::WHOLE_PURCHASES && (0..order.tickets.len()).any(is_transferable);
+    let has_transfers = (0..order.tickets.len()).any(is_transferable);
     ChangeBuyerPage {
         frame: organizer.order_page_layout(),
         trail,

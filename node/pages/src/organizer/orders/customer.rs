@@ -27,7 +27,6 @@ use marquee_services::selling::customer_actions::{
     self, CustomerEdit, can_manage_customers, format_reference,
 };
 use marquee_services::selling::use_cases::{self, ActingAs, NAME_CHARS_MAX};
-use marquee_state::levels;
 use marquee_state::organizations::Permission;
 use marquee_state::sales_index::views::customers::{CustomerSums, is_purchase};
 use marquee_texts::FormattedTime;
@@ -242,15 +241,12 @@ async fn build_page(
     let has_only_passes = records.renewals.is_empty()
         && subscriptions.iter().flat_map(|row| &row.details).all(PurchaseDetails::is_pass);
 
-    let level = app.replica.feature_level();
-    let has_customers = level >= marquee_ledger::levels::CUSTOMERS;
     let can_edit = grant.has(Permission::EditOrders);
     let totals = read_totals(organizer, &customer, &mut gaps).await;
     let consent_name =
         if totals.has_consent() { read_consent_name(organizer, &customer, &gaps).await } else { None };
     // An incomplete result may lack the order that has the consent.
-    let can_withdraw =
-        (totals.has_consent() || !gaps.is_empty()) && can_edit && level >= levels::ORGANIZATIONS;
+    let can_withdraw = (totals.has_consent() || !gaps.is_empty()) && can_edit;
     let consenting = customer.own_orders().find(|order| is_same_text(&order.buyer.email, &customer.email));
     let zone = last_zone(organizer, &totals);
     let contact = records.contact();
@@ -268,11 +264,10 @@ async fn build_page(
             expires: localizer.format_time(pending.expires_at_ms, &zone),
         }),
         actions: action_path(record, ""),
-        can_change_email: can_edit && has_customers && app.settings().cluster.mail.is_enabled(),
+        can_change_email: can_edit && app.settings().cluster.mail.is_enabled(),
         is_manager: can_manage_customers(grant),
-        can_manage: can_manage_customers(grant) && has_customers,
-        form: (can_edit && level >= levels::WHOLE_PURCHASES)
-            .then(|| contact_form(localizer, &path, rejected.unwrap_or(&stored), has_customers)),
+        can_manage: can_manage_customers(grant),
+        form: can_edit.then(|| contact_form(localizer, &path, rejected.unwrap_or(&stored))),
         problem: rejected.and_then(FormState::problem_view),
         contact,
         consent_at: (totals.marketing.and_then(|choice| choice.known_at_ms()))
@@ -383,18 +378,16 @@ fn open_balances(localizer: &Localizer, orders: &[Order]) -> Vec<(String, String
     open.map(|((key, currency), sum)| (localizer.t(key), localizer.format_money(sum, currency))).collect()
 }
 
-fn contact_form(localizer: &Localizer, path: &str, form_state: &FormState, has_name: bool) -> FormView {
+fn contact_form(localizer: &Localizer, path: &str, form_state: &FormState) -> FormView {
     let text_area = |name: &str, key: &str| Field::with_kind("textarea", name, localizer.t(key)).full_width();
-    let mut fields = vec![
+    let fields = vec![
+        Field::text("name", localizer.t("name")).required().with_max_chars(NAME_CHARS_MAX),
         Field::text("phone", localizer.t("contact-phone")).with_max_chars(MAX_PHONE_CHARS),
         text_area("address", "contact-address").with_max_chars(MAX_ADDRESS_CHARS),
         text_area("note", "contact-note")
             .with_max_chars(MAX_NOTE_CHARS)
             .with_hint(localizer.t("contact-note-hint")),
     ];
-    if has_name {
-        fields.insert(0, Field::text("name", localizer.t("name")).required().with_max_chars(NAME_CHARS_MAX));
-    }
     FormView::new(localizer, path.to_owned(), vec![FieldGroup::new(String::new(), fields)], form_state)
 }
 

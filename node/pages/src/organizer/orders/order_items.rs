@@ -8,8 +8,8 @@ use marquee_ledger::ids::CardId;
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::rules::{Action, Party};
-use marquee_ledger::{BookingNumber, Order, OrderId, levels};
-use marquee_services::office::{office_level, read_ledger};
+use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_services::office::read_ledger;
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::permissions::{OrderRole, TicketRole};
 use marquee_services::selling::use_cases;
@@ -85,21 +85,13 @@ pub(crate) fn has_remaining_dates(page_context: &PageContext, purchase: &Purchas
     let is_remaining = |item: &PurchaseItem| {
         item.state == ItemState::Valid && item.date.as_ref().is_some_and(|date| date.starts_at_ms > now_ms)
     };
-    has_purchase_actions(page_context, purchase)
-        && has_several_products(purchase)
-        && purchase.items.iter().any(is_remaining)
+    has_several_products(purchase) && purchase.items.iter().any(is_remaining)
 }
 
 /// Names the item that an order's payment is for. It is empty if the payment also covers other items, or there are none.
 pub(in crate::organizer) fn payment_scope(purchase: &PurchaseDetails, item: &PurchaseItem) -> String {
     let covered = purchase.items.iter().filter(|other| other.order.payer_id() == item.order.id).count();
     if covered > 1 || purchase.items.len() == 1 { String::new() } else { item.label() }
-}
-
-/// Returns whether the venue's feature level lets staff refund all remaining dates and transfer tickets.
-fn has_purchase_actions(page_context: &PageContext, purchase: &PurchaseDetails) -> bool {
-    let office = purchase.leading_item().order.performance.office();
-    office_level(&page_context.app.replica, office) >= levels::WHOLE_PURCHASES
 }
 
 /// An exchanged item does not count, because its replacement does.
@@ -174,14 +166,10 @@ impl ItemSection {
                 }),
             can_exchange: may_exchange(organizer)
                 && !exchangeable_tickets(page_context, order, Party::Seller)?.is_empty(),
-            can_transfer: can_edit
-                && has_purchase_actions(page_context, purchase)
-                && item.state == ItemState::Valid
-                && !item.seats.is_empty(),
+            can_transfer: can_edit && item.state == ItemState::Valid && !item.seats.is_empty(),
             can_change_names: can_edit
                 && !use_cases::nameable_tickets(&page_context.app, order, true)?.is_empty(),
             can_correct_answers: can_edit
-                && page_context.app.replica.feature_level() >= levels::ANSWER_CORRECTIONS
                 && !order.correctable_questions(&details.performance.rules().questions).is_empty(),
             link: None,
             attendance,

@@ -6,8 +6,7 @@ use marquee_http::selling::purchase_details::{PurchaseDetails, PurchaseItem};
 use marquee_ledger::commerce::{PurchaseView, RemainingDate};
 use marquee_ledger::packages::RenewalStatus;
 use marquee_ledger::quote::Payout;
-use marquee_ledger::{Order, levels};
-use marquee_services::office::{office_level, read_ledger};
+use marquee_services::office::read_ledger;
 
 use super::order_history::has_seat_tickets;
 use super::refunds::{ItemCheckbox, RefundSelection, ticket_id};
@@ -119,11 +118,6 @@ impl RefundReview {
     }
 }
 
-/// Below this feature level, a cancellation always frees the seats, and a refund does not wait for a dispute.
-fn has_after_sales_rules(organizer: &OrganizerContext, order: &Order) -> bool {
-    office_level(&organizer.app.replica, order.performance.office()) >= levels::AFTER_SALES
-}
-
 /// `text_key` adapts a text to what the order sells.
 pub(in crate::organizer) fn build_review(
     organizer: &OrganizerContext,
@@ -159,8 +153,7 @@ pub(in crate::organizer) fn build_review(
             _ if selection.is_credit && order.buyer.email.is_empty() => "cards-credit-without-email",
             _ if selection.is_credit => "cards-credit-hint",
             Payout::Gateway => return None,
-            Payout::AfterDispute if has_after_sales_rules(organizer, order) => "org-refund-after-dispute",
-            Payout::AfterDispute => "org-payment-disputed",
+            Payout::AfterDispute => "org-refund-after-dispute",
             Payout::BoxOffice => "counter-refund-warning",
             Payout::BankTransfer => "org-refund-bank-transfer",
         });
@@ -182,7 +175,7 @@ pub(in crate::organizer) fn build_review(
             .chain(payout_warnings)
             .collect(),
         used_warning: (used > 0).then(|| localizer.count("org-refund-used", used as u64)),
-        can_free_seats: used > 0 && has_seat_tickets(order) && has_after_sales_rules(organizer, order),
+        can_free_seats: used > 0 && has_seat_tickets(order),
         amount: money(quote.amount),
         expected: selection.reviewed_amount(),
         tickets: ids.join(" "),

@@ -12,7 +12,7 @@ use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::commerce::{OrderAccount, PurchaseView, RefundPreview, RemainingDate, RemainingRefund};
 use marquee_ledger::rules::{Action, Party};
-use marquee_ledger::{Order, OrderId, Refusal, TicketId, levels};
+use marquee_ledger::{Order, OrderId, Refusal, TicketId};
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::gift_cards::credit_restriction;
@@ -218,9 +218,6 @@ fn preview_remaining_dates(
 ) -> Result<Option<RemainingRefund>, Problem> {
     let replica = &organizer.app.replica;
     let level = office_level(replica, order.performance.office());
-    if level < levels::WHOLE_PURCHASES {
-        return Ok(None);
-    }
     let now_ms = organizer.localizer.now_ms();
     Ok(read_ledger(replica, |ledger| ledger.preview_remaining_refund(order.id, level, now_ms))?)
 }
@@ -391,9 +388,7 @@ fn build_page(
         tickets,
         refund_amount: fields.get("refund_amount"),
         allows_choices: purchase.allows_choices() && !is_card_sale,
-        allows_credit: office_level(&organizer.app.replica, order.performance.office()) >= levels::CARDS
-            && !is_card_sale
-            && credit_restriction(&organizer.app.replica, order.id)?.is_none(),
+        allows_credit: !is_card_sale && credit_restriction(&organizer.app.replica, order.id)?.is_none(),
         is_credit: fields.contains("credit"),
         refund_tickets,
         extras,

@@ -11,8 +11,8 @@ use marquee_http::selling::seat_moves::describe_refusal;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{SeatOrArea, Selection};
 use marquee_ledger::packages::MovableSeries;
-use marquee_ledger::{OrderId, PerformanceId, levels};
-use marquee_services::office::{office_level, read_ledger};
+use marquee_ledger::{OrderId, PerformanceId};
+use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{self, ActingAs, EXCHANGE_PERMISSIONS};
 
@@ -104,7 +104,6 @@ pub(in crate::organizer) fn seat_move_href(
     };
     let order = &item.order;
     let is_movable = !organizer.is_support_agent()
-        && office_level(&app.replica, order.performance.office()) >= levels::SUBSCRIBER_MOVES
         && read_ledger(&app.replica, |ledger| ledger.movable_series(order.id, app.now_ms()))?.is_some();
     Ok(is_movable.then(|| format!("{}/seats", organizer.order_path(order.id))))
 }

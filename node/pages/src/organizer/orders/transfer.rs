@@ -10,8 +10,8 @@ use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_ledger::command::Secret;
 use marquee_ledger::history::OrderAction;
 use marquee_ledger::rules::{Action, Party, Prohibition};
-use marquee_ledger::{Order, OrderId, TicketId, levels};
-use marquee_services::office::{office_level, read_ledger};
+use marquee_ledger::{Order, OrderId, TicketId};
+use marquee_services::office::read_ledger;
 use marquee_services::selling::permissions::transfer_token;
 use marquee_services::selling::use_cases::{self, Contact, NAME_CHARS_MAX};
 
@@ -113,9 +113,7 @@ fn build_page(
         obstacles: Vec::new(),
         form: None,
     };
-    if office_level(&app.replica, order.performance.office()) < levels::WHOLE_PURCHASES {
-        page.obstacles.push(localizer.t("org-transfer-after-upgrade"));
-    } else if item.seats.is_empty() {
+    if item.seats.is_empty() {
         page.obstacles.push(localizer.t("org-transfer-no-ticket"));
     } else {
         page.add_tickets(organizer, order, &item.seats, state)?;

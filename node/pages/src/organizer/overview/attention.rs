@@ -7,7 +7,6 @@ use marquee_cluster::queries::invoices::WaitingInvoicesQuery;
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::queries::totals::BalanceAlertsQuery;
 use marquee_cluster::reports::order_search::Keywords;
-use marquee_ledger::levels;
 use marquee_services::organizations::{credentials, record_or_implicit};
 use marquee_services::selling::reports::scope::OrganizerScope;
 use marquee_services::support::list_for_agent;
@@ -247,7 +246,6 @@ async fn webhook_item(organizer: &OrganizerContext, frame: &PageLayout) -> Optio
     let replica = &app.replica;
     if !frame.may_open("/organizer/webhooks")
         || allowed_destinations(app.settings().cluster.webhooks.receivers).is_none()
-        || replica.feature_level() < levels::ORGANIZATIONS
     {
         return None;
     }

@@ -13,8 +13,7 @@ use marquee_cluster::reports::sales::DayRange;
 use marquee_http::Problem;
 use marquee_ledger::sales_totals::{Day, DaySales};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{Currency, OfficeId, PerformanceId, VenueId, levels};
-use marquee_services::office::office_level;
+use marquee_ledger::{Currency, PerformanceId, VenueId};
 use marquee_services::selling::reports::analysis::add_daily_sales;
 use marquee_services::selling::reports::scope::{OrganizerScope, latest_performances};
 use marquee_state::catalog::entity::Performance;
@@ -122,9 +121,7 @@ async fn count_admitted(organizer: &OrganizerContext, ids: &[PerformanceId]) -> 
     let mut groups = BTreeMap::<_, Vec<PerformanceId>>::new();
     for id in ids {
         let venue = id.partition();
-        if organizer.grant.has(Permission::ViewSales)
-            && office_level(replica, OfficeId::for_venue(venue)) >= levels::ORGANIZATIONS
-        {
+        if organizer.grant.has(Permission::ViewSales) {
             groups
                 .entry(replica.context().owning_group(Partition::Venue(venue), replica.id()))
                 .or_default()

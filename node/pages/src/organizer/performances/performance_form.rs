@@ -10,8 +10,8 @@ use marquee_formats::forms::TimesForm;
 use marquee_formats::forms::series::format_local_minute;
 use marquee_http::extract::{Id, Query};
 use marquee_http::{Problem, kinds};
-use marquee_ledger::{EventId, PerformanceId, RequestKey, levels};
-use marquee_services::catalog::standing::{resize_for_performance, standing_capacity};
+use marquee_ledger::{EventId, PerformanceId, RequestKey};
+use marquee_services::catalog::standing::standing_capacity;
 use marquee_services::catalog::strict_times;
 use marquee_services::catalog::terms::{RecordExtension, TermsRequest, move_first_terms_to_event};
 use marquee_services::selling::PerformanceDetails;
@@ -169,19 +169,9 @@ impl Update {
         details: &PerformanceDetails,
         key: Option<RequestKey>,
     ) -> Result<(), Problem> {
-        let Self { version, mut offer, extension, capacity } = self;
+        let Self { version, offer, extension, capacity } = self;
         let (context, performance) = (organizer.context(), &details.performance);
-        let mut edits = Vec::new();
-        if organizer.app.replica.feature_level() >= levels::OWN_CAPACITY {
-            edits.extend(capacity.map(|capacity| AreaEdit::new(None, Some(capacity), None)));
-        } else if let Some(capacity) = capacity
-            // With another version, the update is either refused or a repetition.
-            && version.is_none_or(|version| version == performance.stamp.version)
-        {
-            let base = offer.seat_map_version.unwrap_or(performance.seat_map_version);
-            offer.seat_map_version =
-                Some(resize_for_performance(&organizer.writer, details, base, capacity).await?);
-        }
+        let edits = Vec::from_iter(capacity.map(|capacity| AreaEdit::new(None, Some(capacity), None)));
         if !edits.is_empty() {
             CapacityPlan::check(&context, &[Arc::clone(performance)], edits.clone()).await?;
         }

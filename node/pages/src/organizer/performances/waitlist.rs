@@ -118,7 +118,7 @@ async fn load_notification_list(
     }
     let (shard, query) =
         (Partition::Shard(waitlist_shard(id)), NotificationListQuery::new(id, after, PAGE_SIZE + 1));
-    let mut entries = replica.context().query_extended(replica.id(), shard, query).await.ok()?;
+    let mut entries = replica.context().query_owner(replica.id(), shard, query).await.ok()?;
     let next = if entries.len() > PAGE_SIZE { page_path(id, (None, entries[PAGE_SIZE - 1].0)) } else { None };
     entries.truncate(PAGE_SIZE);
     let lookups = entries.into_iter().map(|(_position, entry)| async move {

@@ -18,7 +18,6 @@ use marquee_services::catalog::terms::{
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::terms::country_currency;
 use marquee_state::catalog::validation::FieldFaults;
-use marquee_state::levels;
 use marquee_state::organizations::{Permission, Resource};
 
 use super::list_conditions;
@@ -316,8 +315,7 @@ impl LayerForm {
         let (mut layer, mut faults) = (TermsLayer::new(terms), FieldFaults::default());
         if self.is_list() {
             list_conditions::parse_into(&mut layer, &state.fields, &mut state.faulty);
-            layer.conditions.uses_program_day = self.initial.conditions.uses_program_day
-                || self.context.replica().feature_level() >= levels::PROGRAM_DAY_LISTS;
+            layer.conditions.uses_program_day = true;
         }
         layer.price_list = list_conditions::parse_choice(&state.fields, &mut state.faulty)
             .unwrap_or(self.initial.price_list);

@@ -4,16 +4,15 @@ use std::collections::{BTreeMap, VecDeque};
 
 use marquee_cluster::queries::campaigns::OrderCampaignsQuery;
 use marquee_cluster::queries::order_list::OrderListCursor;
-use marquee_cluster::queries::orders::{FirstEntriesQuery, OrderPaymentsQuery, UsedTicketsQuery};
+use marquee_cluster::queries::orders::{FirstEntriesQuery, OrderPaymentsQuery};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
 use marquee_http::{App, Problem, kinds};
 use marquee_ledger::attendees::Attendees;
 use marquee_ledger::campaigns::Campaign;
-use marquee_ledger::commerce::{Payment, Purchase, Seller, Tender, owed_refunds};
+use marquee_ledger::commerce::{Payment, Tender, owed_refunds};
 use marquee_ledger::money::PostingAccount;
-use marquee_ledger::{EventId, OfficeId, Order, OrderId, PerformanceId, TicketId, levels};
-use marquee_services::office::office_level;
+use marquee_ledger::{EventId, Order, OrderId, PerformanceId, TicketId};
 use marquee_services::selling::SalesService;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::reports::order_list::SellerOrders;
@@ -33,8 +32,7 @@ pub(in crate::organizer) enum OrderSource {
 
 pub(in crate::organizer) struct ExportedOrder {
     pub(in crate::organizer) order: Order,
-    /// The tickets that were used for entry, each with the time of its first entry from feature level 11 on. They are
-    /// unknown during a rolling upgrade to feature level 9.
+    /// The tickets that were used for entry, each with the time of its first entry. `None` if they were not read.
     pub(in crate::organizer) used: Option<Vec<(TicketId, Option<u64>)>>,
     pub(in crate::organizer) payments: Vec<Payment>,
     /// The unpaid refunds for the order, whichever payment they draw on.
@@ -176,38 +174,17 @@ async fn add_details(replica: &Replica, batch: &mut [ExportedOrder]) -> Result<(
     for indices in groups.into_values() {
         let ids: Vec<OrderId> = indices.iter().map(|index| batch[*index].order.id).collect();
         let venue = ids[0].partition();
-        let level = office_level(replica, OfficeId::for_venue(venue));
-        let payments: Option<Vec<Payment>> = if level >= levels::TRANSACTIONS {
-            let query = OrderPaymentsQuery::new(ids.clone());
-            Some(context.query_extended(here, Partition::Venue(venue), query).await?)
-        } else {
-            None
-        };
-        let mut campaigns = BTreeMap::<OrderId, Campaign>::new();
-        if level >= levels::CAMPAIGNS {
-            let query = OrderCampaignsQuery(ids.clone());
-            campaigns.extend(context.query_extended(here, Partition::Venue(venue), query).await?);
-        }
-        let used: Option<Vec<(TicketId, Option<u64>)>> = if level >= levels::ORGANIZATIONS {
-            Some(context.query_venue(here, venue, &FirstEntriesQuery(ids)).await?)
-        } else if level >= levels::AFTER_SALES {
-            let tickets = context.query_venue(here, venue, &UsedTicketsQuery(ids)).await?;
-            Some(tickets.into_iter().map(|ticket| (ticket, None)).collect())
-        } else {
-            None
-        };
+        let owner = Partition::Venue(venue);
+        let payments = context.query_owner(here, owner, OrderPaymentsQuery::new(ids.clone())).await?;
+        let campaigns = context.query_owner(here, owner, OrderCampaignsQuery(ids.clone())).await?;
+        let mut campaigns = BTreeMap::from_iter(campaigns);
+        let used = context.query_venue(here, venue, &FirstEntriesQuery(ids)).await?;
         for index in indices {
             let exported = &mut batch[index];
             let id = exported.order.id;
             exported.campaign = campaigns.remove(&id);
-            exported.used =
-                used.as_ref().map(|all| all.iter().copied().filter(|entry| entry.0.order() == id).collect());
-            exported.payments = match &payments {
-                Some(all) => all.iter().copied().filter(|payment| payment.order == id).collect(),
-                None => {
-                    Purchase::from_orders(Seller::default(), std::slice::from_ref(&exported.order)).payments
-                }
-            };
+            exported.used = Some(used.iter().copied().filter(|entry| entry.0.order() == id).collect());
+            exported.payments = payments.iter().copied().filter(|payment| payment.order == id).collect();
         }
     }
     Ok(())

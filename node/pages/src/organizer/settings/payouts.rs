@@ -191,8 +191,8 @@ async fn amount_owed(context: &OrganizationContext) -> Option<AmountOwed> {
             ));
         }
     }
-    let settings = context.caller.replica().context().extended_settings();
-    let schedule = match settings.payout_schedule.trim() {
+    let settings = context.caller.replica().context().settings();
+    let schedule = match settings.cluster.organizations.payout_schedule.trim() {
         "" => localizer.t("payouts-no-schedule"),
         text => localizer.with("payouts-schedule", "schedule", text),
     };

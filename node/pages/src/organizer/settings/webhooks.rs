@@ -10,7 +10,7 @@ use marquee_http::Problem;
 use marquee_http::extract::Query;
 use marquee_services::webhooks::use_cases::{self, AttributedEndpoint, parse_endpoint_id};
 use marquee_state::webhooks::{
-    Attempt, Delivery, DeliveryCursor, DeliveryStatus, EndpointId, EndpointStatus, ExtendedEventType, Secret,
+    Attempt, Delivery, DeliveryCursor, DeliveryStatus, EndpointId, EndpointStatus, Secret, WebhookEventType,
 };
 use marquee_texts::FormattedTime;
 use marquee_webhooks::format_secret;
@@ -194,7 +194,7 @@ async fn build_list_page(
     let typed = form.get_all("kinds");
     // A blank form has all event types selected.
     let is_chosen =
-        |kind: ExtendedEventType| !form.contains("url") || typed.iter().any(|word| word == kind.as_str());
+        |kind: WebhookEventType| !form.contains("url") || typed.iter().any(|word| word == kind.as_str());
     Ok(EndpointListPage {
         frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
@@ -228,7 +228,7 @@ fn build_endpoint_page(
         frame: organizer.layout(NavItem::Organize),
         trail,
         problem: None,
-        kinds: event_type_checkboxes(organizer, |kind| endpoint.kinds.contains(kind)),
+        kinds: event_type_checkboxes(organizer, |kind| endpoint.kinds.has(kind)),
         endpoint: EndpointRow::new(organizer, attributed),
         secret: None,
         done: query.done.clone(),
@@ -246,17 +246,17 @@ fn parse_delivery_cursor(text: &str) -> Option<DeliveryCursor> {
 
 fn event_type_checkboxes(
     organizer: &OrganizerContext,
-    is_chosen: impl Fn(ExtendedEventType) -> bool,
+    is_chosen: impl Fn(WebhookEventType) -> bool,
 ) -> Vec<EventTypeCheckbox> {
-    let choice = |kind: ExtendedEventType| EventTypeCheckbox {
+    let choice = |kind: WebhookEventType| EventTypeCheckbox {
         word: kind.as_str(),
         name: event_type_label(organizer, kind),
         is_chosen: is_chosen(kind),
     };
-    ExtendedEventType::available_at(organizer.app.replica.feature_level()).map(choice).collect()
+    WebhookEventType::ALL.into_iter().map(choice).collect()
 }
 
-fn event_type_label(organizer: &OrganizerContext, kind: ExtendedEventType) -> String {
+fn event_type_label(organizer: &OrganizerContext, kind: WebhookEventType) -> String {
     organizer.texts().word("webhook", &kind.as_str().replace('.', "_"))
 }
 

@@ -15,7 +15,6 @@ use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::permissions::{CallerCredentials, OrderRole};
 use marquee_services::selling::use_cases;
-use marquee_state::levels;
 use marquee_texts::FormattedTime;
 
 use super::access::OpenedPurchase;
@@ -322,8 +321,7 @@ impl ItemContext<'_> {
             notice.has_confirmed = order.valid_tickets().any(|(_index, ticket)| ticket.comes_ms == moved_ms);
             notice.can_confirm = is_buyer
                 && !notice.has_confirmed
-                && order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none())
-                && app.replica.feature_level() >= levels::HOLDER_NOTIFICATIONS;
+                && order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none());
             notice.can_refund = is_buyer && can_cancel;
         }
         Ok(Some(notice))

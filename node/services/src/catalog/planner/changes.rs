@@ -14,7 +14,6 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome};
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_state::levels;
 use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
 
@@ -202,10 +201,6 @@ impl Planner {
 
     /// Returns the proposals that do not exist yet, or the first obstacle.
     pub(super) fn new_performances(&self, proposals: &[Proposal]) -> Result<Vec<NewPerformance>, Problem> {
-        // Older nodes would list planned performances.
-        if self.context.replica().feature_level() < levels::PRICE_LISTS {
-            return Err(Problem::new(kinds::UPDATE_UNFINISHED));
-        }
         let mut performances = Vec::new();
         for proposal in proposals {
             if let Some(obstacle) = &proposal.obstacle {

@@ -13,9 +13,7 @@ use marquee_state::catalog::terms::{TermsRefusal, check_layer_change};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::catalog::{self, Outcome, Refusal};
 use marquee_state::keys::random_bytes;
-use marquee_state::organizations::{
-    ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, Grant, Permission, Resource, VenueShare,
-};
+use marquee_state::organizations::{Command, Edit, Grant, Permission, Resource, VenueShare};
 use marquee_state::sanitize::strip_invisible_in_place;
 
 use super::rollout::Rollout;
@@ -275,21 +273,15 @@ async fn store(
     let LayerChange { organization, scope, layer, .. } = change.clone();
     if let TermsScope::Event(event) = scope {
         let writer = CatalogWriter::for_grant(context.replica(), grant);
-        let command = catalog::ExtendedCommand::SetEventTerms { by: writer.actor(), event, version, layer };
-        let outcome = writer.submit_extended(key, command).await??;
+        let command = catalog::Command::SetEventTerms { by: writer.actor(), event, version, layer };
+        let outcome = writer.replica.submit(key, command).await??;
         let Outcome::Updated { version } = outcome else { return Err(Problem::unexpected(&outcome)) };
         return Ok(version);
     }
     let record = context.organizations().find(context.claims.as_ref(), organization).await?;
     let implicit_name = (record.version == 0).then(|| record.profile.name.clone());
-    submit_edit(
-        context.replica(),
-        key,
-        organization,
-        implicit_name,
-        ExtendedEdit::Terms { scope, version, layer },
-    )
-    .await
+    submit_edit(context.replica(), key, organization, implicit_name, Edit::Terms { scope, version, layer })
+        .await
 }
 
 async fn submit_edit(
@@ -297,17 +289,14 @@ async fn submit_edit(
     key: Option<RequestKey>,
     organization: OrganizationId,
     implicit_name: Option<String>,
-    edit: ExtendedEdit,
+    edit: Edit,
 ) -> Result<u64, Problem> {
     // As with every catalog write, the service has checked the member's role and venues.
-    let command = ExtendedCommand::Change { organization, implicit_name, by: None, edit: Box::new(edit) };
-    match replica.submit_extended(key, command).await? {
-        Ok(ExtendedOutcome::Base(outcome)) => {
-            Ok(outcome.versions.first().map_or(0, |(_id, version)| *version))
-        }
-        Err(ExtendedRefusal::Base(refusal)) => Err(organizations::Error::Refused(refusal).into()),
-        Err(ExtendedRefusal::Terms(refusal)) => Err(explain(refusal)),
-        other => Err(Problem::unexpected(&other)),
+    let command = Command::Change { organization, implicit_name, by: None, edit: Box::new(edit) };
+    match replica.submit(key, command).await? {
+        Ok(outcome) => Ok(outcome.versions.first().map_or(0, |(_id, version)| *version)),
+        Err(marquee_state::organizations::Refusal::Terms(refusal)) => Err(explain(refusal)),
+        Err(refusal) => Err(organizations::Error::Refused(refusal).into()),
     }
 }
 
@@ -320,7 +309,7 @@ impl CatalogWriter {
         let version =
             self.replica.catalog_cache().read().terms_layer(organization, scope).map(|layer| layer.version);
         let Some(version) = version else { return };
-        let edit = ExtendedEdit::Terms { scope, version, layer: None };
+        let edit = Edit::Terms { scope, version, layer: None };
         if let Err(problem) = submit_edit(&self.replica, None, organization, None, edit).await {
             tracing::warn!(%venue, code = problem.code(), "failed to delete the terms of a deleted venue; they have no effect");
         }

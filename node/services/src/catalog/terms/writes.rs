@@ -4,10 +4,10 @@ use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::RequestKey;
 use marquee_ledger::pricing::QuantityLimits;
+use marquee_state::catalog::ActionRequest;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Command, Outcome, Refusal};
 use marquee_state::catalog::validation::FieldFaults;
-use marquee_state::catalog::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal};
 
 use super::{PartialTerms, RecordExtension, ResolvedTerms, Resolver, TermsRequest};
 use crate::catalog::{ActionExtension, CatalogWriter, WriteError};
@@ -140,7 +140,7 @@ impl CatalogWriter {
     pub(in crate::catalog) async fn submit_with_terms(
         &self,
         key: Option<RequestKey>,
-        command: Command,
+        command: ActionRequest,
         extension: Box<RecordExtension>,
     ) -> Result<Result<Outcome, Refusal>, Failure> {
         let updated = if let Action::UpdatePerformance { performance, .. } = &command.action {
@@ -148,9 +148,8 @@ impl CatalogWriter {
         } else {
             None
         };
-        let answer = self
-            .submit_extended(key, ExtendedCommand::WithTerms { command: Box::new(command), extension })
-            .await?;
+        let answer =
+            self.replica.submit(key, Command::WithTerms { command: Box::new(command), extension }).await?;
         if let (Some(id), Ok(Outcome::Updated { version })) = (updated, &answer) {
             let is_current = |catalog: &CatalogIndex| {
                 catalog.performance_or_draft(id).is_none_or(|known| known.stamp.version >= *version)
@@ -160,16 +159,5 @@ impl CatalogWriter {
             self.replica.context().await_catalog_update(outcome).await;
         }
         Ok(answer)
-    }
-
-    pub(in crate::catalog) async fn submit_extended(
-        &self,
-        key: Option<RequestKey>,
-        command: ExtendedCommand,
-    ) -> Result<Result<Outcome, Refusal>, Failure> {
-        match self.replica.submit_extended(key, command).await? {
-            Ok(ExtendedOutcome::Base(outcome)) => Ok(Ok(outcome)),
-            Err(ExtendedRefusal::Base(refusal)) => Ok(Err(refusal)),
-        }
     }
 }

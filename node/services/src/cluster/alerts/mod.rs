@@ -27,7 +27,7 @@ use tokio::time::timeout;
 use self::emails::{AlertQueue, Sender};
 use self::owners::notify_venue_owners;
 use self::tracker::ProblemTracker;
-use super::{ExtendedCondition, ExtendedConditionKind, backups, collect_cluster_status};
+use super::{Condition, ConditionKind, backups, collect_cluster_status};
 use crate::NodeServices;
 
 const RECORD: &str = "alerts";
@@ -57,7 +57,7 @@ pub async fn run_alerts(services: &dyn NodeServices) {
     let mut stored = state.clone();
     let mut settings_changes = context.watch_settings();
     loop {
-        let delay = context.extended_settings().alert_after;
+        let delay = context.settings().cluster.mail.alert_after;
         let interval =
             if delay.is_zero() { INTERVAL_MAX } else { (delay / 20).clamp(INTERVAL_MIN, INTERVAL_MAX) };
         _ = timeout(interval, settings_changes.changed()).await;
@@ -79,7 +79,7 @@ pub async fn run_alerts(services: &dyn NodeServices) {
 impl AlertState {
     async fn run_round(&mut self, services: &dyn NodeServices) {
         let context = services.replica().context();
-        let delay = context.extended_settings().alert_after;
+        let delay = context.settings().cluster.mail.alert_after;
         let mailer = services.outbox().providers().mailer.clone().filter(|_mailer| !delay.is_zero());
         if mailer.is_some() {
             self.refresh_operators(context).await;
@@ -131,10 +131,7 @@ async fn read_operators(context: &NodeContext, group: GroupId) -> Option<Vec<Str
     if let Some(replica) = context.replica(group).filter(|replica| !replica.is_replaced()) {
         return run_in_place(|| OperatorEmailsQuery.read(&replica, &replica.snapshot().ok()?).ok());
     }
-    timeout(QUERY_TIMEOUT, context.query_extended(group, Partition::Here, OperatorEmailsQuery))
-        .await
-        .ok()?
-        .ok()
+    timeout(QUERY_TIMEOUT, context.query_owner(group, Partition::Here, OperatorEmailsQuery)).await.ok()?.ok()
 }
 
 /// Gossips whether this node can send alerts, and returns whether no live node with a lower id can.
@@ -150,7 +147,7 @@ fn elect_sender(services: &dyn NodeServices, can_send: bool) -> bool {
 fn report_missing(services: &dyn NodeServices, missing: Option<&str>) {
     let context = services.replica().context();
     let is_reported = !context.has_test_payments() && context.home_client.is_leader(DIRECTORY_GROUP);
-    let condition = ExtendedCondition::new(ExtendedConditionKind::AlertsOff, services.replica().clock_ms());
+    let condition = Condition::new(ConditionKind::AlertsOff, services.replica().clock_ms());
     let conditions = missing.filter(|_missing| is_reported).map(|missing| condition.with_subject(missing));
-    services.health().report(ExtendedConditionKind::AlertsOff, Vec::from_iter(conditions));
+    services.health().report(ConditionKind::AlertsOff, Vec::from_iter(conditions));
 }

@@ -1,7 +1,7 @@
 //! Passes the announcements about a venue's box office on to the venue's owners.
 
 use marquee_ledger::OrganizationId;
-use marquee_state::messages::{BoxOfficeNotice, ExtendedSubject};
+use marquee_state::messages::{BoxOfficeNotice, DirectSubject};
 
 use super::tracker::Announcement;
 use crate::NodeServices;
@@ -26,6 +26,6 @@ pub(super) async fn notify_venue_owners(services: &dyn NodeServices, announcemen
         return;
     };
     let cause = format!("{} {} {at_ms}", venue.id, notice.name());
-    let about = ExtendedSubject::BoxOffice(venue.id, notice);
+    let about = DirectSubject::BoxOffice(venue.id, notice);
     notify_owners(services, OrganizationId::from_owner(venue.stamp.owner), about, &cause).await;
 }

@@ -123,11 +123,8 @@ async fn made_up_payment_on_a_connected_account_is_not_recovered() {
 
 #[tokio::test(start_paused = true)]
 async fn order_is_rejected_rather_than_placed_on_the_operators_account() {
-    let stage = Fixture::at_first_level().await;
-    let submit =
-        |account: &str| stage.replica.submit_ledger(Request { key: None, command: buy_command(0, account) });
-    assert!(matches!(submit(ANN).await, Err(Failure::TooNew { .. })));
-    stage.replica.raise_feature_level(stage.replica.initial_limits()).await.unwrap();
-    assert!(matches!(submit("").await.unwrap().result, Err(Refusal::Invalid(_))));
+    let stage = Fixture::new().await;
+    let answer = stage.replica.submit_ledger(Request { key: None, command: buy_command(0, "") }).await;
+    assert!(matches!(answer.unwrap().result, Err(Refusal::Invalid(_))));
     stage.close().await;
 }

@@ -12,7 +12,6 @@ use marquee_ledger::order::GatewayRefundState;
 use marquee_payments::{Dispute, DisputeId, DisputeStatus};
 use marquee_replication::GroupId;
 use marquee_state::levels;
-use marquee_state::machine::encode_command;
 
 use super::*;
 use crate::outbox::charges::to_gateway_money;
@@ -38,7 +37,7 @@ async fn refund_at_level_8(result: Result<(), String>) -> (Stage, OrderId) {
     let stage = Stage::at_first_level().await;
     let replica = &stage.replica;
     replica.context().home_client.set_local_handler(Arc::new(LocalLeader(replica.clone())));
-    let raise = encode_command(&levels::raise_level_command(replica.initial_limits()));
+    let raise = levels::raise_level_command(replica.initial_limits()).encode();
     _ = replica.group().raise_level(levels::COUNTER_SALES, raise).await.unwrap();
 
     let order = stage.buy_both_seats().await;
@@ -74,7 +73,7 @@ async fn reconciliation_corrects_a_capped_chargeback() {
     let Intent { id: intent, amount, .. } = stage.gateway.0.lock().charges[0].clone();
     let lost = Dispute { id: DisputeId::new("dp_0"), intent, amount, status: DisputeStatus::Lost };
     stage.gateway.0.lock().dispute = Some(lost);
-    stage.replica.raise_feature_level(stage.replica.initial_limits()).await.unwrap();
+    stage.replica.raise_feature_level().await.unwrap();
     let chargeback_and_tickets = || {
         let stored = stage.order(order);
         let valid = stored.valid_tickets().count();
@@ -98,8 +97,7 @@ async fn failed_refund_is_listed_from_the_upgrade_until_it_is_settled() {
     use marquee_ledger::debts::{DebtAction, DebtSettlement};
 
     let (stage, order) = refund_at_level_8(Err("expired_card".to_owned())).await;
-    assert!(reconcile(&stage, true).await.is_empty(), "older nodes do not know the query");
-    stage.replica.raise_feature_level(stage.replica.initial_limits()).await.unwrap();
+    stage.replica.raise_feature_level().await.unwrap();
     assert_eq!(reconcile(&stage, true).await, [(FailedRefundNotOwed, false)]);
 
     let action = DebtAction::PaidOtherwise(marquee_ledger::order::RefundId(0));

@@ -274,7 +274,7 @@ async fn refund_that_failed_before_the_upgrade_is_found() {
     let order = queue_refund(&stage).await;
     let (refund, result) = (marquee_ledger::order::RefundId(0), Err("expired_card".to_owned()));
     stage.submit(Command::SettleRefund { order, refund, result }).await;
-    stage.replica.raise_feature_level(stage.replica.initial_limits()).await.unwrap();
+    stage.replica.raise_feature_level().await.unwrap();
     let scan = |after| {
         LegacyFaultsQuery { after, limit: 1 }
             .read(&stage.replica, &stage.replica.snapshot().unwrap())

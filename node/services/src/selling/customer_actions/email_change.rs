@@ -23,7 +23,7 @@ use marquee_ledger::customers::{
 use marquee_ledger::{CustomerId, Order, OrderId, OrganizationId, RequestKey};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::keys::random_bytes;
-use marquee_state::messages::{self, ExtendedDraft, ExtendedSubject};
+use marquee_state::messages::{self, DirectEmail, DirectSubject};
 use marquee_state::partition::Partition;
 
 use super::{require_complete, submit};
@@ -127,11 +127,11 @@ impl CheckedRequest {
         let replica = context.replica();
         let quotas = Quotas::for_customer_email(context.node(), customer.grant.organization, &self.to);
         let id = quotas.enforce(key, self.store(replica, key, customer)).await?;
-        let about = ExtendedSubject::CustomerEmailConfirmation(id);
+        let about = DirectSubject::CustomerEmailConfirmation(id);
         let cause = self.request.link.0.to_be_bytes();
-        let draft = ExtendedDraft::new(self.to, &self.request.language, about, &[b"customer-email", &cause]);
+        let draft = DirectEmail::new(self.to, &self.request.language, about, &[b"customer-email", &cause]);
         // The command is never rejected.
-        _ = replica.submit_extended(None, messages::ExtendedCommand::Queue(Box::new(draft))).await?;
+        _ = replica.submit(None, messages::Command::Queue(Box::new(draft))).await?;
         Ok(())
     }
 
@@ -317,9 +317,9 @@ async fn apply_code(
     }
     let to: EmailAddress = email.parse().map_err(|error| Problem::unexpected(&error))?;
     for order in orders {
-        let command = messages::ExtendedCommand::RegisterOrder { to: to.clone(), order, account: None };
+        let command = messages::Command::RegisterOrder { to: to.clone(), order, account: None };
         // The command is never rejected.
-        _ = replica.submit_extended(None, command).await?;
+        _ = replica.submit(None, command).await?;
     }
     Ok(result)
 }
@@ -345,8 +345,7 @@ async fn read_customer(
     id: CustomerId,
 ) -> Result<Option<(Customer, PersonQuery)>, Problem> {
     let query = FindPersonQuery::of_pick(CustomerRef::Id(id));
-    let lookup =
-        replica.context().query_extended(replica.id(), Partition::Venue(id.partition()), query).await?;
+    let lookup = replica.context().query_owner(replica.id(), Partition::Venue(id.partition()), query).await?;
     let found = lookup.person.and_then(|person| Some((person.customer?, person.query)));
     // A box office is trusted only for its own venue.
     Ok(found.filter(|(customer, _query)| customer.id.partition() == id.partition()))

@@ -22,9 +22,7 @@ use marquee_ledger::customers::{
     Customer, CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef, CustomerRefusal, fold_text,
     is_same_text,
 };
-use marquee_ledger::{
-    CustomerId, ExtendedCommand, ExtendedOutcome, HoldId, Order, OrderId, PerformanceId, RequestKey,
-};
+use marquee_ledger::{Command, CustomerId, HoldId, Order, OrderId, Outcome, PerformanceId, RequestKey};
 use marquee_state::organizations::{Authority, Capability, Grant, Permission};
 
 pub use self::email_change::{
@@ -189,7 +187,7 @@ async fn succeed_if_repeated(
     // The ledger always refuses an empty name.
     let action = CustomerAction::Rename(String::new());
     let probe = CustomerCommand::new(grant.organization, CustomerRef::Record(record), action);
-    match replica.submit_extended(key, ExtendedCommand::Customer(Box::new(probe))).await {
+    match replica.submit(key, Command::Customer(Box::new(probe))).await {
         Ok(answer) if answer.result.is_ok() => Ok(()),
         Ok(_) | Err(_) => Err(problem),
     }
@@ -201,8 +199,8 @@ pub(super) async fn submit(
     key: Option<RequestKey>,
     command: CustomerCommand,
 ) -> Result<CustomerOutcome, Problem> {
-    let outcome = replica.submit_extended(key, ExtendedCommand::Customer(Box::new(command))).await?.result?;
-    let ExtendedOutcome::Customer(outcome) = outcome else { return Err(Problem::unexpected(&outcome)) };
+    let outcome = replica.submit(key, Command::Customer(Box::new(command))).await?.result?;
+    let Outcome::Customer(outcome) = outcome else { return Err(Problem::unexpected(&outcome)) };
     Ok(outcome)
 }
 

@@ -5,7 +5,7 @@ use marquee_cluster::queries::cards::CardSelection;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::cards::{CardAction, CardComparison, CardDifference, ImportedCard, MAX_CARDS_PER_IMPORT};
-use marquee_ledger::{ExtendedOutcome, Money};
+use marquee_ledger::{Money, Outcome};
 use marquee_state::organizations::Permission;
 use marquee_texts::{Language, Texts};
 use tokio::time::Instant;
@@ -122,28 +122,19 @@ impl VenueCards {
         outcome.map(|()| result)
     }
 
-    /// A leader of an older version reports only whether each code is known.
     async fn compare(
         self,
         context: &RequestContext,
         rows: &[ImportedCard],
     ) -> Result<Vec<CardComparison>, Failure> {
         let selection = CardSelection::Compare(self.seller, rows.to_vec());
-        match query_cards(context.replica(), self.venue, selection).await {
-            Err(Failure::TooNew { .. }) => {
-                let codes = CardSelection::Known(rows.iter().map(|row| row.credential.clone()).collect());
-                let known = query_cards(context.replica(), self.venue, codes).await?.known;
-                let compare = |is_known| if is_known { CardComparison::Same } else { CardComparison::New };
-                Ok(known.into_iter().map(compare).collect())
-            }
-            other => Ok(other?.comparisons),
-        }
+        Ok(query_cards(context.replica(), self.venue, selection).await?.comparisons)
     }
 
     /// Returns whether each row of the action took effect.
     async fn submit_rows(self, context: &RequestContext, action: CardAction) -> Result<Vec<bool>, Problem> {
         let outcome = self.submit(context, None, action, String::new()).await?;
-        let ExtendedOutcome::CardsImported(applied) = outcome else {
+        let Outcome::CardsImported(applied) = outcome else {
             return Err(Problem::unexpected(&outcome));
         };
         Ok(applied)

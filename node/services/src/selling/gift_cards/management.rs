@@ -11,9 +11,7 @@ use marquee_ledger::cards::{
     MAX_CARDS_PER_WRITE_OFF, PassTerms,
 };
 use marquee_ledger::ids::CardId;
-use marquee_ledger::{
-    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Money, OrganizationId, RequestKey, VenueId,
-};
+use marquee_ledger::{Command, Money, OrganizationId, Outcome, Refusal, RequestKey, VenueId};
 use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_texts::{Language, Texts};
 
@@ -165,7 +163,7 @@ impl VenueCards {
         for batch in ids.chunks(MAX_CARDS_PER_WRITE_OFF) {
             let action = CardAction::WriteOffExpired(batch.to_vec());
             let outcome = self.submit(context, None, action, reason.to_owned()).await?;
-            let ExtendedOutcome::CardsWrittenOff(balances) = outcome else {
+            let Outcome::CardsWrittenOff(balances) = outcome else {
                 return Err(Problem::unexpected(&outcome));
             };
             written_off.extend(balances);
@@ -184,7 +182,6 @@ impl VenueCards {
         loop {
             let mut selection =
                 CardSelection::List { seller: self.seller, suffix: suffix.clone(), before, limit };
-            // A leader of an older version knows only the plain list.
             if *filter != CardFilter::default() {
                 selection = CardSelection::Filtered(Box::new(selection), filter.clone());
             }
@@ -247,7 +244,7 @@ impl VenueCards {
         reason: &str,
     ) -> Result<CardState, Problem> {
         let outcome = self.submit(context, key, action, validate_required_reason(reason)?).await?;
-        let ExtendedOutcome::Card(state) = outcome else { return Err(Problem::unexpected(&outcome)) };
+        let Outcome::Card(state) = outcome else { return Err(Problem::unexpected(&outcome)) };
         let balance = Texts::for_language(Language::English).money(state.card.balance, state.card.currency);
         audit_notes::note_change(Some(self.seller), format!("{verb} {}, balance {balance}", state.card.id));
         Ok(*state)
@@ -259,13 +256,13 @@ impl VenueCards {
         key: Option<RequestKey>,
         action: CardAction,
         reason: String,
-    ) -> Result<ExtendedOutcome, Problem> {
+    ) -> Result<Outcome, Problem> {
         let pointer = if matches!(action, CardAction::Correct(..)) { "/balance" } else { "/amount" };
         let mut command = CardCommand::new(self.venue, self.seller, action, context.account()?.account);
         command.reason = reason;
-        match context.replica().submit_extended(key, ExtendedCommand::Card(Box::new(command))).await?.result {
+        match context.replica().submit(key, Command::Card(Box::new(command))).await?.result {
             Ok(outcome) => Ok(outcome),
-            Err(ExtendedRefusal::Card { reason, .. }) => Err(staff_problem(reason, pointer)),
+            Err(Refusal::Card { reason, .. }) => Err(staff_problem(reason, pointer)),
             Err(refusal) => Err(refusal.into()),
         }
     }

@@ -45,7 +45,7 @@ pub async fn query_cards(
     selection: CardSelection,
 ) -> Result<CardsPage, Failure> {
     let query = CardsQuery::new(venue, selection, replica.now_ms());
-    replica.context().query_extended(replica.id(), Partition::Venue(venue), query).await
+    replica.context().query_owner(replica.id(), Partition::Venue(venue), query).await
 }
 
 impl From<CardRefusal> for Problem {

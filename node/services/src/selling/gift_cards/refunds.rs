@@ -3,7 +3,7 @@
 use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::cards::{CardOrigin, CardState, CreditSource};
-use marquee_ledger::{ExtendedCommand, OrderId, RequestKey};
+use marquee_ledger::{Command, OrderId, RequestKey};
 use marquee_state::organizations::{Capability, Resource, Restriction};
 use marquee_texts::{Language, Texts};
 
@@ -66,8 +66,8 @@ pub(crate) async fn refund_to_credit(
     }
     replica.context().traces.record(id);
     let earlier = purchase_cards(replica, id)?.len();
-    let command = ExtendedCommand::RefundToCredit { source: Box::new(source), secret: random_secret() };
-    replica.submit_extended(key, command).await?.result?;
+    let command = Command::RefundToCredit { source: Box::new(source), secret: random_secret() };
+    replica.submit(key, command).await?.result?;
     // There is no new card if the whole refund returned to the cards that paid.
     let credit = purchase_cards(replica, id).unwrap_or_default().into_iter().nth(earlier).map(|state| {
         let amount = Texts::for_language(Language::English).money(state.card.balance, state.card.currency);

@@ -50,11 +50,11 @@ pub(super) async fn remaining(replica: &Replica, seller: OrganizationId) -> usiz
 
 /// Returns 0 for no limit.
 fn allowance(replica: &Replica, seller: OrganizationId) -> u64 {
-    let settings = replica.context().extended_settings();
+    let settings = replica.context().settings();
     let catalog = replica.catalog_cache().read();
     let configured = match catalog.organizations().get(seller) {
-        Some(record) if record.is_signed_up() => settings.signed_up_imported_emails,
-        Some(_) | None => settings.imported_emails,
+        Some(record) if record.is_signed_up() => settings.cluster.catalog.signed_up_imported_emails,
+        Some(_) | None => settings.cluster.catalog.imported_emails,
     };
     catalog.organizations().extension(seller).controls.imported_emails_max.unwrap_or(configured)
 }
@@ -65,7 +65,7 @@ fn venues(replica: &Replica, seller: OrganizationId) -> BTreeSet<u32> {
 
 async fn used_at(replica: &Replica, seller: OrganizationId, venue: u32) -> u64 {
     let query = ImportsQuery::new(venue, seller, None, usize::MAX);
-    let answer = replica.context().query_extended(replica.id(), Partition::Venue(venue), query);
+    let answer = replica.context().query_owner(replica.id(), Partition::Venue(venue), query);
     let Ok(Ok(imports)) = tokio::time::timeout(VENUE_TIMEOUT, answer).await else {
         tracing::warn!(venue, "failed to count a venue's imported e-mail addresses; continuing without them");
         return 0;

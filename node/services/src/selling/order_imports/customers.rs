@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 
 use marquee_cluster::queries::order_imports::KnownDetailsQuery;
 use marquee_cluster::replica::Replica;
+use marquee_ledger::OrganizationId;
 use marquee_ledger::contact::ContactInput;
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{OrganizationId, levels};
 use marquee_state::partition::Partition;
 
 use super::{FileOrder, ImportReport, PREVIEW_ROWS, People, join_details};
@@ -58,12 +58,9 @@ pub(super) async fn join_customer_details(
     let mut persons = Vec::new();
     let nothing = ContactInput::default();
     for chunk in records.chunks(PREVIEW_ROWS) {
-        let mut known = Vec::new();
-        if replica.feature_level() >= levels::CUSTOMERS {
-            let buyers = chunk.iter().map(|record| record.buyer.clone()).collect();
-            let query = KnownDetailsQuery::new(venue, seller, buyers);
-            known = replica.context().query_extended(replica.id(), Partition::Venue(venue), query).await?;
-        }
+        let buyers = chunk.iter().map(|record| record.buyer.clone()).collect();
+        let query = KnownDetailsQuery::new(venue, seller, buyers);
+        let mut known = replica.context().query_owner(replica.id(), Partition::Venue(venue), query).await?;
         known.resize(chunk.len(), None);
         for (record, known) in chunk.iter().zip(known) {
             // The ledger has one customer for a name and an e-mail address, whatever their details are.

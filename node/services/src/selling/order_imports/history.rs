@@ -8,7 +8,7 @@ use marquee_cluster::queries::order_imports::{ImportsQuery, TouchedOrdersQuery};
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::imported_orders::{ImportId, ImportRecord, ImportStatus};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, OrganizationId, VenueId};
+use marquee_ledger::{Command, OrganizationId, Outcome, VenueId};
 use marquee_state::organizations::{Capability, Permission, Resource};
 use marquee_state::partition::Partition;
 use serde::Serialize;
@@ -77,7 +77,7 @@ pub async fn undo_import(
     if all_have(&parts, ImportStatus::Imported) {
         for part in &parts {
             let (partition, query) = (Partition::Venue(part.key.venue), TouchedOrdersQuery::new(part.key));
-            let touched = replica.context().query_extended(replica.id(), partition, query).await?;
+            let touched = replica.context().query_owner(replica.id(), partition, query).await?;
             if !touched.is_empty() {
                 let orders: Vec<String> = touched.iter().map(ToString::to_string).collect();
                 return Err(Problem::new(kinds::IMPORT_CONFLICT)
@@ -90,8 +90,8 @@ pub async fn undo_import(
     let mut has_time = true;
     for part in &mut parts {
         while has_time && part.status != ImportStatus::Undone {
-            let outcome = submit(replica, ExtendedCommand::UndoImport { import: part.key, by }).await?;
-            let ExtendedOutcome::ImportUndone(record) = outcome else {
+            let outcome = submit(replica, Command::UndoImport { import: part.key, by }).await?;
+            let Outcome::ImportUndone(record) = outcome else {
                 return Err(Problem::unexpected(&outcome));
             };
             *part = *record;
@@ -143,7 +143,7 @@ async fn fetch(
     let mut queries = Vec::new();
     for venue in venues {
         let query = ImportsQuery::new(venue, seller, before, limit);
-        queries.push(replica.context().query_extended(replica.id(), Partition::Venue(venue), query));
+        queries.push(replica.context().query_owner(replica.id(), Partition::Venue(venue), query));
     }
     let mut imports = BTreeMap::<ImportId, Vec<ImportRecord>>::new();
     for part in try_join_all(queries).await?.into_iter().flatten() {

@@ -21,7 +21,7 @@ use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::imported_orders::{ImportBatch, ImportId, ImportKey, ImportedOrder, RowVerdict};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, OrganizationId, PerformanceId};
+use marquee_ledger::{Command, OrganizationId, Outcome, PerformanceId};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 use tokio::time::Instant;
@@ -200,7 +200,7 @@ async fn preview(replica: &Replica, orders: &mut [FileOrder]) -> Result<(), Prob
         let chunk = &mut orders[done..done + count];
         let query = ImportPreviewQuery::new(chunk.iter().map(|entry| entry.expect_order().clone()).collect());
         let partition = Partition::Venue(chunk[0].venue());
-        let answer = replica.context().query_extended(replica.id(), partition, query).await?;
+        let answer = replica.context().query_owner(replica.id(), partition, query).await?;
         for (id, vacancies) in answer.areas {
             areas.entry(id).or_insert(vacancies);
         }
@@ -294,8 +294,8 @@ async fn submit_orders(
         let mut part = Box::new(batch.clone());
         part.notifies = sends_email && !exceeds_quota;
         part.orders.extend(orders.drain(..count));
-        let outcome = submit(context.replica(), ExtendedCommand::ImportOrders(part)).await?;
-        let ExtendedOutcome::OrdersImported(verdicts) = outcome else {
+        let outcome = submit(context.replica(), Command::ImportOrders(part)).await?;
+        let Outcome::OrdersImported(verdicts) = outcome else {
             return Err(Problem::unexpected(&outcome));
         };
         for (entry, verdicts) in entries[done..].iter_mut().zip(verdicts) {
@@ -316,6 +316,6 @@ async fn charge_recipient(context: &RequestContext, seller: OrganizationId, entr
 }
 
 /// The venue's leader paces these commands.
-async fn submit(replica: &Replica, command: ExtendedCommand) -> Result<ExtendedOutcome, Problem> {
-    Ok(replica.submit_extended(None, command).await?.result?)
+async fn submit(replica: &Replica, command: Command) -> Result<Outcome, Problem> {
+    Ok(replica.submit(None, command).await?.result?)
 }

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use marquee_cluster::queries::order_imports::ImportedSubscribersQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
+use marquee_ledger::PackageId;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::packages::{Renewal, RenewalStatus, Subscriber};
-use marquee_ledger::{PackageId, levels};
+use marquee_ledger::packages::{RenewalStatus, Subscriber};
 use marquee_state::organizations::Permission;
 use marquee_state::partition::Partition;
 
@@ -54,7 +54,7 @@ pub async fn import_subscriber_file(
     let mut report = report;
     let mut new = Vec::new();
     let mut ids = BTreeSet::new();
-    let imported = find_imported(context.replica(), id, &subscribers, &known).await?;
+    let imported = find_imported(context.replica(), id, &subscribers).await?;
     for ((line, mut subscriber), is_imported) in subscribers.into_iter().zip(imported) {
         if let Err(refusal) = subscriber.check() {
             report.add_error(line, "name", refusal.to_string());
@@ -104,23 +104,18 @@ pub async fn import_subscriber_file(
     Ok(report)
 }
 
-/// Returns for each subscriber whether the ledger would skip them. `known` is sorted by id.
+/// Returns for each subscriber whether the ledger would skip them.
 async fn find_imported(
     replica: &Replica,
     id: PackageId,
     subscribers: &[(usize, Subscriber)],
-    known: &[Renewal],
 ) -> Result<Vec<bool>, Problem> {
-    if replica.feature_level() < levels::CUSTOMERS {
-        let ids = subscribers.iter().map(|(_line, subscriber)| subscriber.renewal_id(id));
-        return Ok(ids.map(|id| known.binary_search_by_key(&id, |renewal| renewal.id).is_ok()).collect());
-    }
     let mut imported = Vec::new();
     for chunk in subscribers.chunks(PREVIEW_ROWS) {
         let chunk = chunk.iter().map(|(_line, subscriber)| subscriber.clone()).collect();
         let query = ImportedSubscribersQuery::new(id, chunk);
         let partition = Partition::Venue(id.partition());
-        imported.extend(replica.context().query_extended(replica.id(), partition, query).await?);
+        imported.extend(replica.context().query_owner(replica.id(), partition, query).await?);
     }
     Ok(imported)
 }

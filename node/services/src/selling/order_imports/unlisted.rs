@@ -2,7 +2,7 @@
 //! performance or got a new barcode. They still admit, so the seller must decide about them.
 
 use marquee_cluster::queries::order_imports::EarlierOrdersQuery;
-use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::replica::Replica;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::imported_orders::{EarlierOrder, ImportedTicket};
 use marquee_state::partition::Partition;
@@ -50,11 +50,7 @@ pub(super) async fn find_unlisted(
         let mut cursor = None;
         loop {
             let query = EarlierOrdersQuery::new(performances.clone(), cursor);
-            let page =
-                match replica.context().query_extended(replica.id(), Partition::Venue(venue), query).await {
-                    Err(Failure::TooNew { .. }) => return Ok(None),
-                    answer => answer?,
-                };
+            let page = replica.context().query_owner(replica.id(), Partition::Venue(venue), query).await?;
             let Some(last) = page.last() else { break };
             cursor = Some(last.cursor());
             for earlier in page {

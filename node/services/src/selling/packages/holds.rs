@@ -4,7 +4,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::basket::BasketRefusal;
 use marquee_ledger::command::{HoldRequest, PlacedHold, Secret, Selection};
 use marquee_ledger::packages::{MAX_SERIES_DATES, PackageAction, PackageHoldRequest, PackageRefusal};
-use marquee_ledger::{ExtendedOutcome, ExtendedRefusal, PackageId, PerformanceId, RenewalId, RequestKey};
+use marquee_ledger::{Outcome, PackageId, PerformanceId, RenewalId, RequestKey};
 
 use super::{command, public_package};
 use crate::selling::SalesError;
@@ -72,16 +72,15 @@ pub async fn hold_package(
         &dates,
         HoldRequest { performance: first, holder, selection, secret, options: None },
     )?;
-    let answer = context.replica().submit_extended(key, command(id, PackageAction::Hold(request))).await;
+    let answer = context.replica().submit(key, command(id, PackageAction::Hold(request))).await;
     let result = answer.map(|answer| answer.result).map_err(SalesError::from);
     if result.as_ref().map_or_else(|error| !error.may_have_applied(), Result::is_err) {
         uncount_seats(context, &counted);
     }
     let holds = match result? {
-        Ok(ExtendedOutcome::PackageHeld(holds)) => holds,
+        Ok(Outcome::PackageHeld(holds)) => holds,
         Ok(other) => return Err(Problem::unexpected(&other)),
-        Err(ExtendedRefusal::Base(refusal)) => return Err(seat_problem(selling, first, refusal.into())),
-        Err(other) => return Err(other.into()),
+        Err(refusal) => return Err(seat_problem(selling, first, refusal.into())),
     };
     context.replica().context().rooms.record_hold();
     for (date, seats) in &counted {

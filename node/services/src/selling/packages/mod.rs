@@ -15,9 +15,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::packages::{
     Package, PackageAction, PackageCommand, PackageDefinition, PackageOffer, PackageRefusal,
 };
-use marquee_ledger::{
-    EventId, ExtendedCommand, ExtendedOutcome, PackageId, PerformanceId, RequestKey, levels,
-};
+use marquee_ledger::{Command, EventId, Outcome, PackageId, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::keys::random_bytes;
 use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resource};
@@ -78,9 +76,6 @@ pub async fn public_packages(
     event: Option<EventId>,
 ) -> Result<Vec<PackageOffer>, Problem> {
     let replica = node.replica();
-    if replica.feature_level() < levels::PACKAGES {
-        return Ok(Vec::new());
-    }
     let mut offers =
         replica.query_nearest(Partition::Venue(venue), PackagesQuery::venue(venue, event).upcoming()).await?;
     offers.retain(|offer| {
@@ -180,7 +175,7 @@ pub async fn save_package(
     });
     let outcome = submit(context.replica(), key, id, PackageAction::Save { seller, definition }).await?;
     // A retry gets the id of the first attempt.
-    let ExtendedOutcome::PackageSaved(id) = outcome else { return Err(Problem::unexpected(&outcome)) };
+    let Outcome::PackageSaved(id) = outcome else { return Err(Problem::unexpected(&outcome)) };
     audit_notes::note_change(Some(seller), format!("package {id}"));
     Ok(id)
 }
@@ -209,8 +204,8 @@ pub async fn submit(
     key: Option<RequestKey>,
     id: PackageId,
     action: PackageAction,
-) -> Result<ExtendedOutcome, Problem> {
-    Ok(replica.submit_extended(key, command(id, action)).await?.result?)
+) -> Result<Outcome, Problem> {
+    Ok(replica.submit(key, command(id, action)).await?.result?)
 }
 
 /// Reads a package from its leader without checking any permission.
@@ -230,14 +225,11 @@ pub(super) async fn query_packages(
     venue: u32,
     query: PackagesQuery,
 ) -> Result<Vec<PackageOffer>, Problem> {
-    if replica.feature_level() < levels::PACKAGES {
-        return Ok(Vec::new());
-    }
-    Ok(replica.context().query_extended(replica.id(), Partition::Venue(venue), query).await?)
+    Ok(replica.context().query_owner(replica.id(), Partition::Venue(venue), query).await?)
 }
 
-fn command(id: PackageId, action: PackageAction) -> ExtendedCommand {
-    ExtendedCommand::Package(Box::new(PackageCommand::new(id, action)))
+fn command(id: PackageId, action: PackageAction) -> Command {
+    Command::Package(Box::new(PackageCommand::new(id, action)))
 }
 
 fn covers(grant: &Grant, package: &Package) -> bool {

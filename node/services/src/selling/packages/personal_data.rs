@@ -6,7 +6,6 @@ use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::queries::packages::SubscriberQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::levels;
 use marquee_ledger::packages::{Package, PackageAction, Renewal};
 use marquee_state::accounts::EmailAddress;
 
@@ -22,9 +21,6 @@ pub struct SubscriberData {
 impl SubscriberData {
     #[compile_once]
     pub(crate) async fn find(replica: &Replica, selection: &Selection, email: &EmailAddress) -> Self {
-        if replica.feature_level() < levels::PACKAGES {
-            return Self::default();
-        }
         let (groups, gaps) = replica.query_index(selection, SubscriberQuery::new(email.clone())).await;
         Self { renewals: groups.into_iter().flatten().collect(), unavailable: gaps.unreachable }
     }

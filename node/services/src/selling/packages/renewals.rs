@@ -8,7 +8,7 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::packages::{
     MAX_RENEWALS, PackageAction, PackageRefusal, RENEWALS_PER_STEP, Renewal, Subscriber,
 };
-use marquee_ledger::{ExtendedOutcome, Outcome, PackageId, RenewalId};
+use marquee_ledger::{Outcome, PackageId, RenewalId};
 use marquee_state::organizations::{Capability, Permission};
 use marquee_state::partition::Partition;
 
@@ -152,12 +152,12 @@ pub(crate) async fn advance_renewals(replica: &Replica, id: PackageId) -> Result
 
 async fn submit_counting(replica: &Replica, id: PackageId, action: PackageAction) -> Result<u32, Problem> {
     let outcome = submit(replica, None, id, action).await?;
-    let ExtendedOutcome::Base(Outcome::Treated { count }) = outcome else {
+    let Outcome::Treated { count } = outcome else {
         return Err(Problem::unexpected(&outcome));
     };
     Ok(count)
 }
 
 async fn query(replica: &Replica, id: PackageId, query: RenewalsQuery) -> Result<Vec<Renewal>, Problem> {
-    Ok(replica.context().query_extended(replica.id(), Partition::Venue(id.partition()), query).await?)
+    Ok(replica.context().query_owner(replica.id(), Partition::Venue(id.partition()), query).await?)
 }

@@ -3,7 +3,7 @@
 use marquee_compile_once::compile_once;
 use marquee_ledger::pricing::Reduction;
 use marquee_ledger::promo_codes::{CodeChange, CodeEdit, PromoCode};
-use marquee_ledger::{Currency, EventId, ExtendedCommand, VenueId};
+use marquee_ledger::{Command, Currency, EventId, VenueId};
 use marquee_state::catalog::validation::FieldFaults;
 use serde::{Deserialize, Deserializer};
 use utoipa::ToSchema;
@@ -110,7 +110,7 @@ async fn store(
     let (replica, is_limited) = (context.replica(), new.is_limited());
     let is_moving = is_limited != old.is_limited();
     let edit = CodeEdit::new(storing_partition(&new), event, new, is_moving);
-    replica.submit_extended(None, ExtendedCommand::EditCode(Box::new(edit))).await?.result?;
+    replica.submit(None, Command::EditCode(Box::new(edit))).await?.result?;
     if !is_limited {
         copy_to_venues(replica, event, event_venues(replica, event, 0)).await;
     }

@@ -3,10 +3,9 @@
 mod edit;
 mod form;
 
-use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::promo_codes::{CodeChange, PromoCode, normalize_code};
-use marquee_ledger::{EventId, RequestKey, VenueId, levels};
+use marquee_ledger::promo_codes::{CodeChange, PromoCode};
+use marquee_ledger::{EventId, RequestKey, VenueId};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::sanitize::parse_promo_code;
 
@@ -81,10 +80,6 @@ pub async fn create_codes(
         Some(count) => random_codes(&secret, &definition.code, count as usize),
         None => vec![definition.code.clone()],
     };
-    let (group, level) = (context.replica().id(), context.replica().feature_level());
-    if level < levels::UNICODE_CODES && texts.iter().any(|text| normalize_code(text).is_none()) {
-        return Err(Failure::TooNew { group, level }.into());
-    }
     context.selling().create_promo_codes(key, event, definition.clone(), texts.clone()).await?;
     definition.code = texts.first().cloned().unwrap_or_default();
     Ok((definition, texts))

@@ -5,14 +5,14 @@ use jiff::tz::TimeZone;
 use marquee_cluster::queries::audiences::{Audience, PackageNamesQuery, SeasonTicket};
 use marquee_cluster::queries::withdrawals::{WithdrawalCursor, WithdrawalPage};
 use marquee_compile_once::compile_once;
-use marquee_ledger::{EventId, OrderId, PackageId, levels};
+use marquee_ledger::{EventId, OrderId, PackageId};
 use marquee_state::organizations::Grant;
 use serde::Deserialize;
 
 use super::order_list::{parse_id, visible_venues};
+use crate::Problem;
 use crate::report_params::{invalid_param, non_empty_param, parse_date_param, time_of_days};
 use crate::selling::SalesService;
-use crate::{Problem, kinds};
 
 /// The value of [`AudienceParams::package_id`] that selects the season tickets of all packages.
 pub const ANY_PACKAGE: &str = "any";
@@ -58,9 +58,6 @@ impl SalesService {
         if to.is_some() && from > to {
             return Err(invalid_param("last_purchase_to", "the last day is before the first day"));
         }
-        if !audience.tickets.is_empty() {
-            self.require_audiences()?;
-        }
         if from.or(to).is_some() {
             for (venue, zone) in self.venue_zones(grant) {
                 let start_ms = from.map_or(0, |day| time_of_days(day, day, &zone).start);
@@ -74,9 +71,6 @@ impl SalesService {
     /// Returns the ids and names of the packages to filter by, newest first. Unreachable venues are left out.
     #[compile_once]
     pub async fn audience_packages(&self, grant: &Grant) -> Vec<(PackageId, String)> {
-        if self.require_audiences().is_err() {
-            return Vec::new();
-        }
         let (groups, _gaps) =
             self.0.replica.query_index(&self.customer_selection(grant), PackageNamesQuery).await;
         let mut packages: Vec<(PackageId, String)> = groups.into_iter().flatten().collect();
@@ -97,7 +91,6 @@ impl SalesService {
         limit: usize,
     ) -> Result<WithdrawalPage, Problem> {
         let start = (self.parse_since(grant, params)?, OrderId(0));
-        self.require_audiences()?;
         let after = after.map_or(start, |after| after.max(start));
         Ok(self.0.replica.withdrawals(&self.customer_selection(grant), after, limit).await)
     }
@@ -115,12 +108,5 @@ impl SalesService {
         let catalog = self.0.replica.catalog_cache().read();
         let venues = visible_venues(&catalog, Some(grant));
         venues.into_iter().map(|id| (id.partition(), catalog.time_zone(id))).collect()
-    }
-
-    fn require_audiences(&self) -> Result<(), Problem> {
-        if self.0.replica.feature_level() < levels::CUSTOMERS {
-            return Err(Problem::new(kinds::UPDATE_UNFINISHED));
-        }
-        Ok(())
     }
 }

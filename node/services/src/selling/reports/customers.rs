@@ -12,7 +12,6 @@ use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::reports::customer_list::CustomerScan;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, Command, Order, OrganizationId, PerformanceId};
-use marquee_state::levels;
 use marquee_state::organizations::Grant;
 use tokio::time::timeout;
 
@@ -126,12 +125,8 @@ impl SalesService {
                 break;
             }
         }
-        let mut unindexed = if gaps.is_indexing { selection.venues } else { Vec::new() };
-        // During an upgrade, a leader that gave no result may have no index yet.
-        match replica.feature_level() < levels::BOUNDED_WORK {
-            true => unindexed.extend(gaps.unreachable),
-            false => is_complete &= gaps.unreachable.is_empty(),
-        }
+        let unindexed = if gaps.is_indexing { selection.venues } else { Vec::new() };
+        is_complete &= gaps.unreachable.is_empty();
         let is_repeated = order.choice.marketing.is_some_and(|previous| {
             !previous.is_granted
                 && replica.now_ms() < previous.at_ms.saturating_add(WITHDRAWAL_SCAN_INTERVAL_MS)

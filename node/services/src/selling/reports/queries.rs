@@ -270,10 +270,8 @@ impl SalesService {
         let mut refunds = BTreeMap::new();
         for (venue, ids) in by_venue {
             let query = PerformanceRefundsQuery::new(ids.clone());
-            let answer = replica.context().query_extended(replica.id(), Partition::Venue(venue), query).await;
-            if !matches!(answer, Err(Failure::TooNew { .. })) {
-                refunds.extend(ids.into_iter().zip(answer?));
-            }
+            let answer = replica.context().query_owner(replica.id(), Partition::Venue(venue), query).await;
+            refunds.extend(ids.into_iter().zip(answer?));
         }
         Ok(refunds)
     }
@@ -286,8 +284,7 @@ impl SalesService {
     pub fn is_performance_deletable(&self, performance: PerformanceId) -> Result<bool, Failure> {
         let sold = self.ledger_performance(performance)?;
         Ok(sold.is_some_and(|sold| !sold.has_orders && sold.status == PerformanceStatus::Scheduled)
-            || (self.0.replica.feature_level() >= marquee_ledger::levels::HIDDEN_PERFORMANCES
-                && self.0.replica.snapshot()?.ledger()?.has_only_undone_orders(performance)?))
+            || self.0.replica.snapshot()?.ledger()?.has_only_undone_orders(performance)?)
     }
 }
 

@@ -7,8 +7,7 @@ use marquee_ledger::cards::CreditSource;
 use marquee_ledger::command::{BuyerChange, Cancellation, Secret};
 use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{ExtendedCommand, Order, OrderId, RequestKey, TicketId};
-use marquee_state::levels;
+use marquee_ledger::{Command, Order, OrderId, RequestKey, TicketId};
 use marquee_state::organizations::Permission;
 
 use super::{
@@ -228,17 +227,13 @@ impl BuyerEdit {
     ///
     /// # Errors
     /// `invalid` with a pointer to the field.
-    pub fn validate(&self, node: &dyn NodeServices, order: &Order) -> Result<(Buyer, String), Problem> {
+    pub fn validate(&self, order: &Order) -> Result<(Buyer, String), Problem> {
         let before = &order.buyer;
         let reason = validate_required_reason(&self.reason)?;
         let name = self.name.clone().unwrap_or_else(|| before.name.clone());
         let account = before.account.filter(|_account| !self.leaves_account);
         // Deleting an account clears the buyer's language, so fall back to English.
-        let language = if before.language.is_empty() {
-            node.selling().order_language("en")
-        } else {
-            before.language.clone()
-        };
+        let language = if before.language.is_empty() { "en".to_owned() } else { before.language.clone() };
         let changed = validate_contact(self.email.as_ref().unwrap_or(&before.email), Some(name))?;
         Ok((Buyer { account, language, ..changed }, reason))
     }
@@ -257,7 +252,7 @@ pub async fn change_buyer(
     edit: &BuyerEdit,
 ) -> Result<(), Problem> {
     let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::EditOrders])?;
-    let (buyer, reason) = edit.validate(context.node(), &order)?;
+    let (buyer, reason) = edit.validate(&order)?;
     let change = BuyerChange { order: id, buyer, secret, reason, by: context.account_id() };
     Ok(context.selling().change_buyer(key, change).await?)
 }
@@ -277,8 +272,8 @@ pub async fn correct_answers(
     authorize_order(context, id, ActingAs::Seller, &[Permission::EditOrders])?;
     let (reason, by) = (validate_required_reason(reason)?, context.account()?.account);
     let questions = answers.iter().map(|given| given.0.as_str()).collect::<Vec<_>>().join(", ");
-    let command = ExtendedCommand::CorrectAnswers(Box::new(AnswerCorrection::new(id, answers, reason, by)));
-    context.replica().submit_extended(key, command).await?.result?;
+    let command = Command::CorrectAnswers(Box::new(AnswerCorrection::new(id, answers, reason, by)));
+    context.replica().submit(key, command).await?.result?;
     audit_notes::note_change(None, format!("answers: {questions}"));
     Ok(())
 }
@@ -309,7 +304,6 @@ pub fn may_correct_email(context: &RequestContext, order: &Order, proof: Option<
             || proof == buyer_proof_under(context.request_secret(), order.id, secret)
     };
     context.settings().cluster.mail.is_enabled()
-        && context.replica().feature_level() >= levels::ORDER_LINES
         && proof.is_some_and(is_valid)
         // A browser that missed the response to a correction resubmits the form with the previous token.
         && context.credentials().token.is_some_and(|token| order.has_or_had_secret(token))

@@ -6,7 +6,7 @@ use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::attendees::{Attendees, NameChange, NamingRefusal};
 use marquee_ledger::order::TicketStatus;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, Order, OrderId, RequestKey, TicketId, levels};
+use marquee_ledger::{Command, Order, OrderId, Refusal, RequestKey, TicketId};
 use marquee_state::organizations::Permission;
 
 use super::{ActingAs, NAME_CHARS_MAX, authorize_order, validate_line};
@@ -94,23 +94,19 @@ pub async fn name_tickets(
     }
     let note = format!("names changed: {}", changes.len());
     let change = NameChange::new(id.partition(), changes, is_by_staff);
-    context.replica().submit_extended(key, ExtendedCommand::NameTickets(Box::new(change))).await?.result?;
+    context.replica().submit(key, Command::NameTickets(Box::new(change))).await?.result?;
     audit_notes::note_change(None, note);
     Ok(())
 }
 
 /// Validates and normalizes the names of a checkout. It returns none if all are empty.
-pub(super) fn validate_names(context: &RequestContext, names: &[String]) -> Result<Vec<String>, Problem> {
+pub(super) fn validate_names(names: &[String]) -> Result<Vec<String>, Problem> {
     let mut valid = Vec::with_capacity(names.len());
     for (index, name) in names.iter().enumerate() {
         valid.push(validate_line(name, &format!("/attendees/{index}"), NAME_CHARS_MAX)?);
     }
     if valid.iter().all(String::is_empty) {
         return Ok(Vec::new());
-    }
-    // The order's fallback command would drop the names.
-    if context.replica().feature_level() < levels::NAMED_TICKETS {
-        return Err(Problem::new(kinds::UPDATE_UNFINISHED).detail("tickets can have names after the upgrade"));
     }
     Ok(valid)
 }
@@ -167,7 +163,7 @@ impl<'a> NamedPurchase<'a> {
     /// Checks that a ticket can get another name, and returns the buyer's deadline. For a pass, that is the earliest
     /// deadline of its performances, and the buyer cannot pass it on after its first use.
     fn check(&self, index: u8, is_by_staff: bool) -> Result<Option<u64>, Problem> {
-        let refuse = |refusal| Problem::from(ExtendedRefusal::Naming(refusal));
+        let refuse = |refusal| Problem::from(Refusal::Naming(refusal));
         let mut linked = self.linked(index);
         let own = linked.iter().find(|other| other.order.id == self.order.id && other.index == index);
         own.map_or(Err(NamingRefusal::NotValid), |own| own.check(is_by_staff)).map_err(refuse)?;

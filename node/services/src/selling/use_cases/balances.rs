@@ -9,9 +9,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::bank_transfer::BankPayment;
 use marquee_ledger::commerce::{OrderAccount, PaymentReversal, RefundsPayment};
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
-use marquee_ledger::{
-    ExtendedCommand, ExtendedRefusal, Order, OrderId, PerformanceId, Refusal, RequestKey, VenueId,
-};
+use marquee_ledger::{Command, Order, OrderId, PerformanceId, Refusal, RequestKey, VenueId};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{Permission, Resource};
 
@@ -64,11 +62,11 @@ pub async fn mark_refunds_paid(
         return Err(Problem::invalid("/amount", "must be greater than zero"));
     }
     let payment = RefundsPayment::new(id, amount, validate_required_reason(reason)?, by);
-    let command = ExtendedCommand::MarkRefundsPaid(Box::new(payment));
+    let command = Command::MarkRefundsPaid(Box::new(payment));
     context.replica().context().traces.record(id);
-    match context.replica().submit_extended(key, command).await?.result {
+    match context.replica().submit(key, command).await?.result {
         Ok(_done) => Ok(()),
-        Err(ExtendedRefusal::Base(Refusal::AmountMismatch)) => {
+        Err(Refusal::AmountMismatch) => {
             Err(Problem::new(kinds::NO_DEBT).detail("the purchase's refunds do not add up to this amount"))
         }
         Err(refusal) => Err(refusal.into()),
@@ -106,10 +104,9 @@ pub async fn record_payment(
         .and_then(|start| u64::try_from(start.as_millisecond()).ok())
         .ok_or_else(|| Problem::new(kinds::VALUE_DATE_OUT_OF_RANGE))?;
     let billed = context.selling().billed_order(&order)?.id;
-    let command =
-        ExtendedCommand::RecordPayment(Box::new(BankPayment::new(billed, amount, value_at_ms, reason, by)));
+    let command = Command::RecordPayment(Box::new(BankPayment::new(billed, amount, value_at_ms, reason, by)));
     context.replica().context().traces.record(id);
-    context.replica().submit_extended(key, command).await?.result?;
+    context.replica().submit(key, command).await?.result?;
     Ok(())
 }
 
@@ -129,9 +126,9 @@ pub async fn reverse_payment(
     let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::SettleBalances])?;
     let billed = context.selling().billed_order(&order)?.id;
     let reversal = PaymentReversal::new(billed, amount, validate_required_reason(reason)?, by);
-    let command = ExtendedCommand::ReversePayment(Box::new(reversal));
+    let command = Command::ReversePayment(Box::new(reversal));
     context.replica().context().traces.record(id);
-    context.replica().submit_extended(key, command).await?.result?;
+    context.replica().submit(key, command).await?.result?;
     Ok(())
 }
 

@@ -3,7 +3,7 @@
 use marquee_compile_once::compile_once;
 use marquee_ledger::basket::{BasketHold, MAX_HOLDS, PlacedBasket};
 use marquee_ledger::command::Secret;
-use marquee_ledger::{ExtendedCommand, HoldId, RequestKey};
+use marquee_ledger::{Command, HoldId, RequestKey};
 
 use super::attendees::validate_names;
 use super::checkout::missing_payment;
@@ -44,8 +44,8 @@ pub async fn join_holds(
     extend: bool,
 ) -> Result<(), Problem> {
     let holds: Vec<_> = resolve_tokens(context, items)?.iter().map(|item| (item.hold, item.secret)).collect();
-    let command = ExtendedCommand::JoinHolds { holds: holds.clone(), extend };
-    context.replica().submit_extended(key, command).await?.result?;
+    let command = Command::JoinHolds { holds: holds.clone(), extend };
+    context.replica().submit(key, command).await?.result?;
     for (id, _secret) in holds {
         if let Some(hold) = context.selling().find_hold(id)? {
             context.selling().0.unpaid.record_extension(id.0, hold.expires_at_ms);
@@ -85,7 +85,7 @@ fn resolve_tokens(context: &RequestContext, items: Vec<BasketItem>) -> Result<Ve
         let secret = hold_secret(context, hold, token).map_err(|problem| about_hold(problem, hold))?;
         let mut item = BasketHold::new(hold, secret);
         item.answers = answers;
-        item.names = validate_names(context, &names).map_err(|problem| about_hold(problem, hold))?;
+        item.names = validate_names(&names).map_err(|problem| about_hold(problem, hold))?;
         holds.push(item);
     }
     Ok(holds)

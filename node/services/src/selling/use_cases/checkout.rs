@@ -128,7 +128,7 @@ impl OrderInput {
         };
         // The ledger's commands encode "no buyer" as an empty one.
         let buyer = if skips_buyer { Buyer::default() } else { contact.into_caller(context).await? };
-        let names = validate_names(context, &names)?;
+        let names = validate_names(&names)?;
         Ok(ValidatedInput { buyer, payment, campaign, extension, names, cards, expected_rest })
     }
 }

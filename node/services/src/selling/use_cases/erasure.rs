@@ -71,12 +71,8 @@ pub async fn erase_ticket(context: &RequestContext, id: TicketId) -> Result<(), 
 /// # Errors
 /// `forbidden` or `invalid`.
 #[compile_once]
-pub async fn erase_guest(
-    context: &RequestContext,
-    email: &str,
-    scans_all: bool,
-) -> Result<GuestErasureReport, Problem> {
-    erase_guest_and_attendee(context, email, "", scans_all).await
+pub async fn erase_guest(context: &RequestContext, email: &str) -> Result<GuestErasureReport, Problem> {
+    erase_guest_and_attendee(context, email, "").await
 }
 
 /// Like [`erase_guest`], and also erases the name `attendee` from all tickets and guest lists, unless it is empty. With
@@ -89,7 +85,6 @@ pub async fn erase_guest_and_attendee(
     context: &RequestContext,
     email: &str,
     attendee: &str,
-    scans_all: bool,
 ) -> Result<GuestErasureReport, Problem> {
     let by = context.require(Role::Support)?.account;
     let attendee = validate_line(attendee, "/attendee_name", NAME_CHARS_MAX)?;
@@ -97,7 +92,7 @@ pub async fn erase_guest_and_attendee(
         GuestErasureReport { erasure: GuestErasure::default(), unavailable_venues: Vec::new() }
     } else {
         let email = parse_guest_email(Some(email))?;
-        context.selling().erase_guest_with_report(&email, scans_all).await?
+        context.selling().erase_guest_with_report(&email).await?
     };
     if !attendee.is_empty() {
         context.selling().erase_attendee(&attendee, &mut report.erasure).await?;
@@ -165,7 +160,7 @@ pub(crate) async fn preview_account_erasure(replica: &Replica, account: AccountI
     while let Some(venue) = ids.last().map(|id| id.partition()) {
         let query =
             RetainedDataQuery::new(account, ids.split_off(ids.partition_point(|id| id.partition() < venue)));
-        let answer = replica.context().query_extended(replica.id(), Partition::Venue(venue), query);
+        let answer = replica.context().query_owner(replica.id(), Partition::Venue(venue), query);
         retained = retained.union(tokio::time::timeout_at(deadline, Box::pin(answer)).await.ok()?.ok()?);
     }
     Some(retained)

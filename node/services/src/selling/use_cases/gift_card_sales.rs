@@ -3,7 +3,7 @@
 use marquee_compile_once::compile_once;
 use marquee_ledger::card_products::{CARDS_PER_ORDER_MAX, CardHoldRequest, MESSAGE_CHARS_MAX};
 use marquee_ledger::command::PlacedHold;
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Outcome, Refusal, RequestKey};
+use marquee_ledger::{Command, Outcome, Refusal, RequestKey};
 
 use super::validate_line;
 use crate::catalog::card_products::find_product;
@@ -27,10 +27,9 @@ pub async fn hold_cards(
     if context.selling().is_online_sale_stopped(request.product) {
         refuse_unless_retry(context.replica(), key, request.product.partition()).await?;
     }
-    match context.replica().submit_extended(key, ExtendedCommand::HoldCards(Box::new(request))).await?.result
-    {
-        Ok(ExtendedOutcome::Base(Outcome::Held(held))) => Ok(held),
-        Err(ExtendedRefusal::Base(Refusal::UnknownPrice)) => {
+    match context.replica().submit(key, Command::HoldCards(Box::new(request))).await?.result {
+        Ok(Outcome::Held(held)) => Ok(held),
+        Err(Refusal::UnknownPrice) => {
             Err(Problem::invalid("/amount", "must be an amount for which the product is sold"))
         }
         Err(refusal) => Err(refusal.into()),

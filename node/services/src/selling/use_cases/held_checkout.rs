@@ -84,10 +84,8 @@ impl<'a> HeldCheckout<'a> {
         if holds.is_empty() {
             return Ok(FreeHolds::default());
         }
-        let mut total: i64 = holds.iter().map(Hold::total).sum();
-        if self.node.selling().has_order_lines() {
-            total = *basket.payment.checkout.get_or_insert_default().expected_total.get_or_insert(total);
-        }
+        let total: i64 = holds.iter().map(Hold::total).sum();
+        let total = *basket.payment.checkout.get_or_insert_default().expected_total.get_or_insert(total);
         let is_free = |hold: &Hold| hold.exchange.is_none() && (total == 0 || hold.total() == 0);
         let holds: Vec<_> = ids.into_iter().zip(holds).filter(|(_id, hold)| is_free(hold)).collect();
         Ok(FreeHolds { is_whole_basket: total == 0 && !holds.is_empty(), holds })

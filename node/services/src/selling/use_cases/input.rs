@@ -52,7 +52,7 @@ impl Contact {
         if self.is_from_page && buyer.email.is_empty() {
             return Err(marquee_state::accounts::Refusal::UnknownAccount.into());
         }
-        Ok(Buyer { language: context.selling().order_language(context.locale().tag()), ..buyer })
+        Ok(Buyer { language: context.locale().tag().to_owned(), ..buyer })
     }
 
     /// Returns a person without an account, who is e-mailed in the caller's language.
@@ -64,7 +64,7 @@ impl Contact {
         {
             return validate_contact(&email, None).and(Err(Problem::invalid("/name", &error.to_string())));
         }
-        let language = context.selling().order_language(context.locale().tag());
+        let language = context.locale().tag().to_owned();
         Ok(Buyer { language, ..validate_contact(&email, self.name)? })
     }
 }

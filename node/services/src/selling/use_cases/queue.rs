@@ -11,8 +11,6 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::waiting_room::RoomPass;
 use marquee_ledger::{PerformanceId, Refusal, RequestKey};
-use marquee_state::levels;
-use marquee_state::partition::Partition;
 
 use super::random_secret;
 use crate::{NodeServices, Problem, RequestContext, kinds};
@@ -39,12 +37,10 @@ pub async fn enter_queue(
         let account = cluster.account(context.replica().id(), context.account()?.account).await?;
         let account = account.filter(|account| account.address.is_proved);
         let account = account.ok_or_else(|| Problem::new(kinds::EMAIL_UNCONFIRMED))?;
-        if context.replica().feature_level() >= levels::PEOPLE {
-            // The accounts of one mailbox share one place in the draw. An account keeps its previous mailbox's place
-            // for as long as it can revert to it, so confirming further mailboxes gains nothing.
-            let email = account.address.revertible_email(context.now_ms()).unwrap_or(&account.email);
-            owner = CustomerKey::from_mailbox(email.as_str());
-        }
+        // The accounts of one mailbox share one place in the draw. An account keeps its previous mailbox's place
+        // for as long as it can revert to it, so confirming further mailboxes gains nothing.
+        let email = account.address.revertible_email(context.now_ms()).unwrap_or(&account.email);
+        owner = CustomerKey::from_mailbox(email.as_str());
     }
     if token.is_none() && status.mode == RoomMode::Scheduled && context.network.is_some() {
         context.count_queue_join(context.ip)?;
@@ -60,7 +56,7 @@ pub async fn enter_queue(
 /// The gate for every request that creates a hold. Returns the pass to submit with the command.
 ///
 /// # Errors
-/// `waiting-room` if the caller must wait, or `overloaded` at a feature level without waiting rooms.
+/// `waiting-room` if the caller must wait.
 /// A retry whose idempotency key already has a response passes. While that is unknown, the error is a transient one.
 pub(crate) async fn admit_hold(
     context: &RequestContext,
@@ -85,9 +81,6 @@ pub(crate) async fn admit_hold(
         &queue_key(context.node(), performance),
         request,
     )? {
-        Verdict::Allow(_) if is_over_limit && context.replica().feature_level() < levels::WAITING_ROOMS => {
-            Problem::overloaded()
-        }
         Verdict::Allow(pass) => return Ok(pass),
         Verdict::PassRequired if pass.is_some() => Problem::from(Refusal::PassRequired)
             .detail("the pass is invalid, has expired or belongs to another waiting room"),
@@ -126,7 +119,7 @@ fn queue_owner(context: &RequestContext) -> CustomerKey {
 /// unreachable. A cached status is not used if its room differs from `expected_room`.
 ///
 /// # Errors
-/// `unknown-performance`; `update-unfinished` if the leader runs an older release; or a transient error if the
+/// `unknown-performance`; or a transient error if the
 /// leader is unreachable and no status is cached.
 #[compile_once]
 pub async fn room_status(
@@ -139,20 +132,6 @@ pub async fn room_status(
         return Err(Problem::new(kinds::UNKNOWN_PERFORMANCE));
     }
     let context = node.replica().context();
-    if context.spread.rooms.cached(id).is_none() && has_outdated_leader(node, id) {
-        return Err(Problem::new(kinds::UPDATE_UNFINISHED));
-    }
     let status = waiting_room::fetch_status(context, node.replica().id(), id, expected_room).await?;
     status.ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
-}
-
-/// Returns whether the venue's leader runs a release without waiting rooms, which would not answer a query about one.
-fn has_outdated_leader(node: &dyn NodeServices, id: PerformanceId) -> bool {
-    let context = node.replica().context();
-    let group = context.owning_group(Partition::Venue(id.partition()), node.replica().id());
-    let (Some(net), Some((leader, _term))) = (node.cluster_network(), context.home_client.leader_of(group))
-    else {
-        return false;
-    };
-    levels::announced_by_node(&net.gossip, leader).is_some_and(|level| level < levels::WAITING_ROOMS)
 }

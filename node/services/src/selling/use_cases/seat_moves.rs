@@ -4,7 +4,7 @@ use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::history::Actor;
 use marquee_ledger::packages::{SeatMoveRefusal, SeatMoveRequest};
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, OrderId, RequestKey};
+use marquee_ledger::{Command, OrderId, Refusal, RequestKey};
 
 use super::{ActingAs, EXCHANGE_PERMISSIONS, authorize_order};
 use crate::office::read_ledger;
@@ -59,10 +59,10 @@ pub async fn move_subscriber_as(
                 .with_extension("seat", seat.clone())
         })?);
     }
-    let command = ExtendedCommand::MoveSubscriber(Box::new(SeatMoveRequest::new(id, indices, by)));
-    match node.replica().submit_extended(key, command).await?.result {
+    let command = Command::MoveSubscriber(Box::new(SeatMoveRequest::new(id, indices, by)));
+    match node.replica().submit(key, command).await?.result {
         Ok(_moved) => Ok(Ok(())),
-        Err(ExtendedRefusal::SeatMove(refusal)) => Ok(Err(refusal)),
+        Err(Refusal::SeatMove(refusal)) => Ok(Err(refusal)),
         Err(refusal) => Err(refusal.into()),
     }
 }

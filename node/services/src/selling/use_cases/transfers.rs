@@ -6,14 +6,13 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::plural::counted;
 use marquee_ledger::staff_transfer::StaffTransfer;
-use marquee_ledger::{ExtendedCommand, OrderId, RequestKey, TicketId, levels};
+use marquee_ledger::{Command, OrderId, RequestKey, TicketId};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{Capability, Permission, Resource};
 
 use super::access::restrict_member_link;
 use super::{ActingAs, Contact, authorize_order, load_authorized_ticket, selected_tickets};
 use crate::access::require_capability_for;
-use crate::office::office_level;
 use crate::quotas::Quotas;
 use crate::selling::permissions::{CallerCredentials, TicketRole, transfer_token};
 use crate::selling::unpaid_limit::ClientNetwork;
@@ -92,7 +91,7 @@ pub async fn transfer_as_staff(
     let step = if to.is_some() { "offered" } else { "transfers canceled" };
     let note = format!("{step}: {} of {}", tickets.len(), counted(order.tickets.len(), "ticket", "tickets"));
     let transfer = Box::new(StaffTransfer::new(id, tickets, to, claims.account));
-    context.replica().submit_extended(key, ExtendedCommand::TransferTickets(transfer)).await?.result?;
+    context.replica().submit(key, Command::TransferTickets(transfer)).await?.result?;
     audit_notes::note_change(None, note);
     Ok(())
 }
@@ -160,9 +159,7 @@ pub(crate) fn authorize_transfer(
     Err(Problem::forbidden("only the ticket's holder and support can transfer it"))
 }
 
-/// Below feature level 21, members cannot transfer tickets, and support uses the holder's command.
 fn acts_as_staff(context: &RequestContext, id: TicketId) -> Result<bool, Problem> {
-    let (order, _index, role) = load_authorized_ticket(context.node(), id, &context.credentials())?;
-    Ok(matches!(role, TicketRole::Of(role) if role.may_act_for_seller())
-        && office_level(context.replica(), order.performance.office()) >= levels::WHOLE_PURCHASES)
+    let (_order, _index, role) = load_authorized_ticket(context.node(), id, &context.credentials())?;
+    Ok(matches!(role, TicketRole::Of(role) if role.may_act_for_seller()))
 }

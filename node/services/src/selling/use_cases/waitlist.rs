@@ -9,7 +9,6 @@ use marquee_ledger::waitlist::{EntryStatus, EntryToken, PARTY_SIZE_MAX, Party, W
 use marquee_ledger::{PerformanceId, Refusal};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::catalog::seat_map::SeatFlags;
-use marquee_state::levels;
 use marquee_state::messages::WaitlistMember;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -64,9 +63,6 @@ impl PartyRequest {
         }
         if hall.map.seats.flags.iter().all(|flags| flags.0 & SeatFlags::ACCESSIBLE == 0) {
             return Err(Problem::invalid("/accessible", "the hall has no wheelchair spaces"));
-        }
-        if node.replica().feature_level() < levels::PEOPLE {
-            return Err(Problem::new(kinds::UPDATE_UNFINISHED));
         }
         Ok(party.with_wheelchair_space())
     }

@@ -2,8 +2,8 @@
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::packages::SeriesTicket;
-use marquee_ledger::{Order, PerformanceId, TicketId, levels};
-use marquee_state::wallets::{Command, Device, Outcome, PassId, RegistrationKey, Wallets};
+use marquee_ledger::{Order, PerformanceId, TicketId};
+use marquee_state::wallets::{Command, Device, Outcome, PassId, RegistrationKey};
 use marquee_texts::Locale;
 use marquee_wallets::{Pass, WalletError};
 
@@ -99,9 +99,7 @@ pub async fn build_wallet_pass(
     let records = RemoteRecords::fetch(node.replica(), &[order.id]).await?;
     let sale = records.package_sale(node.selling(), &order)?;
     let barcode = sale.zip(ticket.index()).and_then(|(sale, index)| sale.barcode(&order, index));
-    // An older node would void a series pass when it updates it.
     if let Some(barcode) = barcode
-        && node.replica().feature_level() >= levels::WHOLE_PURCHASES
         && let Some(first) = SeriesTicket::first_ticket(&barcode)
         && let Some(first_order) = fetch_orders(node.replica(), vec![first.order()]).await?.pop()
     {
@@ -141,6 +139,6 @@ async fn compose_pass(
 /// # Errors
 /// If the command is rejected.
 pub async fn submit_wallet_command(node: &dyn NodeServices, command: Command) -> Result<Outcome, Problem> {
-    let decision = node.replica().submit::<Wallets>(None, command).await?;
+    let decision = node.replica().submit(None, command).await?;
     decision.map_err(|refusal| Problem::new(kinds::INVALID).detail(refusal.to_string()))
 }

@@ -306,7 +306,7 @@ impl UpdateRound<'_> {
         if items.is_empty() {
             return Ok(());
         }
-        self.replica.submit::<Wallets>(None, command(items)).await.map(drop)
+        self.replica.submit(None, command(items)).await.map(drop)
     }
 }
 

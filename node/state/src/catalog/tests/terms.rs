@@ -13,12 +13,12 @@ use crate::catalog::terms::{
     TermsRefusal, TermsRequest, TermsScope, TermsSource, check_layer_change,
 };
 use crate::catalog::validation::FieldFaults;
-use crate::catalog::{ExtendedCommand, ExtendedOutcome};
+use crate::catalog::{Command, Outcome};
 use crate::machine::PublicExtensions;
 use crate::organizations::{Organization, OrganizationExtension};
 
 impl Fixture {
-    pub(super) fn apply_extended(&mut self, command: &ExtendedCommand) -> Outcome {
+    pub(super) fn submit(&mut self, command: &Command) -> Outcome {
         let (write, mut changes) = (self.state.begin_write().unwrap(), Vec::new());
         let mut entry = EntryContext {
             state: &write,
@@ -27,10 +27,9 @@ impl Fixture {
             sales: &mut self.ledger,
             residents: &NoDependencies,
         };
-        let ExtendedOutcome::Base(outcome) =
-            self.part.apply_extended(&mut entry, command, &mut changes).unwrap().unwrap();
+        let outcome = self.part.apply(&mut entry, command, &mut changes).unwrap().unwrap();
         write.commit().unwrap();
-        self.copy.publish_extended(changes, &self.part.take_extensions());
+        self.copy.publish_with_extensions(changes, &self.part.take_extensions());
         outcome
     }
 
@@ -39,7 +38,7 @@ impl Fixture {
         let (mut extension, mut extensions) = (OrganizationExtension::default(), PublicExtensions::default());
         extension.terms.extend(layers.into_iter().map(|(scope, layer)| (scope, Arc::new(layer))));
         extensions.set_organization(&record, extension);
-        self.copy.publish_extended([Change::Organization(Arc::new(record))], &extensions);
+        self.copy.publish_with_extensions([Change::Organization(Arc::new(record))], &extensions);
     }
 
     fn request(&self, event: EventId, hall: HallId, in_hours: u64) -> TermsRequest {
@@ -56,10 +55,9 @@ impl Fixture {
         let offer = resolved.to_offer(schedule, &mut FieldFaults::default()).unwrap();
         let (event, hall) = (request.event.unwrap(), request.hall.unwrap());
         let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
-        let (command, extension) = (Box::new(Command { by: OWNER, action }), Box::new(resolved.extension()));
-        let Outcome::Created(created) =
-            self.apply_extended(&ExtendedCommand::WithTerms { command, extension })
-        else {
+        let (command, extension) =
+            (Box::new(ActionRequest { by: OWNER, action }), Box::new(resolved.extension()));
+        let Outcome::Created(created) = self.submit(&Command::WithTerms { command, extension }) else {
             panic!()
         };
         created[0].performance().unwrap()
@@ -69,7 +67,7 @@ impl Fixture {
     fn reload(&mut self, id: PerformanceId) -> (PartialTerms, ResolvedTerms) {
         let (write, mut all) = (self.state.begin_write().unwrap(), Vec::new());
         self.part.open(&write, &mut all).unwrap();
-        self.copy.publish_extended(all, &self.part.take_extensions());
+        self.copy.publish_with_extensions(all, &self.part.take_extensions());
         let catalog = self.copy.read();
         let performance = catalog.performance(id).unwrap();
         let request = TermsRequest::for_performance(&catalog, performance).unwrap();
@@ -237,7 +235,7 @@ fn random_layers_resolve_to_the_highest_value_and_survive_storage_and_released_u
         ]);
         let (event, layer) =
             (fixture.create_event(EventKind::Movie, "Film"), Some(Arc::new(TermsLayer::new(of_event))));
-        fixture.apply_extended(&ExtendedCommand::SetEventTerms { by: OWNER, event, version: 0, layer });
+        fixture.submit(&Command::SetEventTerms { by: OWNER, event, version: 0, layer });
         let request = fixture.request(event, hall, 40).with_overrides(own.clone());
         let resolved = fixture.resolve(&request);
 

@@ -3,7 +3,7 @@
 use marquee_ledger::Command as LedgerCommand;
 
 use super::*;
-use crate::catalog::ExtendedCommand;
+use crate::catalog::Command;
 use crate::levels;
 
 fn busy_venue(level: Level) -> (Fixture, VenueId, Vec<PerformanceId>) {
@@ -55,7 +55,7 @@ fn batches_survive_a_restart_and_a_second_tax_change() {
 
     let tax = change_venue(&mut fixture, venue, "19");
     for expected in [40, 60, 70, 70] {
-        let outcome = fixture.apply_extended(&ExtendedCommand::ContinueVenueUpdate { venue });
+        let outcome = fixture.submit(&Command::ContinueVenueUpdate { venue });
         assert_eq!((count_taxed(&fixture, tax), outcome == Outcome::Deleted), (expected, expected == 70));
     }
     assert_eq!(notified(&fixture), performances);

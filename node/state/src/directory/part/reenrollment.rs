@@ -8,9 +8,8 @@ use marquee_replication::{GroupId, NodeId};
 use super::offices::office_token_key;
 use super::{ApplyContext, ApplyError};
 use crate::directory::{
-    ConfinedOffice, ExtendedOutcome, ExtendedRefusal, ExtendedResult, ForcedTakeover, GroupKind, GroupRecord,
-    NodeDescription, NodeRecord, NodeStatus, OfficeClaims, OfficeKeys, Outcome, Placement, Refusal,
-    TokenHash, VenueClaim,
+    ConfinedOffice, ForcedTakeover, GroupKind, GroupRecord, NodeDescription, NodeRecord, NodeStatus,
+    OfficeClaims, OfficeKeys, Outcome, Placement, Refusal, TokenHash, VenueClaim,
 };
 
 /// The most moves that a venue can have made since the backup. It keeps a box office from exhausting the epochs.
@@ -25,12 +24,12 @@ impl ApplyContext<'_, '_> {
         facts: &NodeDescription,
         keys: OfficeKeys,
         claims: &OfficeClaims,
-    ) -> Result<ExtendedResult, ApplyError> {
+    ) -> Result<Outcome, ApplyError> {
         let issued = self.tables.token(&office_token_key(token))?.ok_or(Refusal::UnknownToken)?;
         let mut records: Vec<ConfinedOffice> = self.tables.offices.all()?;
         records.retain(|office| office.keys.identity == keys.identity);
         if records.iter().any(|office| office.stolen_ms.is_some()) {
-            return Ok(Err(ExtendedRefusal::OfficeNotRestored));
+            return Err(Refusal::OfficeNotRestored.into());
         }
         let office = records.last();
         if let Some(office) = office
@@ -42,7 +41,7 @@ impl ApplyContext<'_, '_> {
                 return self.reenrollment_outcome(office.node, office.keys);
             }
             if group.preferred == office.node {
-                return Ok(Err(ExtendedRefusal::OfficeNotRestored));
+                return Err(Refusal::OfficeNotRestored.into());
             }
         }
         // The former id is reserved before the join, so the join must not be able to fail.
@@ -71,10 +70,10 @@ impl ApplyContext<'_, '_> {
             accepted.push((claim, placement));
         }
         if office.is_none() && unverified.is_empty() {
-            return Ok(Err(ExtendedRefusal::NoRestoredVenue));
+            return Err(Refusal::NoRestoredVenue.into());
         }
         if unverified.iter().any(|venue| !issued.venues.contains(venue)) {
-            return Ok(Err(ExtendedRefusal::UnconfirmedVenues(unverified.into_iter().collect())));
+            return Err(Refusal::UnconfirmedVenues(unverified.into_iter().collect()).into());
         }
 
         // No refusals past this point.
@@ -118,10 +117,10 @@ impl ApplyContext<'_, '_> {
         Ok(GroupId(id.0))
     }
 
-    fn reenrollment_outcome(&self, node: NodeId, keys: OfficeKeys) -> Result<ExtendedResult, ApplyError> {
+    fn reenrollment_outcome(&self, node: NodeId, keys: OfficeKeys) -> Result<Outcome, ApplyError> {
         let mut placements: Vec<Placement> = self.tables.placements.all()?;
         placements.retain(|placement| placement.seizure.is_some_and(|takeover| takeover.by == node));
-        Ok(Ok(ExtendedOutcome::OfficeReenrolled { node, keys, placements }))
+        Ok(Outcome::OfficeReenrolled { node, keys, placements })
     }
 }
 

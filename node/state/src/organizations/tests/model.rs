@@ -10,8 +10,8 @@ use super::{ANN, BOB, EVE, Fixture, email, invite, role, token_hash};
 use crate::organizations::MemberRole::{Finance, Manager, Owner};
 use crate::organizations::OrganizationStatus::{Active, Declined, Pending, Suspended};
 use crate::organizations::{
-    Capability, Command, Edit, ExtendedCommand, ExtendedEdit, MemberRole, Membership, OrganizationId,
-    OrganizationIndex, OrganizationStatus, Outcome, PayoutAccount, Snapshot,
+    Capability, Command, Edit, MemberRole, Membership, OrganizationId, OrganizationIndex, OrganizationStatus,
+    Outcome, PayoutAccount, Snapshot,
 };
 use crate::part::Part as _;
 
@@ -87,7 +87,7 @@ impl Run {
         let model = Model { members: BTreeMap::from([(ANN, Owner)]), ..Model::default() };
         let mut run = Self { fixture, id, model, position: "setup".to_owned(), reached: BTreeSet::new() };
         let edit = Box::new(Edit::PayoutAccount(Some(payout_account())));
-        run.edit_extended(Some(ANN), ExtendedEdit::WithCreator { edit, creator: ANN }, true);
+        run.submit_edit(Some(ANN), Edit::WithCreator { edit, creator: ANN }, true);
         for account in [BOB, EVE] {
             run.invite(ANN, account, Owner);
             run.accept(account);
@@ -112,7 +112,7 @@ impl Run {
             14..16 => self.enroll(by),
             16..18 => self.set_status(member, OrganizationStatus::ALL[pick(6, 4)]),
             18 => {
-                self.edit_extended(member, ExtendedEdit::Takedown(EVENT, flag), member.is_none());
+                self.submit_edit(member, Edit::Takedown(EVENT, flag), member.is_none());
                 if member.is_none() {
                     self.model.is_taken_down = flag;
                 }
@@ -150,7 +150,7 @@ impl Run {
             (is_leaving || self.model.is_owner(by)) && self.model.members.contains_key(&account);
         let is_allowed = is_permitted && (access == Some(Owner) || self.model.has_other_owner(account));
         if revokes {
-            self.edit_extended(Some(by), ExtendedEdit::RevokeAccess(account, access.map(role)), is_allowed);
+            self.submit_edit(Some(by), Edit::RevokeAccess(account, access.map(role)), is_allowed);
         } else {
             self.edit(Some(by), Edit::for_access(account, access.map(role)), is_allowed);
         }
@@ -228,12 +228,11 @@ impl Run {
         self.apply(&command, is_allowed)
     }
 
-    fn edit_extended(&mut self, by: Option<AccountId>, edit: ExtendedEdit, is_allowed: bool) {
+    fn submit_edit(&mut self, by: Option<AccountId>, edit: Edit, is_allowed: bool) {
         let command =
-            ExtendedCommand::Change { organization: self.id, implicit_name: None, by, edit: Box::new(edit) };
-        let result = self
-            .fixture
-            .commit(|part, entry, changes| part.apply_extended(entry, &command, changes).unwrap());
+            Command::Change { organization: self.id, implicit_name: None, by, edit: Box::new(edit) };
+        let result =
+            self.fixture.commit(|part, entry, changes| part.apply(entry, &command, changes).unwrap());
         assert_eq!(result.is_ok(), is_allowed, "{}: {command:?} returned {result:?}", self.position);
     }
 

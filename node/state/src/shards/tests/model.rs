@@ -10,7 +10,7 @@ use crate::accounts::{self, Accounts};
 use crate::levels;
 use crate::machine::RegisteredPart as _;
 use crate::shards::ShardPhase::{Absent, Deleting, Draining, Frozen, Received, Receiving, Serving};
-use crate::shards::{Command, RowReader, ShardBatch, ShardState, ShardStates, Shards, Step};
+use crate::shards::{Command, RowReader, ShardBatch, ShardState, ShardStates, Step};
 
 const GROUPS: usize = 3;
 
@@ -64,7 +64,7 @@ impl Model {
         let command = Command { shard: moved_shard(), epoch, step };
         self.sent.push((group, command.clone()));
         if self.pick(10) > 0 {
-            _ = self.groups[group].submit::<Shards>(command);
+            _ = self.groups[group].submit(command);
         }
     }
 
@@ -73,7 +73,7 @@ impl Model {
         if !self.sent.is_empty() {
             let age = self.pick(window.min(self.sent.len()));
             let (group, command) = self.sent[self.sent.len() - 1 - age].clone();
-            _ = self.groups[group].submit::<Shards>(command);
+            _ = self.groups[group].submit(command);
         }
     }
 

@@ -63,17 +63,14 @@ fn command_kinds() -> BTreeSet<String> {
     for part in variants(&golden, "machine::parts::Command") {
         match part {
             "Ledger" => add(part, "command::Command"),
-            "Catalog" => add(part, "catalog::command::Action"),
+            "Catalog" => {
+                add(part, "catalog::command::Action");
+                add(part, "catalog::command::Command");
+            }
+            "Sandbox" => {}
             "Shards" => add(part, "shards::command::Step"),
             "Audit" => add(part, "audit::part::Command"),
             _ => add(part, &format!("{}::command::Command", part.to_lowercase())),
-        }
-    }
-    for part in variants(&golden, "machine::extended::ExtendedCommand") {
-        match part {
-            "Ledger" => add(part, "extended::ExtendedCommand"),
-            "Sandbox" => {}
-            _ => add(part, &format!("{}::extended::ExtendedCommand", part.to_lowercase())),
         }
     }
     for scope in variants(&golden, "office::OfficeCommand") {
@@ -84,8 +81,9 @@ fn command_kinds() -> BTreeSet<String> {
             _ => add(scope, &format!("office::{}::{scope}Command", scope.to_lowercase())),
         }
     }
-    // A box office's commands count under their own names.
+    // A box office's commands and the catalog's actions count under their own names.
     kinds.remove("command Ledger Office");
+    kinds.remove("command Catalog Act");
     kinds
 }
 

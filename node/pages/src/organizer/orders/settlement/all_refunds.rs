@@ -6,8 +6,7 @@ use marquee_http::Problem;
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::debts::DebtAction;
 use marquee_ledger::order::RefundId;
-use marquee_ledger::{Order, OrderId, levels};
-use marquee_services::office::office_level;
+use marquee_ledger::{Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{self, REASON_CHARS_MAX};
 use marquee_state::organizations::Permission;
@@ -31,8 +30,7 @@ pub(super) fn link(
         .flat_map(|payer| payer.payable_debts().into_iter().map(move |debt| (payer.id, debt.refund)));
     let is_offered = payable.next() == Some((order.id, refund))
         && payable.next().is_some()
-        && organizer.grant.has(Permission::SettleBalances)
-        && office_level(&organizer.app.replica, order.performance.office()) >= levels::PACKAGE_INVOICES;
+        && organizer.grant.has(Permission::SettleBalances);
     is_offered.then(|| {
         let amount = organizer.localizer.format_money(payable_total(purchase), order.currency);
         SettlementLink {

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::queries::packages::SeasonSalesQuery;
+use marquee_ledger::Currency;
 use marquee_ledger::sales_totals::Day;
-use marquee_ledger::{Currency, OfficeId, levels};
-use marquee_services::office::office_level;
 
 use super::{OrganizerContext, ReportRequest, current_day};
 
@@ -14,16 +13,12 @@ use super::{OrganizerContext, ReportRequest, current_day};
 pub(super) type SeasonSales = BTreeMap<(Currency, Day), i64>;
 
 impl ReportRequest {
-    /// Returns `None` during an upgrade, while a leader may not know the query.
+    /// Returns `None` if a venue does not respond.
     pub(super) async fn season_sales(&self, organizer: &OrganizerContext) -> (Option<SeasonSales>, Gaps) {
         let replica = &organizer.app.replica;
-        let is_old = |venue: &u32| office_level(replica, OfficeId::for_venue(*venue)) < levels::ADDED_DATES;
-        if self.selection.venues.iter().any(is_old) {
-            return (None, Gaps::default());
-        }
         let query = SeasonSalesQuery::new(self.index_subject(), self.period);
         let (groups, gaps) = replica.query_index(&self.selection, query).await;
-        // A box office can run an earlier version for longer. The main report states its own gaps.
+        // The main report states its own gaps.
         if !gaps.unreachable.is_empty() {
             return (None, Gaps::default());
         }

@@ -85,7 +85,7 @@ fn store_performance(cache: &CatalogCache, number: u64, seed: u64) {
     if !sold_out_tiers.is_empty() {
         extensions.set_record(&change, RecordExtension { sold_out_tiers, ..RecordExtension::default() });
     }
-    cache.publish_extended([change], &extensions);
+    cache.publish_with_extensions([change], &extensions);
 }
 
 fn filled_cache() -> CatalogCache {

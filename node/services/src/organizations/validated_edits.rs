@@ -1,57 +1,48 @@
-//! Submits the edits that need feature level 13.
+//! Submits edits that their use cases have validated, and that they describe for the audit log themselves.
 
 use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::{FatalError, OrganizationId, RequestKey};
+use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_state::accounts::{Account, Claims, Role};
 use marquee_state::catalog::cache::CatalogUsage;
-use marquee_state::organizations::{
-    ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, Outcome,
-};
+use marquee_state::organizations::{Command, Edit, Outcome};
 
 use super::{Error, OrganizationService, await_outcome};
 
 impl OrganizationService<'_> {
     /// Applies a validated edit, and waits for it to reach this node's catalog copy. `detail` goes to the audit log.
     #[compile_once]
-    pub(super) async fn apply_extended(
+    pub(super) async fn apply_validated(
         &self,
         key: Option<RequestKey>,
         by: &Claims,
         id: OrganizationId,
-        edit: ExtendedEdit,
+        edit: Edit,
         detail: String,
     ) -> Result<Outcome, Error> {
-        let outcome = self.submit_extended(key, Some(by), id, edit).await?;
+        let outcome = self.submit_validated(key, Some(by), id, edit).await?;
         audit_notes::note_change(Some(id), detail);
         await_outcome(self.replica, &outcome).await;
         Ok(outcome)
     }
 
     /// Submits an edit. `by` is `None` if the node itself acts.
-    pub(super) async fn submit_extended(
+    pub(super) async fn submit_validated(
         &self,
         key: Option<RequestKey>,
         by: Option<&Claims>,
         id: OrganizationId,
-        edit: ExtendedEdit,
+        edit: Edit,
     ) -> Result<Outcome, Error> {
         let record = self.find(by, id).await?;
-        let command = ExtendedCommand::Change {
+        let command = Command::Change {
             organization: id,
             implicit_name: (record.version == 0).then(|| record.profile.name.clone()),
             by: by.filter(|by| !by.roles.contains(Role::Operator)).map(|by| by.account),
             edit: Box::new(edit),
         };
-        match self.replica.submit_extended(key, command).await? {
-            Ok(ExtendedOutcome::Base(outcome)) => Ok(outcome),
-            Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-            other => {
-                let what = format!("an edit of {id} returned an unexpected result: {other:?}");
-                Err(Failure::Broken(FatalError::Contradiction { what }).into())
-            }
-        }
+        Ok(self.replica.submit(key, command).await??)
     }
 }
 
@@ -61,16 +52,14 @@ pub(crate) async fn end_founder_sign_ins(replica: &Replica, account: &Account) -
     if replica.catalog_cache().read().usage(account.id) == CatalogUsage::default() {
         return Ok(());
     }
-    let command = ExtendedCommand::Change {
+    let command = Command::Change {
         organization,
         implicit_name: Some(account.name.as_str().to_owned()),
         by: None,
-        edit: Box::new(ExtendedEdit::EndSignIns(account.id)),
+        edit: Box::new(Edit::EndSignIns(account.id)),
     };
-    match replica.submit_extended(None, command).await {
-        Ok(Ok(ExtendedOutcome::Base(outcome))) => await_outcome(replica, &outcome).await,
-        Ok(_) | Err(Failure::TooNew { .. }) => {}
-        Err(failure) => return Err(failure),
+    if let Ok(outcome) = replica.submit(None, command).await? {
+        await_outcome(replica, &outcome).await;
     }
     Ok(())
 }

@@ -1,9 +1,11 @@
-//! The successor of [`Condition`](super::Condition), whose kinds are released and cannot grow.
+//! The kinds of problem that a node can observe, and their findings.
 //!
 //! Any worker reports its own kinds with [`HealthBoard::report`](super::HealthBoard::report). A new kind needs a
 //! variant, its line in `code_and_key`, its severity in `health_checks::classify`, a text in `operating.ftl` and a
-//! section in the runbook. The text may use `$id` and `$name` (the node), `$amount`, `$group` and `$subject`.
+//! section in the runbook. The text may use `$id` and `$name` (the node), `$amount`, `$until` (the amount as a time),
+//! `$group`, `$order` and `$subject`.
 
+use marquee_ledger::OrderId;
 use marquee_replication::GroupId;
 use serde::{Deserialize, Serialize};
 
@@ -14,10 +16,32 @@ use crate::timestamps::format_timestamp;
 /// Maximum number of characters of a subject that a finding shows: the length of a host name.
 const SUBJECT_CHARS_MAX: usize = 253;
 
-/// The kinds of [`ExtendedCondition`]. Their names are gossiped, and a node ignores those that it does not know.
+/// The kinds of [`Condition`]. Their names are gossiped, and a node ignores those that it does not know.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum ExtendedConditionKind {
+pub enum ConditionKind {
+    /// Calls to the payment gateway keep failing.
+    GatewayDown,
+    /// Charges wait a long time for the payment gateway.
+    GatewaySlow,
+    /// E-mails are queued, and no SMTP server is available.
+    EmailDown,
+    /// The disk is nearly full. The amount is the free space in MiB.
+    DiskLow,
+    /// Continuous backup is behind.
+    ArchiveBehind,
+    /// The HTTPS certificate expires soon. The amount is its expiry in Unix milliseconds.
+    HttpsCertificateExpiring,
+    /// The HTTPS certificate has expired. The amount is its expiry in Unix milliseconds.
+    HttpsCertificateExpired,
+    /// The amount is the number of e-mails that are overdue or keep failing.
+    EmailDelayed,
+    /// The amount is the number of payments and refunds that have been pending for a long time.
+    PaymentsStuck,
+    /// The amount is the number of failed refunds that are still owed.
+    RefundsFailed,
+    /// The amount is the number of orders with an open dispute.
+    DisputesOpen,
     /// The node has no valid HTTPS certificate for the host name in the subject.
     HttpsCertificateMissing,
     /// The cluster has continuous backup, but the leader of the group does not archive it.
@@ -68,10 +92,21 @@ pub enum ExtendedConditionKind {
     HttpsOrderFailed,
 }
 
-impl ExtendedConditionKind {
+impl ConditionKind {
     /// Returns the code of the finding and the translation key of its text.
     pub(super) const fn code_and_key(self) -> (&'static str, &'static str) {
         match self {
+            Self::GatewayDown => ("gateway-down", "finding-gateway-down"),
+            Self::GatewaySlow => ("gateway-slow", "finding-gateway-slow"),
+            Self::EmailDown => ("email-down", "finding-email-down"),
+            Self::DiskLow => ("disk-low", "finding-disk-low"),
+            Self::ArchiveBehind => ("archive-behind", "finding-archive-behind"),
+            Self::HttpsCertificateExpiring => ("https-expiring", "finding-https-expiring"),
+            Self::HttpsCertificateExpired => ("https-expired", "finding-https-expired"),
+            Self::EmailDelayed => ("email-delayed", "finding-email-delayed"),
+            Self::PaymentsStuck => ("payments-stuck", "finding-payments-stuck"),
+            Self::RefundsFailed => ("refunds-failed", "finding-refunds-failed"),
+            Self::DisputesOpen => ("disputes-open", "finding-disputes-open"),
             Self::HttpsCertificateMissing => ("https-missing", "finding-https-missing"),
             Self::StaffUrlMissing => ("staff-url-missing", "finding-staff-url-missing"),
             Self::HttpsOrderFailed => ("https-order-failed", "finding-https-order-failed"),
@@ -102,23 +137,42 @@ impl ExtendedConditionKind {
 
 /// A problem that a node has observed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ExtendedCondition {
-    pub(super) kind: ExtendedConditionKind,
-    pub(super) since_ms: u64,
-    amount: u64,
-    group: Option<GroupId>,
-    subject: String,
+pub struct Condition {
+    /// The problem, which also defines the unit of `amount`.
+    pub kind: ConditionKind,
+    /// The time at which the problem began, in Unix milliseconds.
+    pub since_ms: u64,
+    /// The size of the problem, or 0 if its kind has none.
+    pub amount: u64,
+    /// The number of the affected venue. `None` if the problem is not limited to one venue.
+    pub venue: Option<u32>,
+    /// The order that has been affected the longest.
+    pub order: Option<OrderId>,
+    /// The affected group.
+    pub group: Option<GroupId>,
+    /// See [`with_subject`](Self::with_subject).
+    #[serde(default)]
+    pub subject: String,
     /// The number of further conditions of this kind that the node has dropped.
     #[serde(default)]
-    pub(super) omitted: usize,
+    pub omitted: usize,
 }
 
-impl ExtendedCondition {
+impl Condition {
     /// Creates a condition that began at `since_ms`, in Unix milliseconds. The current time will do, because a
     /// condition that is reported again keeps its first time.
     #[must_use]
-    pub const fn new(kind: ExtendedConditionKind, since_ms: u64) -> Self {
-        Self { kind, since_ms, amount: 0, group: None, subject: String::new(), omitted: 0 }
+    pub const fn new(kind: ConditionKind, since_ms: u64) -> Self {
+        Self {
+            kind,
+            since_ms,
+            amount: 0,
+            venue: None,
+            order: None,
+            group: None,
+            subject: String::new(),
+            omitted: 0,
+        }
     }
 
     /// Sets the size of the problem, in the unit that its kind defines.
@@ -142,10 +196,7 @@ impl ExtendedCondition {
     pub(super) fn is_same_problem(&self, other: &Self) -> bool {
         // Each rejection may be worded differently.
         let is_same_subject = self.subject == other.subject
-            || matches!(
-                self.kind,
-                ExtendedConditionKind::EmailRejected | ExtendedConditionKind::HttpsOrderFailed
-            );
+            || matches!(self.kind, ConditionKind::EmailRejected | ConditionKind::HttpsOrderFailed);
         (self.kind, self.group) == (other.kind, other.group) && is_same_subject
     }
 
@@ -155,16 +206,20 @@ impl ExtendedCondition {
         // The subject comes from another node, and is printed on operators' terminals.
         let printable = self.subject.chars().filter(|character| matches!(character, ' '..='~'));
         let subject: String = printable.take(SUBJECT_CHARS_MAX).collect();
+        let until = format_timestamp(self.amount);
+        let order = self.order.map(|order| order.to_string()).unwrap_or_default();
         let named = [
             ("id", node.id.as_str()),
             ("name", &node.name),
             ("amount", &amount),
             ("group", group.as_deref().unwrap_or_default()),
+            ("until", &until),
+            ("order", &order),
             ("subject", &subject),
         ];
         let finding = new_finding(code, key, &named);
         let since = Some(format_timestamp(self.since_ms));
-        HealthFinding { node: Some(node.id.clone()), group, since, ..finding }
+        HealthFinding { node: Some(node.id.clone()), group, venue: self.venue, since, ..finding }
     }
 
     /// Returns a finding with the same code that counts the dropped conditions, if there are any.

@@ -1,4 +1,4 @@
-//! The e-mails that the exhaustive [`MessageSubject`](super::MessageSubject) lacks, from feature level 20 on.
+//! Direct e-mails, which belong to no account, topic or list of an order's messages.
 //!
 //! They share the tables, the delivery queue, retention and erasure with other messages. They are sent despite
 //! opt-outs and earlier bounces, so a sender that lets a user choose the recipient must count a quota.
@@ -10,14 +10,12 @@ use marquee_ledger::{
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::command::{Command, Outcome, Refusal};
 use super::entity::{MessageId, MessageStatus};
-use crate::accounts::{EmailAddress, shard_of};
-use crate::partition::Partition;
+use crate::accounts::EmailAddress;
 
-/// The subject matter of an [`ExtendedDraft`].
+/// The subject matter of a [`DirectEmail`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum ExtendedSubject {
+pub enum DirectSubject {
     /// The payment link of this reservation.
     #[stored(since = 20)]
     PaymentLink(HoldId),
@@ -112,7 +110,7 @@ impl HostNotice {
     }
 }
 
-impl ExtendedSubject {
+impl DirectSubject {
     /// Returns the venue whose ledger has the e-mail's data. That venue's box office may queue the e-mail.
     #[must_use]
     pub const fn venue(&self) -> Option<u32> {
@@ -134,7 +132,7 @@ impl ExtendedSubject {
 /// An e-mail to be queued.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-pub struct ExtendedDraft {
+pub struct DirectEmail {
     /// The id, derived from the recipient and the cause.
     pub id: MessageId,
     /// The recipient's e-mail address.
@@ -142,86 +140,24 @@ pub struct ExtendedDraft {
     /// The language, as a BCP 47 tag.
     pub language: String,
     /// The subject matter.
-    pub about: ExtendedSubject,
+    pub about: DirectSubject,
 }
 
-impl ExtendedDraft {
+impl DirectEmail {
     /// Creates a draft. A recipient gets one e-mail for each `cause`.
     #[must_use]
-    pub fn new(to: EmailAddress, language: &str, about: ExtendedSubject, cause: &[&[u8]]) -> Self {
+    pub fn new(to: EmailAddress, language: &str, about: DirectSubject, cause: &[&[u8]]) -> Self {
         Self { id: MessageId::from_cause(&to, cause), to, language: language.to_owned(), about }
     }
 }
 
-/// A stored [`ExtendedDraft`] with its delivery status.
+/// A stored [`DirectEmail`] with its delivery status.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-pub struct ExtendedMessage {
+pub struct QueuedEmail {
     /// The recipient and subject matter.
-    pub draft: ExtendedDraft,
+    pub draft: DirectEmail,
     pub(super) written_ms: u64,
     pub(super) failures: u16,
     pub(super) state: MessageStatus,
 }
-
-/// A command that the exhaustive [`Command`] lacks.
-#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum ExtendedCommand {
-    /// Queues an e-mail, unless one with its id exists.
-    #[stored(since = 20)]
-    Queue(Box<ExtendedDraft>),
-    /// Lists an order under an e-mail address that it got after its confirmation was sent, so that booking recovery,
-    /// account linking and erasure find it. Sends nothing. Idempotent.
-    #[stored(since = 22, fields = 3)]
-    RegisterOrder {
-        /// The buyer's new e-mail address.
-        to: EmailAddress,
-        /// The order.
-        order: OrderId,
-        /// The buyer's account.
-        account: Option<AccountId>,
-    },
-}
-
-impl ExtendedCommand {
-    pub(crate) fn partition(&self) -> Partition {
-        match self {
-            Self::Queue(draft) => Partition::Shard(shard_of(&draft.to)),
-            Self::RegisterOrder { to, .. } => Partition::Shard(shard_of(to)),
-        }
-    }
-
-    pub(crate) const fn is_idempotent(&self) -> bool {
-        match self {
-            Self::Queue(_) | Self::RegisterOrder { .. } => true,
-        }
-    }
-
-    /// Returns the command to submit instead if the group's feature level is too low for this one.
-    pub(crate) const fn fallback(&self) -> Option<Command> {
-        match self {
-            Self::Queue(_) | Self::RegisterOrder { .. } => None,
-        }
-    }
-}
-
-/// The result of a successful [`ExtendedCommand`].
-#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum ExtendedOutcome {
-    /// An outcome that a [`Command`] can have, too.
-    #[stored(since = 20)]
-    Base(Outcome),
-}
-
-/// The reason why an [`ExtendedCommand`] was refused.
-#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum ExtendedRefusal {
-    /// A refusal that a [`Command`] can get, too.
-    #[stored(since = 20)]
-    Base(Refusal),
-}
-
-marquee_schema::extends!(ExtendedOutcome: Outcome, ExtendedRefusal: Refusal);
-
-/// The result of an [`ExtendedCommand`].
-pub type ExtendedResult = Result<ExtendedOutcome, ExtendedRefusal>;
