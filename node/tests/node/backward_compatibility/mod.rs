@@ -7,6 +7,7 @@
 //! These tests take minutes, and tests start in alphabetical order, so the module's name must sort early.
 
 mod conversion;
+mod old_levels;
 mod restores;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,6 +35,7 @@ use marquee_replication::{
     GroupId, LogContents, Machine as _, StateInspection, StoreOptions, applied_index, inspect_log,
     inspect_state,
 };
+use marquee_state::machine::PublicExtensions;
 use marquee_state::sales_index::SalesIndex;
 use redb::backends::InMemoryBackend;
 use redb::{Database, ReadTransaction, ReadableDatabase, TableHandle};
@@ -41,6 +43,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 
+use self::old_levels::{Seller, unchanged_orders};
 use crate::cluster::administration::CERTIFICATE_LIFETIME;
 use crate::fixtures::test_cluster::{wait_for_port, with_timeout};
 use crate::fixtures::test_node::{TestResponse, build_request, send, with_json_body as with_json};
@@ -88,6 +91,10 @@ impl Recording {
 
     fn nodes(&self) -> impl Iterator<Item = &String> {
         self.told["ledger_heads"].as_object().unwrap().keys()
+    }
+
+    fn orders(&self) -> Vec<&Value> {
+        self.told["orders"].as_array().unwrap().iter().collect()
     }
 
     /// Loads a node's recorded settings. Their limits affect the results of the logged commands.
@@ -178,8 +185,9 @@ fn assert_index_matches_ledger(of: &str, group: GroupId, state: &ReadTransaction
 struct NoopPublisher;
 
 impl ChangePublisher for NoopPublisher {
-    fn opened(&self, _group: GroupId, _opened: PublicSnapshot) {}
-    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>) {}
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicExtensions) {}
+    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>, _extensions: &PublicExtensions) {
+    }
 }
 
 /// Applies a group's log from its first entry to a new state machine and returns the resulting state.
@@ -263,13 +271,17 @@ impl RecoveredNode {
     }
 
     async fn start(settings: Settings) -> Self {
-        let name = settings.node.name.to_string();
         if let Some(belonging) = ClusterMembership::read(&settings.storage.data_dir).unwrap() {
             // The recorded certificate is only valid for a few weeks.
             belonging
                 .renew_certificate(Validity::starting_at(SystemTime::now(), CERTIFICATE_LIFETIME))
                 .unwrap();
         }
+        Self::start_without_renewal(settings).await
+    }
+
+    async fn start_without_renewal(settings: Settings) -> Self {
+        let name = settings.node.name.to_string();
         wait_for_port(&settings).await;
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -343,7 +355,7 @@ fn committed_indexes(recording: &Recording) -> BTreeMap<GroupId, u64> {
     lasts.into_iter().filter_map(committed).collect()
 }
 
-/// Starts the crashed nodes and asserts that every recorded sale is intact.
+/// Starts the crashed nodes and asserts that every recorded sale is intact and that trade goes on.
 async fn assert_recovers(recording: &Recording, committed: &BTreeMap<GroupId, u64>) {
     let mut survivors = Vec::new();
     for name in recording.nodes() {
@@ -375,10 +387,15 @@ async fn assert_recovers(recording: &Recording, committed: &BTreeMap<GroupId, u6
     }
     let address = survivors[0].address;
     let token = sign_in(address).await;
-    for told in recording.told["orders"].as_array().unwrap() {
+    for told in recording.orders() {
         assert_same_order(recording, address, &token, told).await;
     }
     assert_same_responses(recording, address, &token).await;
+    let seller = Seller { recording, address, token: &token };
+    let orders = unchanged_orders(&recording.orders());
+    seller.assert_sells(orders[0]).await;
+    seller.assert_refunds(orders[0]).await;
+    seller.assert_exchanges(orders[1]).await;
     for survivor in survivors {
         survivor.close().await;
     }

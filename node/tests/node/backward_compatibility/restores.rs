@@ -6,9 +6,11 @@ use marquee_config::ArchiveSettings;
 use marquee_replication::GroupId;
 use serde_json::Value;
 
+use super::old_levels::{Seller, unchanged_orders};
 use super::{Recording, RecoveredNode, assert_same_order, lock_ports, sign_in, wait_for_leader};
 
-/// Restores the recording, and asserts that the node has exactly these orders, as the release reported them.
+/// Restores the recording, and asserts that the node has exactly these orders, as the release reported them, and
+/// that it sells and refunds.
 async fn assert_restores(recording: &Recording, arguments: &[&str], orders: &[&Value]) {
     let restored = Command::new(env!("CARGO_BIN_EXE_marquee"))
         .args(["restore", "--config", "n1.toml", "--json"])
@@ -33,11 +35,11 @@ async fn assert_restores(recording: &Recording, arguments: &[&str], orders: &[&V
     for order in orders {
         assert_same_order(recording, node.address, &token, order).await;
     }
+    let seller = Seller { recording, address: node.address, token: &token };
+    let latest = unchanged_orders(orders)[0];
+    seller.assert_sells(latest).await;
+    seller.assert_refunds(latest).await;
     node.close().await;
-}
-
-fn all_orders(recording: &Recording) -> Vec<&Value> {
-    recording.told["orders"].as_array().unwrap().iter().collect()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -45,7 +47,7 @@ async fn backups_of_earlier_releases_are_restored() {
     // The two stories have the same ports.
     let turn = lock_ports("offices").await;
     for recording in Recording::unpack_all(|story| story == "backup") {
-        let mut orders = all_orders(&recording);
+        let mut orders = recording.orders();
         // Such a backup has only its own node's group.
         if recording.name.ends_with("format 9") {
             orders.retain(|order| order["venue_name"] == "First House");
@@ -60,9 +62,9 @@ async fn archives_of_earlier_releases_are_restored_to_their_end_and_to_a_point_i
     let turn = lock_ports("archive").await;
     let unpack = || Recording::unpack_all(|story| story == "archive");
     for (whole, part) in unpack().zip(unpack()) {
-        assert_restores(&whole, &[], &all_orders(&whole)).await;
+        assert_restores(&whole, &[], &whole.orders()).await;
 
-        let mut earlier = all_orders(&part);
+        let mut earlier = part.orders();
         earlier.retain(|order| part.told["orders_until"].as_array().unwrap().contains(&order["id"]));
         assert_restores(&part, &["--until", part.told["until"].as_str().unwrap()], &earlier).await;
     }

@@ -10,7 +10,7 @@ use marquee_cluster::replica::{Clock, Replica, ReplicaOptions};
 use marquee_config::Settings;
 use marquee_node::http::monitor;
 use marquee_node::node::confirm_clock;
-use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
+use marquee_replication::{GroupId, GroupNetwork, GroupOptions, Level, NodeId, Store, StoreOptions};
 use marquee_services::selling::codes::TicketKeys;
 use marquee_state::keys::KeyFolder;
 use marquee_state::levels;
@@ -20,7 +20,7 @@ use crate::fixtures::test_node::{TestNode, wait_until_ready};
 
 const SIGN_UP_BODY: &str = r#"{"email": "ann@example.com", "password": "correct horse", "name": "Ann"}"#;
 
-/// Opens a node whose last log entry is dated `hours` from now.
+/// Opens a node whose last log entry is dated `hours` from now, and has feature level 21.
 async fn start_after_clock_jump(hours: i64) -> TestNode {
     let folder = tempfile::tempdir().unwrap();
     let then_ms = (Timestamp::now() + SignedDuration::from_hours(hours)).as_millisecond().unsigned_abs();
@@ -32,12 +32,12 @@ async fn start_after_clock_jump(hours: i64) -> TestNode {
         network: GroupNetwork::standalone(),
         founds: true,
         ledger: marquee_ledger::Options::default(),
-        level_max: levels::LATEST,
+        level_max: Level(21),
         clock: Arc::clone(&clock),
         context: NodeContext::standalone(clock),
     };
     let replica = Replica::open(&store, options, Vec::new()).await.unwrap();
-    replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+    replica.raise_feature_level().await.unwrap();
     replica.close().await;
     store.close().await.unwrap();
     TestNode::start_in(folder, Settings::default(), None, |_app, router| router).await
@@ -50,12 +50,13 @@ async fn is_ready(house: &TestNode) -> bool {
 
 #[tokio::test]
 async fn node_is_read_only_after_a_long_gap_until_the_clock_is_confirmed() {
-    let house = start_after_clock_jump(-90 * 24).await;
+    let house = start_after_clock_jump(-31 * 24).await;
     assert_eq!(house.get("/v1/events").await.status, 200);
     house.post("/v1/accounts", SIGN_UP_BODY).await.assert_problem(503, "clock-unconfirmed");
     assert!(!is_ready(&house).await);
     confirm_clock(&house.app, &house.app.keeper).await.unwrap();
     assert_eq!(house.post("/v1/accounts", SIGN_UP_BODY).await.status, 201);
+    assert_eq!(house.app.replica.group().level(), levels::LATEST);
     wait_until_ready(&house.app).await;
     house.close().await;
 }
