@@ -138,6 +138,10 @@ impl<T: Stored> Stored for Box<T> {
     fn required_level(&self) -> Level {
         T::required_level(self)
     }
+
+    fn is_prefixed(&self) -> bool {
+        T::is_prefixed(self)
+    }
 }
 
 impl<T: Stored> Stored for Arc<T> {
