@@ -28,12 +28,6 @@ const BUYER_NAMES: [&str; 4] = ["ann", "bob", "cid", "dan"];
 /// The cancellation deadline, chosen to fall in the middle of a long run.
 const CANCEL_UNTIL_MS: u64 = START_MS + 4_000_000;
 
-/// A command of a run.
-enum Step {
-    Base(Box<Request>),
-    Extended(Command),
-}
-
 /// The ledger, the reference model, and a live view built from change events.
 struct ModelHarness {
     stage: TestLedger,
@@ -45,7 +39,7 @@ struct ModelHarness {
     view_seq: u64,
     next_expiry_ms: u64,
     /// Every command with its timestamp, for replay.
-    story: Vec<(u64, Step)>,
+    story: Vec<(u64, Request)>,
     /// Each keyed request with its response.
     answers: Vec<(Request, Result<Outcome, Refusal>)>,
 }
@@ -87,7 +81,7 @@ impl ModelHarness {
         self.stage.now_ms = self.auditor.now_ms;
         let id = self.story.len() as u128;
         let request = Request { key: Some(RequestKey { id, body: id }), command };
-        self.story.push((self.stage.now_ms, Step::Base(Box::new(request.clone()))));
+        self.story.push((self.stage.now_ms, request.clone()));
         let answer = self.stage.apply_entry(std::slice::from_ref(&request)).remove(0);
         self.answers.push((request, answer.result.clone()));
         self.update_live_view();
@@ -100,7 +94,7 @@ impl ModelHarness {
         let change = CapacityChange::new(PERFORMANCE, 1, vec![AreaChange::new(0, capacity, withheld)]);
         let command = Command::SetCapacity(Box::new(change));
         let result = self.stage.submit(None, &command);
-        self.story.push((self.stage.now_ms, Step::Extended(command)));
+        self.story.push((self.stage.now_ms, Request { key: None, command }));
         self.update_live_view();
         match result {
             Ok(_done) => ExpectedResponse::Done,
@@ -458,18 +452,13 @@ fn run_actions(acts: &[TestAction]) -> Result<ModelHarness, TestCaseError> {
 }
 
 /// Replays the requests on a new ledger, `per_entry` per log entry, optionally with restarts between entries.
-fn replay_requests(story: &[(u64, Step)], per_entry: usize, restarts: bool) -> TestLedger {
+fn replay_requests(story: &[(u64, Request)], per_entry: usize, restarts: bool) -> TestLedger {
     let mut stage = TestLedger::new();
     for (nth, requests) in story.chunks(per_entry).enumerate() {
         stage.now_ms = requests[0].0;
         stage.with_entry(|entry| {
-            for (_at, step) in requests {
-                match step {
-                    Step::Base(request) => drop(entry.apply(request).unwrap()),
-                    Step::Extended(command) => {
-                        drop(entry.apply(&Request { key: None, command: command.clone() }).unwrap())
-                    }
-                }
+            for (_at, request) in requests {
+                drop(entry.apply(request).unwrap());
             }
         });
         if restarts && nth % 3 == 0 {

@@ -15,6 +15,7 @@ use super::*;
 const OFFICE: NodeId = NodeId(3);
 const SERVER: GroupId = GroupId(1);
 const SAMPLES_PER_VARIANT: usize = 60;
+const SAMPLES_MAX: usize = 50_000;
 
 /// A directory in which the box office has, and has lost, every venue that a random value can name.
 fn permissive_view() -> Arc<DirectoryView> {
@@ -39,7 +40,11 @@ fn check<T: DeserializeOwned + Debug>(allowed: &str, request: fn(T) -> RpcReques
     let variants = variant_names::<T>();
     let mut sampled = BTreeSet::new();
     let mut admitted = BTreeSet::new();
-    for seed in 0..variants.len() * SAMPLES_PER_VARIANT {
+    for seed in 0..SAMPLES_MAX {
+        // Random values of some variants are rarely valid.
+        if seed >= variants.len() * SAMPLES_PER_VARIANT && sampled.len() == variants.len() {
+            break;
+        }
         let value: T = random(seed as u64, &["EUR", "ann@example.org"]);
         let name: String = format!("{value:?}").chars().take_while(char::is_ascii_alphanumeric).collect();
         if admit_request(&view, OFFICE, SERVER, request(value)).is_some() {

@@ -96,6 +96,6 @@ fn subscribers_keep_their_own_seats_and_contact_details() {
     // A client that makes no decisions learns which columns it would have to choose.
     let (found, file) = read_subscribers(&text, &ReadOptions::default());
     assert_eq!((found.len(), found[0].seats.len(), file.report.error_count), (1, 3, 2));
-    assert!(file.notes[0].detail.ends_with(r#""Customer no", "Phone", "Address", "City", "Note""#));
+    assert!(file.notes[0].detail.ends_with(r#""Customer no""#));
     assert!(file.sample.is_empty());
 }

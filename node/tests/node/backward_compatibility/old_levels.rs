@@ -37,7 +37,7 @@ impl Seller<'_> {
     /// Sells a ticket for the performance of a recorded order. Cash needs no gateway, which the recordings lack.
     pub(super) async fn assert_sells(&self, order: &Value) {
         let performance = self.get(&format!("/v1/performances/{}", text(&order["performance_id"]))).await;
-        let office = self.get(&format!("/v1/offices/{}", text(&performance["venue_id"]))).await;
+        let office = self.get(&format!("/v1/offices/{}", text(&performance["venue"]["id"]))).await;
         let till = format!("/v1/tills/{}", text(&office["tills"][0]["id"]));
         if self.get(&till).await["session"].is_null() {
             self.post(

@@ -15,6 +15,7 @@ use marquee_node::levels;
 use marquee_node::replica::{Clock, Replica, ReplicaOptions};
 use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
 use marquee_state::catalog::ActionRequest;
+use marquee_state::machine::RegisteredCommand;
 
 use crate::fixtures::sales_fixture;
 use crate::fixtures::test_cluster::with_timeout;
@@ -97,10 +98,16 @@ async fn move_waits_until_the_target_group_reaches_the_feature_level() {
     let old = create_group(&store, DIRECTORY_GROUP, &clock, &context).await;
     let new = create_group(&store, NEW_GROUP, &clock, &context).await;
     let direct = async |command| old.submit_directory(None, command).await.unwrap().unwrap();
-    direct(directory::Command::Found(node_facts("east"))).await;
     let token = [7; 32];
-    direct(directory::Command::IssueToken { hash: token, expires_ms: u64::MAX }).await;
-    direct(directory::Command::Join { token, facts: node_facts("west"), group: Default::default() }).await;
+    // At the first feature level, a join creates the node's group at once.
+    for command in [
+        directory::Command::Found(node_facts("east")),
+        directory::Command::IssueToken { hash: token, expires_ms: u64::MAX },
+        directory::Command::Join { token, facts: node_facts("west"), group: Default::default() },
+    ] {
+        let answer = old.propose_locally(command.with_key(None).encode()).await.unwrap();
+        directory::Command::answer(answer).unwrap().unwrap();
+    }
     let by = Actor { account: AccountId(1), operator: true };
     let placed = direct(directory::Command::PlaceVenue { group: DIRECTORY_GROUP }).await;
     let Outcome::Placed(venue) = placed else { panic!("{placed:?}") };
