@@ -626,7 +626,7 @@ pub enum Command {
     WithCampaign {
         /// An [online order](Command::is_online_order).
         #[serde(deserialize_with = "marquee_schema::unnested")]
-        command: Box<Command>,
+        command: Box<Self>,
         /// The campaign that the buyer came from.
         campaign: Box<Campaign>,
     },
@@ -784,7 +784,7 @@ pub enum Command {
     WithContact {
         /// The command that reserves or sells.
         #[serde(deserialize_with = "marquee_schema::unnested")]
-        command: Box<Command>,
+        command: Box<Self>,
         /// The customer's details.
         contact: ContactInput,
     },
@@ -797,7 +797,7 @@ pub enum Command {
     WithCustomer {
         /// The command that reserves or sells.
         #[serde(deserialize_with = "marquee_schema::unnested")]
-        command: Box<Command>,
+        command: Box<Self>,
         /// A customer of the performance's seller and venue.
         customer: CustomerId,
         /// The details to replace.

@@ -40,7 +40,6 @@ use marquee_state::catalog::terms::TicketPolicy;
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::directory;
 use marquee_state::organizations::{Grant, OrganizationId, Resource, is_hall_shared_with};
-use marquee_state::part::Part as _;
 use marquee_state::partition::Partition;
 use marquee_state::sanitize::strip_invisible_in_place;
 use quotas::QuotaExceeded;

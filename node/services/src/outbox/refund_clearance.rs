@@ -152,12 +152,9 @@ impl Outbox {
         }
         let replica = &self.0.replica;
         let query = OrderRecordsQuery::new(vec![order.id]);
-        match replica.context().query_owner(replica.id(), Partition::Venue(order.id.partition()), query).await
-        {
-            answer => {
-                Ok(answer?.pop().flatten().and_then(|records| records.state).map(|state| state.purchase))
-            }
-        }
+        let venue = Partition::Venue(order.id.partition());
+        let mut records = replica.context().query_owner(replica.id(), venue, query).await?;
+        Ok(records.pop().flatten().and_then(|records| records.state).map(|state| state.purchase))
     }
 
     /// Books the refunds that one of `orders` lacks. `waiting` is the number and epoch of a refund of the first order. It

@@ -24,6 +24,7 @@ use crate::reviews::RatingSummary;
 
 /// A change to the catalog.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[expect(clippy::large_enum_variant, reason = "most commands are actions")]
 pub enum Command {
     /// Applies an action.
     #[stored(since = 0)]

@@ -315,7 +315,7 @@ pub enum Command {
         unchanged: Vec<Change>,
         /// The command to apply.
         #[serde(deserialize_with = "marquee_schema::unnested")]
-        command: Box<Command>,
+        command: Box<Self>,
     },
     /// Like [`Command::IssueOfficeToken`], and confirms that the box office got these venues after the backup.
     #[stored(since = 14, fields = 3, prefixed)]

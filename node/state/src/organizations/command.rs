@@ -152,7 +152,7 @@ pub enum Edit {
     WithCreator {
         /// An [`Edit::CreateApiKey`], or an [`Edit::PayoutAccount`] that starts or resumes onboarding.
         #[serde(deserialize_with = "marquee_schema::unnested")]
-        edit: Box<Edit>,
+        edit: Box<Self>,
         /// The acting account.
         creator: AccountId,
     },

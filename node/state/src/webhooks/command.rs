@@ -130,7 +130,7 @@ pub enum Command {
     WithCreator {
         /// A [`Command::Add`], [`Command::Change`] or [`Command::Roll`].
         #[serde(deserialize_with = "marquee_schema::unnested")]
-        command: Box<Command>,
+        command: Box<Self>,
         /// The acting account or API key.
         creator: AccountId,
     },

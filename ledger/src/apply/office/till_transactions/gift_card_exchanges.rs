@@ -67,6 +67,6 @@ impl LedgerEntry<'_> {
         };
         let (amount, event) =
             self.settle_till_exchange(request.till, &mut at.till, &at.session, &trade, &clerk, checked)?;
-        Ok(self.issue_basket_receipt(&mut at, amount, event, &extension)?)
+        self.issue_basket_receipt(&mut at, amount, event, &extension)
     }
 }
