@@ -8,7 +8,7 @@ use marquee_ledger::card_products::CARD_VALUE_MAX;
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::fixtures::sales_fixture::{PASSWORD, SalesFixture};
+use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::webhooks::{self, ENDPOINTS_PATH, MockEndpoint};
 
@@ -33,7 +33,6 @@ pub(super) struct ApiFixture {
     later_performance: String,
     /// Serves the webhook routes. Enabling webhooks in `show` would also let it download images from example URLs.
     webhook_node: SalesFixture,
-    webhook_bearer: String,
     receiver: MockEndpoint,
     endpoint: Value,
 }
@@ -85,7 +84,6 @@ impl ApiFixture {
             later_performance: later.replace("/performances/", ""),
             show,
             webhook_node,
-            webhook_bearer,
             receiver,
             endpoint,
         }
@@ -111,11 +109,13 @@ impl ApiFixture {
         if !request.uri().path().starts_with(ENDPOINTS_PATH) {
             return self.show.house.send(request).await;
         }
-        request.headers_mut().insert("authorization", self.webhook_bearer.parse().unwrap());
+        // On a busy machine, the test outlasts an access token.
+        let bearer = self.webhook_node.bearer(ORGANIZER, &[Role::Organizer]);
+        request.headers_mut().insert("authorization", bearer.parse().unwrap());
         let response = self.webhook_node.house.send(request).await;
         // Delete each new endpoint, to stay within the limit per organization.
         if response.status == 201 {
-            let headers = [("authorization", self.webhook_bearer.as_str())];
+            let headers = [("authorization", bearer.as_str())];
             let deleted =
                 self.webhook_node.send("DELETE", response.header("location"), &headers, &Value::Null).await;
             assert_eq!(deleted.status, 204, "{deleted:?}");
