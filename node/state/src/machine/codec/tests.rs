@@ -75,6 +75,26 @@ fn every_command_and_its_answer_survive_a_round_trip() {
 }
 
 #[test]
+fn a_prefixed_command_has_its_key_and_then_the_name_of_its_part() {
+    let mut unseen =
+        vec!["Ledger", "Organizations", "Webhooks", "Directory", "Catalog", "Messages", "Sandbox"];
+    for seed in 0..100_000 {
+        let command: Command = random(seed, WORDS);
+        let encoded = command.encode();
+        if command.key().is_none() && has_prefix(&encoded) {
+            let name: String = format!("{command:?}").chars().take_while(char::is_ascii_alphabetic).collect();
+            let start = [b"\xc1\x92\xc0\x81".as_slice(), &encode_without_checksum(&name)].concat();
+            assert!(encoded.starts_with(&start), "{command:?}");
+            unseen.retain(|part| *part != name);
+        }
+        if unseen.is_empty() {
+            return;
+        }
+    }
+    panic!("no prefixed command of {unseen:?} was tried");
+}
+
+#[test]
 fn prefixed_results_lack_the_name_of_their_part() {
     let conflict = Answer::Directory(Err(directory::Refusal::VersionConflict));
     assert_eq!(frame(&conflict.encode()), (true, json!({"Err": "VersionConflict"})));
