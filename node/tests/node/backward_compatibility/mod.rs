@@ -441,7 +441,11 @@ async fn get(address: SocketAddr, token: &str, path: &str) -> TestResponse {
 
 /// Returns an access token of the organizer.
 async fn sign_in(address: SocketAddr) -> String {
-    let body = json!({"email": "organizer@example.com", "password": PASSWORD});
+    sign_in_as(address, "organizer@example.com").await
+}
+
+async fn sign_in_as(address: SocketAddr, email: &str) -> String {
+    let body = json!({"email": email, "password": PASSWORD});
     let session = send(address, with_json(build_request("POST", "/v1/sessions"), &body.to_string())).await;
     assert_eq!(session.status, 201, "{session:?}");
     session.json()["access_token"].as_str().unwrap().to_owned()

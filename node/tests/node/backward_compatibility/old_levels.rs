@@ -7,14 +7,16 @@ use marquee_replication::{GroupId, Level};
 use marquee_state::levels;
 use serde_json::{Value, json};
 
-use super::{Recording, RecoveredNode, assert_journals_equal, get, lock_ports, sign_in, wait_for_leader};
+use super::{
+    Recording, RecoveredNode, assert_journals_equal, get, lock_ports, sign_in, sign_in_as, wait_for_leader,
+};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{build_request, send, with_json_body};
 
 /// The last data format before feature level 22.
 const FORMAT_OF_LEVEL_21: &str = "23";
 
-/// The organizer's session on a recovered node.
+/// A session on a recovered node.
 pub(super) struct Seller<'a> {
     pub(super) recording: &'a Recording,
     pub(super) address: SocketAddr,
@@ -52,6 +54,14 @@ impl Seller<'_> {
         assert_eq!(sold["status"], "booked", "{}", self.recording.name);
     }
 
+    /// Ends the pause that a restore puts on the online sales and refunds of an order's venue.
+    pub(super) async fn reopen_sales(&self, order: &Value) {
+        let performance = self.get(&format!("/v1/performances/{}", text(&order["performance_id"]))).await;
+        let operator = Seller { token: &sign_in_as(self.address, "ops@example.com").await, ..*self };
+        let path = format!("/v1/cluster/venues/{}/sales/reopening", text(&performance["venue"]["id"]));
+        operator.post(&path, json!({})).await;
+    }
+
     pub(super) async fn assert_refunds(&self, order: &Value) {
         let form = json!({"tickets": [order["tickets"][0]["id"]], "amount": 100, "reason": "Pillar"});
         let refunded = self.post(&format!("/v1/bookings/{}/refunds", text(&order["id"])), form).await;
@@ -74,9 +84,13 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap()
 }
 
-/// Returns the paid orders that nothing has changed since, latest first.
+/// Returns the paid orders for future performances that nothing has changed since, latest first.
 pub(super) fn unchanged_orders<'a>(orders: &[&'a Value]) -> Vec<&'a Value> {
-    let is_unchanged = |order: &&Value| order["status"] == "booked" && order["refunds"] == json!([]);
+    let is_unchanged = |order: &&Value| {
+        order["status"] == "booked"
+            && order["refunds"] == json!([])
+            && text(&order["starts_at"]).starts_with("2099")
+    };
     orders.iter().copied().rev().filter(is_unchanged).collect()
 }
 

@@ -13,7 +13,7 @@ use super::{Recording, RecoveredNode, assert_same_order, lock_ports, sign_in, wa
 /// that it sells and refunds.
 async fn assert_restores(recording: &Recording, arguments: &[&str], orders: &[&Value]) {
     let restored = Command::new(env!("CARGO_BIN_EXE_marquee"))
-        .args(["restore", "--config", "n1.toml", "--json"])
+        .args(["restore", "--config", "n1.toml", "--json", "--replace-cluster"])
         .args(arguments)
         .current_dir(recording.folder.path())
         .output()
@@ -38,6 +38,7 @@ async fn assert_restores(recording: &Recording, arguments: &[&str], orders: &[&V
     let seller = Seller { recording, address: node.address, token: &token };
     let latest = unchanged_orders(orders)[0];
     seller.assert_sells(latest).await;
+    seller.reopen_sales(latest).await;
     seller.assert_refunds(latest).await;
     node.close().await;
 }

@@ -1,4 +1,4 @@
-//! A venue does not move to a group whose feature level is too low to read its data.
+//! A group has the feature level of a venue's data before the venue moves to it.
 
 use std::sync::{Arc, Weak};
 
@@ -13,7 +13,7 @@ use marquee_node::cluster::{migration, rpc_handlers};
 use marquee_node::directory::{self, DIRECTORY_GROUP, NodeDescription, Outcome};
 use marquee_node::levels;
 use marquee_node::replica::{Clock, Replica, ReplicaOptions};
-use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
+use marquee_replication::{GroupId, GroupNetwork, GroupOptions, Level, NodeId, Store, StoreOptions};
 use marquee_state::catalog::ActionRequest;
 use marquee_state::machine::RegisteredCommand;
 
@@ -89,7 +89,7 @@ fn node_facts(name: &str) -> NodeDescription {
 }
 
 #[tokio::test]
-async fn move_waits_until_the_target_group_reaches_the_feature_level() {
+async fn move_raises_a_target_group_that_is_below_the_served_level() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(StoreOptions::new(folder.path())).unwrap();
     let clock: Clock = Arc::new(|| 1_800_000_000_000);
@@ -118,18 +118,11 @@ async fn move_waits_until_the_target_group_reaches_the_feature_level() {
     };
     old.submit_catalog(None, ActionRequest { by, action }).await.unwrap().unwrap();
 
+    assert_eq!(new.group().level(), Level::FIRST);
     let mover = tokio::spawn(migration::run_move_worker(old.clone()));
     direct(directory::Command::BeginMove { venue, to: NEW_GROUP }).await;
-    let halted = || context.moves.progress(venue).and_then(|progress| progress.halted);
-    wait_until("the move to halt", || halted().is_some()).await;
-    assert!(halted().is_some_and(|why| why.contains("level 0")), "{:?}", halted());
-    assert!(
-        old.sells_venue(venue).unwrap() && !new.sells_venue(venue).unwrap(),
-        "the source group keeps selling"
-    );
-
-    new.raise_feature_level().await.unwrap();
     wait_until("the venue to move", || context.views.current().group_of_venue(venue) == NEW_GROUP).await;
     assert!(new.sells_venue(venue).unwrap() && !old.sells_venue(venue).unwrap());
+    assert_eq!(new.group().level(), levels::OLDEST_SERVED);
     mover.abort();
 }
