@@ -54,9 +54,9 @@ test("the page shows the regions side by side, a cut link, and the failover of t
 
   // A failure replaces even selected text.
   await page.locator(".seen-by").selectText();
-  const health = await page.getByTestId("cluster-health").textContent();
+  const selected = await page.locator(".seen-by").textContent();
   process.kill(node.pid, "SIGKILL");
-  await page.getByTestId("cluster-health").filter({ hasNotText: health }).waitFor();
+  await page.locator(".seen-by").filter({ hasNotText: selected }).waitFor();
   await page.locator("[data-node=n1][data-down=true]").waitFor();
   const moved = page.locator("[data-down=false] [data-testid=hosted-group][data-group=g1]");
   await moved.getByText(/Took over \d+ venues from us-east/).waitFor();
