@@ -83,7 +83,9 @@ fn command_kinds() -> BTreeSet<String> {
     }
     // A box office's commands and the catalog's actions count under their own names.
     kinds.remove("command Ledger Office");
-    kinds.remove("command Catalog Act");
+    for carrier in ["Act", "WithTerms", "WithTicketPolicies", "WithVisitorNotes"] {
+        kinds.remove(&format!("command Catalog {carrier}"));
+    }
     kinds
 }
 
