@@ -1,4 +1,5 @@
-//! Allowlist for requests from a confined box office. Anything not listed here is rejected.
+//! Allowlist for requests from a confined box office. Anything not listed here is rejected. Each type of query has
+//! its own rule, [`CONFINED_ACCESS`](crate::queries::ReadQuery::CONFINED_ACCESS).
 //!
 //! The check runs before the log, against this node's view of the directory. A request that arrives before
 //! the directory change that permits it is rejected, and the box office's workers retry. [Image
@@ -19,11 +20,8 @@ use marquee_state::messages::quotas::QuotaKind;
 use marquee_state::messages::{self, MessageDraft, MessageId, MessageSubject};
 use marquee_state::{accounts, webhooks};
 
-use crate::migration::pacing::ReplicaProgressQuery;
-use crate::migration::standby::ArrivalQuery;
-use crate::queries::{Found, Query};
+use crate::queries::{Query, registry};
 use crate::rpc::{HttpRequest, RpcRequest};
-use crate::settings::standalone_brand;
 
 /// The header in which a full node names the seller's host that received a forwarded request.
 pub const SELLER_HOST_HEADER: &str = "marquee-seller-host";
@@ -38,7 +36,7 @@ pub fn admit_request(
     group: GroupId,
     request: RpcRequest,
 ) -> Option<RpcRequest> {
-    if let RpcRequest::WhoIsHome | RpcRequest::Query(Query::GroupStatus | Query::CopyStatus) = request {
+    if matches!(request, RpcRequest::WhoIsHome) || matches!(&request, RpcRequest::Query(query) if query.is_status()) {
         return Some(request);
     }
     // During startup the box office queries other replicas of its own group. They redirect it to the leader.
@@ -70,17 +68,6 @@ pub fn admit_request(
         RpcRequest::Reconcile { .. } | RpcRequest::Drill { .. } => false,
     };
     is_admitted.then_some(request)
-}
-
-/// Returns whether a group's response to a query is trusted. This node signs the tickets in returned orders,
-/// so a box office may only return orders of its own venues.
-#[must_use]
-pub(crate) fn is_response_trusted(view: &DirectoryView, group: GroupId, found: &Found) -> bool {
-    if let Found::PerformanceOrders(found) = found {
-        return found.orders.iter().all(|order| is_order_trusted(view, group, order));
-    }
-    let Found::Orders(orders) = found else { return true };
-    orders.iter().all(|(order, _receipt)| is_order_trusted(view, group, order))
 }
 
 /// Returns whether an order from a group's ledger is trusted. A box office is trusted only for its own
@@ -125,7 +112,8 @@ fn is_id_of(id: MessageId, to: &accounts::EmailAddress) -> bool {
     id.0 >> 64 == MessageId::from_cause(to, &[]).0 >> 64
 }
 
-struct ConfinedSender<'v> {
+/// The confined box office that has sent a request.
+pub struct ConfinedSender<'v> {
     view: &'v DirectoryView,
     office: &'v ConfinedOffice,
     /// The group that receives the request.
@@ -136,7 +124,7 @@ struct ConfinedSender<'v> {
 impl ConfinedSender<'_> {
     /// Returns whether the venue was taken over from this box office, and its conflicts are not settled yet. Nothing
     /// is merged from a removed node.
-    fn has_conflicts_at(&self, venue: u32) -> bool {
+    pub(crate) fn has_conflicts_at(&self, venue: u32) -> bool {
         let takeover = self.placement(venue).and_then(Placement::unreconciled_takeover);
         let node = self.view.nodes().get(&self.office.node);
         node.is_none_or(|node| node.status != directory::NodeStatus::Removed)
@@ -206,7 +194,8 @@ impl ConfinedSender<'_> {
     }
 
     /// Returns whether a branch is in the box office's group and belongs to one of its venues.
-    fn owns_branch(&self, branch: OfficeId) -> bool {
+    #[must_use]
+    pub fn owns_branch(&self, branch: OfficeId) -> bool {
         branch.partition() == ConfinedOffice::partition_for_node(self.office.node)
             && self.office.covers_partition(branch.venue())
     }
@@ -275,34 +264,27 @@ impl ConfinedSender<'_> {
     }
 
     fn allows_query(&self, query: &Query) -> bool {
-        match query {
-            Query::Settings(query) => !query.with_secrets,
-            Query::NamedRecord(query) => query.0 == standalone_brand::RECORD_NAME,
-            Query::Assignments(query) => query.office == Some(self.office.node),
-            Query::VenueSecrets(query) => query.office == self.office.node,
-            Query::Arrival(ArrivalQuery { venue, .. })
-            | Query::ReplicaProgress(ReplicaProgressQuery { venue }) => self
-                .placement(*venue)
-                .is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to)),
-            Query::UnclaimedSeats(query) => self.has_conflicts_at(query.venue),
-            Query::RecordDifferences(query) => self.has_conflicts_at(query.venue),
-            Query::LatestReviews(_) | Query::Providers(_) => true,
-            Query::VenueItems(venue) => self.office.covers_partition(venue.0),
-            Query::AllottedTo(asked) => self.owns_branch(asked.branch),
-            Query::VenueStanding(venue) => self.office.covers_partition(venue.0),
-            Query::Orders(orders) => {
-                orders.0.iter().all(|order| self.office.covers_partition(order.partition()))
-            }
-            Query::MessagesAbout(asked) => self.office.covers_partition(asked.order.partition()),
-            Query::WaitlistMessages(asked) => self.covers_performance(asked.performance),
-            // Lookups that need a known account: buyers' details, and the notification preferences of buyers
-            // and organizers.
-            Query::Account(_) | Query::WantReminder(_) | Query::KindsWanted(_) | Query::LanguageOf(_) => true,
-            _ => false,
-        }
+        registry::resolve(query).is_some_and(|query| query.is_allowed_for(self))
     }
 
-    fn covers_performance(&self, performance: Option<PerformanceId>) -> bool {
+    pub(crate) const fn node(&self) -> NodeId {
+        self.office.node
+    }
+
+    /// Returns whether a venue or a branch's partition belongs to the box office.
+    #[must_use]
+    pub fn covers_partition(&self, partition: u32) -> bool {
+        self.office.covers_partition(partition)
+    }
+
+    /// Returns whether a venue is moving from the box office to the group that receives the request.
+    pub(crate) fn is_moving_here(&self, venue: u32) -> bool {
+        self.placement(venue).is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to))
+    }
+
+    /// Returns whether there is a performance, and it belongs to one of the box office's venues.
+    #[must_use]
+    pub fn covers_performance(&self, performance: Option<PerformanceId>) -> bool {
         performance.is_some_and(|performance| self.office.covers_partition(performance.partition()))
     }
 

@@ -35,7 +35,7 @@ use super::queries::accounts::{
 };
 use super::queries::orders::{OrderedPerformancesQuery, OrdersByIdQuery};
 use super::queries::venues::VenueStateQuery;
-use super::queries::{Found, Query, QueryResult, RemoteQuery};
+use super::queries::{Query, RemoteQuery};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
 use crate::admission;
 use crate::assignments::Assignments;
@@ -443,8 +443,8 @@ impl NodeContext {
     /// # Errors
     /// If the request fails or times out, or [`Failure::TooNew`] if the leader's version lacks the query.
     pub async fn query<Q: RemoteQuery>(&self, group: GroupId, query: Q) -> Result<Q::Answer, Failure> {
-        let shards = query.shards();
-        Q::answer(self.send_query(group, query.into(), shards).await?)
+        let (group, reply) = self.send_query(group, query.to_request(), query.shards()).await?;
+        self.trusted_answer::<Q>(group, &reply)
     }
 
     /// Like [`query`](Self::query), for the group that owns `partition`, and follows it if it moves.
@@ -458,7 +458,13 @@ impl NodeContext {
         partition: Partition,
         query: Q,
     ) -> Result<Q::Answer, Failure> {
-        Q::answer(self.send_to_owner(here, partition, query.into()).await?)
+        let (group, reply) = self.send_to_owner(here, partition, query.to_request()).await?;
+        self.trusted_answer::<Q>(group, &reply)
+    }
+
+    pub(crate) fn trusted_answer<Q: RemoteQuery>(&self, group: GroupId, reply: &Reply) -> Result<Q::Answer, Failure> {
+        let answer = Q::decode_answer(reply)?;
+        if Q::is_answer_trusted(&answer, &self.views.current(), group) { Ok(answer) } else { Err(reject_untrusted(group)) }
     }
 
     #[compile_once]
@@ -466,9 +472,8 @@ impl NodeContext {
         &self,
         here: GroupId,
         partition: Partition,
-        query: Query,
-    ) -> Result<QueryResult, Failure> {
-        let request = query.into_request();
+        request: RpcRequest,
+    ) -> Result<(GroupId, Reply), Failure> {
         self.retry_during_move(|| {
             self.send_once(self.owning_group(partition, here), &request, Instant::now() + REQUEST_TIMEOUT)
         })
@@ -479,12 +484,11 @@ impl NodeContext {
     async fn send_query(
         &self,
         mut group: GroupId,
-        query: Query,
+        request: RpcRequest,
         shards: Vec<u32>,
-    ) -> Result<QueryResult, Failure> {
+    ) -> Result<(GroupId, Reply), Failure> {
         let deadline = Instant::now() + REQUEST_TIMEOUT;
         let move_deadline = move_retry::default_deadline();
-        let request = query.into_request();
         loop {
             let result = self.send_once(group, &request, deadline).await;
             if !matches!(result, Err(Failure::Moved { .. }))
@@ -498,19 +502,15 @@ impl NodeContext {
         }
     }
 
+    /// Returns the reply that has the query's result, and the group that gave it.
     async fn send_once(
         &self,
         group: GroupId,
         query: &RpcRequest,
         deadline: Instant,
-    ) -> Result<QueryResult, Failure> {
+    ) -> Result<(GroupId, Reply), Failure> {
         match self.home_client.send(group, query, deadline, true).await?.reply {
-            Reply::Found(found) if !admission::is_response_trusted(&self.views.current(), group, &found) => {
-                tracing::warn!(%group, "rejected a box office's response: it contains orders of other venues");
-                Err(Failure::Confined)
-            }
-            Reply::Found(found) => Ok(QueryResult::Found(found)),
-            Reply::Answer(encoded) => Ok(QueryResult::Encoded(encoded)),
+            result @ (Reply::Found(_) | Reply::Answer(_)) => Ok((group, result)),
             other @ (Reply::Http(_)
             | Reply::NotHome { .. }
             | Reply::Moved
@@ -527,12 +527,12 @@ impl NodeContext {
     /// `wait`, falls back to the local replica, if there is one.
     #[compile_once]
     pub async fn group_status(&self, group: GroupId, wait: Duration) -> Option<(GroupStatus, bool)> {
-        let request = RpcRequest::Query(Query::GroupStatus);
+        let request = RpcRequest::Query(Query::GROUP_STATUS);
         let asked = self.home_client.send(group, &request, Instant::now() + wait, true);
         if let Ok(Ok(response)) = tokio::time::timeout(wait, asked).await
-            && let Reply::Found(Found::GroupStatus(status)) = response.reply
+            && let Some(status) = GroupStatus::from_reply(&response.reply)
         {
-            return Some((*status, true));
+            return Some((status, true));
         }
         self.replica(group).map(|replica| (replica.status(), false))
     }
@@ -886,6 +886,11 @@ impl NodeContext {
             tracing::debug!("timed out waiting for a remote write to reach the local catalog");
         }
     }
+}
+
+fn reject_untrusted(group: GroupId) -> Failure {
+    tracing::warn!(%group, "rejected a box office's response: it contains orders of other venues");
+    Failure::Confined
 }
 
 fn reply_to_failure(group: GroupId, reply: Reply) -> Failure {

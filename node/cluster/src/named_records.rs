@@ -3,6 +3,9 @@
 //! A confined box office can only read the site's brand. A replica of the directory's group can also read its own, possibly stale,
 //! copy with [`Snapshot::directory`].
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
+use crate::settings::standalone_brand;
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
 use marquee_state::directory::{Command, DIRECTORY_GROUP, NamedRecord};
@@ -17,8 +20,12 @@ use crate::replica::{Failure, Replica, Snapshot};
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct NamedRecordQuery(pub(crate) String);
 
+remote_query!(NamedRecord(NamedRecordQuery));
+
 impl ReadQuery for NamedRecordQuery {
     type Answer = NamedRecord;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, _sender| query.0 == standalone_brand::RECORD_NAME);
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(state.directory().named_record(&self.0)?)

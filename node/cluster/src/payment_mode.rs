@@ -3,6 +3,7 @@
 //! **Architecture invariant**: only `marquee init` writes [`PaymentMode::Sandbox`], and the record leaves that mode
 //! before any node uses a live key. `marquee go-live` deletes sales only from an installation in that mode.
 
+use crate::remote_query;
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::order::PaymentStatus;
@@ -106,6 +107,8 @@ pub fn has_gateway_payments(ledger: &Reader<'_>) -> Result<bool, FatalError> {
 /// Runs [`has_gateway_payments`] on a group.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HasGatewayPaymentsQuery;
+
+remote_query!(HasGatewayPayments(HasGatewayPaymentsQuery));
 
 impl ReadQuery for HasGatewayPaymentsQuery {
     type Answer = bool;

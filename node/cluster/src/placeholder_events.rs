@@ -4,6 +4,7 @@
 //! and leave its performances. Their bookings cannot be displayed or refunded without it. Only the leader of the
 //! directory's group creates placeholders, and it takes no text from a box office.
 
+use crate::remote_query;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,6 +26,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Fetches the seller of a performance's first order. The answer is `None` if it has no orders.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OrderSellerQuery(PerformanceId);
+
+remote_query!(OrderSeller(OrderSellerQuery));
 
 impl ReadQuery for OrderSellerQuery {
     type Answer = Option<Seller>;

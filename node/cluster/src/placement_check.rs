@@ -8,6 +8,7 @@
 #[cfg(test)]
 mod tests;
 
+use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
@@ -262,6 +263,8 @@ fn may_sell(
 /// Fetches a group's [`GroupHoldings`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HoldingsQuery;
+
+remote_query!(Holdings(HoldingsQuery) -> Holdings);
 
 impl ReadQuery for HoldingsQuery {
     type Answer = Box<GroupHoldings>;

@@ -7,6 +7,8 @@
 //!
 //! With [replicated settings](crate::settings), the node's own settings are the cluster's, so it queries no other node.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
@@ -49,8 +51,12 @@ pub struct PublicProviders {
     publishable_key: Option<String>,
 }
 
+remote_query!(Providers(ProvidersQuery));
+
 impl ReadQuery for ProvidersQuery {
     type Answer = PublicProviders;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|_query, _sender| true);
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let settings = replica.context().settings();

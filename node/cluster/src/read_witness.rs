@@ -34,7 +34,7 @@ tokio::task_local! {
 pub(crate) fn begins_with_barrier(request: &RpcRequest) -> bool {
     match request {
         RpcRequest::Http(request) => matches!(request.method.as_str(), "GET" | "HEAD"),
-        RpcRequest::Query(query) => !matches!(query, Query::GroupStatus | Query::CopyStatus),
+        RpcRequest::Query(query) => !query.is_status(),
         RpcRequest::WatchSeats { .. } => true,
         RpcRequest::Command(request) => Query::is_in(request),
         RpcRequest::WhoIsHome

@@ -10,6 +10,7 @@
 
 mod branches;
 
+use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -260,6 +261,8 @@ pub struct RestorePointQuery {
     /// The epoch of the latest rollback that the box office knows of.
     known_epoch: u64,
 }
+
+remote_query!(RestorePoint(RestorePointQuery));
 
 impl ReadQuery for RestorePointQuery {
     type Answer = Option<HandoverPoint>;

@@ -13,10 +13,11 @@ use marquee_replication::{GroupId, Level, NodeId, ObservedVote};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::queries::{Found, Query};
+use super::queries::Query;
+use super::queries::variant::Variant;
 
 /// The protocol version.
-const PROTOCOL_VERSION: u8 = 1;
+pub(crate) const PROTOCOL_VERSION: u8 = 1;
 
 /// A request with its target group and timeout.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -151,10 +152,10 @@ pub struct HttpReply {
 /// The reply to a request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum Reply {
-    /// The encoded response to a command.
+    /// The encoded response to a command, or the encoded result of a query.
     Answer(Bytes),
-    /// The result of a query.
-    Found(Found),
+    /// The named result of a query.
+    Found(Variant),
     /// The response to a forwarded HTTP request.
     Http(HttpReply),
     /// This node is not the leader, or lost leadership meanwhile. The request had no effect.
@@ -259,7 +260,7 @@ mod tests {
 
     #[test]
     fn envelope_wire_names_match_earlier_versions() {
-        let request = RpcRequest::Query(Query::GroupStatus);
+        let request = RpcRequest::Query(Query::GROUP_STATUS);
         let frame = encode_message(&Envelope {
             group: GroupId(3),
             wait_ms: 70,

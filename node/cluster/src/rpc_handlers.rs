@@ -8,11 +8,15 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::rows_read;
 use marquee_replication::{GroupId, NodeId};
 
-use super::queries::{Found, Query};
+use super::queries::{CopyStatus, Query, registry};
+use super::queries::registry::ReceivedQuery;
 use super::rpc::{Reply, RpcRequest};
 use crate::context::NodeContext;
 use crate::leader_client::{LocalHandler, RpcResponse};
 use crate::migration::arrival;
+use crate::migration::pacing::ReplicaProgressQuery;
+use crate::migration::standby::ArrivalQuery;
+use crate::migration::takeover::HasVenueQuery;
 use crate::replica::{Failure, Replica};
 
 /// A replica's reply to [`RpcRequest::Reconcile`](super::rpc::RpcRequest::Reconcile) when it resolved a
@@ -24,8 +28,11 @@ const NO_DIVERGENCE_REPLY: &[u8] = b"nothing to decide";
 #[compile_once]
 pub async fn handle_command(replica: Option<&Replica>, command: Bytes) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
-    if let Some(query) = Query::decode(&command) {
-        return handle_query(Some(replica), query).await;
+    // A query that this version lacks is rejected like an unknown command.
+    if let Some(query) = Query::decode(&command)
+        && let Some(received) = registry::resolve(&query)
+    {
+        return answer_query(replica, &query, received).await;
     }
     match arrival::check_and_propose(replica, command).await {
         Ok(answer) => Reply::Answer(answer.encode()),
@@ -56,26 +63,30 @@ pub async fn handle_drill(replica: Option<&Replica>, venue: u32) -> Reply {
 #[compile_once]
 pub async fn handle_query(replica: Option<&Replica>, query: Query) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
-    if let Query::GroupStatus = query {
+    if query == Query::GROUP_STATUS {
         // No read barrier: operators need the status of a leader that has lost its quorum.
-        return if replica.is_leader() {
-            Reply::Found(Found::GroupStatus(Box::new(replica.status())))
-        } else {
-            not_leader_reply(Some(replica))
-        };
+        return if replica.is_leader() { replica.status().to_reply() } else { not_leader_reply(Some(replica)) };
     }
-    if let Query::Arrival(arrival) = query {
+    if query == Query::COPY_STATUS {
+        return replica.copy_status().map_or_else(|failure| failure_reply(replica, &failure), CopyStatus::to_reply);
+    }
+    match registry::resolve(&query) {
+        Some(received) => answer_query(replica, &query, received).await,
+        None => Reply::Failed("the query is unknown or malformed".to_owned()),
+    }
+}
+
+async fn answer_query(replica: &Replica, query: &Query, received: Box<dyn ReceivedQuery>) -> Reply {
+    if let Some(arrival) = query.get::<ArrivalQuery>() {
         return arrival.answer(replica).await.unwrap_or_else(|failure| failure_reply(replica, &failure));
     }
-    if let Query::CopyStatus | Query::HasVenue(_) | Query::ReplicaProgress(_) = query {
+    if query.is::<HasVenueQuery>() || query.is::<ReplicaProgressQuery>() {
         // The caller wants this replica's local state, even without a leader.
-        return match replica.run_query(query) {
-            Ok(result) => result.into(),
-            Err(failure) => failure_reply(replica, &failure),
-        };
+        return replica.run_query(received).unwrap_or_else(|failure| failure_reply(replica, &failure));
     }
-    let (venues, reads_many) = (query.sold(), query.reads_many());
-    read_as_leader(replica, &venues, reads_many, |replica| replica.run_query(query).map(Reply::from)).await
+    let venues = received.venues();
+    let reads_many = received.reads_many();
+    read_as_leader(replica, &venues, reads_many, |replica| replica.run_query(received)).await
 }
 
 /// Runs `read` after a read barrier, on a blocking thread if `reads_many` is set.

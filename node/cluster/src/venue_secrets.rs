@@ -6,6 +6,8 @@
 //! office, because a request can precede the decision to move its venue. Reporting a box office as stolen replaces the
 //! secrets of its venues.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -59,8 +61,12 @@ pub struct VenueSecretsQuery {
     pub(crate) office: NodeId,
 }
 
+remote_query!(VenueSecrets(VenueSecretsQuery));
+
 impl ReadQuery for VenueSecretsQuery {
     type Answer = SecretsByVenue;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| query.office == sender.node());
 
     fn read(self, replica: &Replica, _state: &Snapshot) -> Result<Self::Answer, Failure> {
         let context = replica.context();

@@ -1,5 +1,6 @@
 //! Reads what is going on at a venue and its box office, from the groups that know it.
 
+use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -33,6 +34,8 @@ pub struct VenueActivity {
     /// The groups that host the venue's branches.
     branch_groups: BTreeSet<GroupId>,
 }
+
+remote_query!(VenueActivity(VenueActivityQuery));
 
 impl ReadQuery for VenueActivityQuery {
     type Answer = BTreeMap<u32, VenueActivity>;

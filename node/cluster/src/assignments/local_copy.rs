@@ -1,5 +1,7 @@
 //! Every node's copy of the assignments, which outlasts a restart so that a box office has it offline.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,8 +31,12 @@ pub struct AssignmentsQuery {
     pub(crate) office: Option<NodeId>,
 }
 
+remote_query!(Assignments(AssignmentsQuery));
+
 impl ReadQuery for AssignmentsQuery {
     type Answer = Option<(Revision, Assignments)>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| query.office == Some(sender.node()));
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let record = state.directory().named_record(RECORD_NAME)?;

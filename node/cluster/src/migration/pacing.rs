@@ -3,6 +3,8 @@
 //! The box office commits a batch alone, and then sends it to each standby over its uplink, which is usually the slowest
 //! link. Without pacing, the standbys would fall behind the end of its log, and their backlog would delay the handover.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -12,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::standby::standbys_of;
-use crate::queries::{Query, ReadQuery};
+use crate::queries::{ReadQuery, RemoteQuery as _};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::{Reply, decode_message};
 
@@ -29,8 +31,12 @@ pub struct ReplicaProgressQuery {
     pub(crate) venue: u32,
 }
 
+remote_query!(ReplicaProgress(ReplicaProgressQuery));
+
 impl ReadQuery for ReplicaProgressQuery {
     type Answer = MigrationState;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.is_moving_here(query.venue));
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(state.ledger()?.migration_state(self.venue)?)
@@ -87,7 +93,7 @@ impl<'r> StandbyPacer<'r> {
 
     async fn fetch_state(&self, node: NodeId) -> Option<MigrationState> {
         let query = ReplicaProgressQuery { venue: self.venue };
-        let request = Query::from(query).into_request();
+        let request = query.to_request();
         let deadline = Instant::now() + QUERY_TIMEOUT;
         let reply = self.source.context().home_client.send_to_node(node, self.to, &request, deadline);
         let Ok(Some(Reply::Answer(answer))) = tokio::time::timeout_at(deadline, reply).await else {

@@ -2,6 +2,8 @@
 //!
 //! A box office commits alone, so its response proves only that one disk has the venue.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use std::time::Duration;
 
 use futures_util::StreamExt;
@@ -13,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::MoveError;
-use crate::queries::{Query, ReadQuery};
+use crate::queries::{ReadQuery, RemoteQuery as _};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::{Reply, RpcRequest, decode_message, encode_message};
 
@@ -30,8 +32,12 @@ pub struct ArrivalQuery {
     pub(super) copied_through: Option<u64>,
 }
 
+remote_query!(Arrival(ArrivalQuery));
+
 impl ReadQuery for ArrivalQuery {
     type Answer = bool;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.is_moving_here(query.venue));
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(self.is_satisfied_by(state.ledger()?.migration_state(self.venue)?))
@@ -66,7 +72,7 @@ pub async fn has_cutover(
     epoch: u64,
 ) -> Option<bool> {
     let query = ArrivalQuery { venue, epoch, copied_through: None };
-    let request = Query::from(query).into_request();
+    let request = query.to_request();
     let deadline = Instant::now() + CONFIRMATION_TIMEOUT;
     let reply = replica.context().home_client.send_to_node(node, to, &request, deadline);
     let Ok(Some(Reply::Answer(answer))) = tokio::time::timeout_at(deadline, reply).await else { return None };
@@ -83,7 +89,7 @@ pub(super) async fn wait_for_standby(
     if standbys.is_empty() {
         return Ok(());
     }
-    let request = Query::from(query).into_request();
+    let request = query.to_request();
     let deadline = Instant::now() + CONFIRMATION_TIMEOUT;
     let mut polls: FuturesUnordered<_> =
         standbys.into_iter().map(|node| poll_until_confirmed(source, node, to, &request, deadline)).collect();

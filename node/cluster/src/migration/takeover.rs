@@ -11,6 +11,7 @@
 //! permanently and the directory assigns the next one. If ownership has already transferred, only the
 //! directory is updated.
 
+use crate::remote_query;
 use std::time::Duration;
 
 use marquee_ledger::FatalError;
@@ -27,7 +28,7 @@ use super::progress::MovePhase;
 use super::{CHECK_INTERVAL, MoveError};
 use crate::context::NodeContext;
 use crate::queries::venues::VenueStateQuery;
-use crate::queries::{Query, ReadQuery};
+use crate::queries::{ReadQuery, RemoteQuery as _};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::{Reply, decode_message};
 use crate::workers::Worker;
@@ -135,6 +136,8 @@ pub struct HasVenueQuery {
     placement: Placement,
 }
 
+remote_query!(HasVenue(HasVenueQuery));
+
 impl ReadQuery for HasVenueQuery {
     type Answer = bool;
 
@@ -153,7 +156,7 @@ impl ReadQuery for HasVenueQuery {
 ///
 /// The result is `false` if the node does not respond, or runs a version without this query.
 pub async fn replica_lacks_venue(context: &NodeContext, node: NodeId, placement: Placement) -> bool {
-    let request = Query::from(HasVenueQuery { placement }).into_request();
+    let request = HasVenueQuery { placement }.to_request();
     let deadline = Instant::now() + REPLICA_TIMEOUT;
     let reply = context.home_client.send_to_node(node, placement.group, &request, deadline);
     let Ok(Some(Reply::Answer(answer))) = tokio::time::timeout_at(deadline, reply).await else {

@@ -3,6 +3,7 @@
 //! Anybody can buy under another person's e-mail address, and families share one. A seller's details are therefore
 //! exported only if they have the account's name, and the seller knows nobody else under its e-mail address.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
@@ -15,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::contacts::CustomerRecords;
 use super::customers::CustomerReader;
-use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use super::indexed::{Gaps, IndexQuery, Selection};
 use super::people::person_with_copy;
 use crate::replica::{Failure, Replica, Snapshot};
 
@@ -26,9 +27,6 @@ pub struct AccountDetailsQuery {
     name: String,
 }
 
-/// An [`AccountDetailsQuery`] for one group.
-pub type IndexedAccountDetails = Indexed<AccountDetailsQuery>;
-
 /// One group's result. A seller is `None` for an event whose seller is not recorded yet.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct AccountDetails {
@@ -37,6 +35,8 @@ pub struct AccountDetails {
     /// The sellers who know another person under the e-mail address.
     shared_at: BTreeSet<Option<OrganizationId>>,
 }
+
+remote_query!(AccountDetails(Indexed<AccountDetailsQuery>));
 
 impl IndexQuery for AccountDetailsQuery {
     type Answer = AccountDetails;

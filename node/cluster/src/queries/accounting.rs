@@ -2,6 +2,7 @@
 //!
 //! They return transactions [as entries](JournalRow::into_entry). Reports use [`books`](super::books) instead.
 
+use crate::remote_query;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
@@ -69,6 +70,8 @@ pub struct JournalPage {
     pub next: Option<u64>,
 }
 
+remote_query!(JournalEntries(JournalQuery) -> JournalEntries);
+
 impl ReadQuery for JournalQuery {
     type Answer = JournalPage;
 
@@ -128,6 +131,8 @@ const fn add_pair(sums: &mut (i64, i64), more: (i64, i64)) {
     *sums = (sums.0.saturating_add(more.0), sums.1.saturating_add(more.1));
 }
 
+remote_query!(JournalTotals(JournalTotalsQuery) -> JournalTotals);
+
 impl ReadQuery for JournalTotalsQuery {
     /// The sums, and the cursor of the next page.
     type Answer = (JournalTotals, Option<u64>);
@@ -158,6 +163,8 @@ pub struct PeriodsQuery {
     /// Maximum number of periods.
     pub limit: usize,
 }
+
+remote_query!(AccountingPeriods(PeriodsQuery) -> AccountingPeriods);
 
 impl ReadQuery for PeriodsQuery {
     type Answer = Vec<AccountingPeriod>;

@@ -1,5 +1,7 @@
 //! Account queries, answered by the leader of the account's shard.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_state::accounts::event_lists::EventList;
 use marquee_state::accounts::{Account, Follow, SessionId};
@@ -13,8 +15,12 @@ use crate::replica::{Failure, Replica, Snapshot};
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AccountById(pub AccountId);
 
+remote_query!(Account(AccountById) -> Account);
+
 impl ReadQuery for AccountById {
     type Answer = Option<Box<Account>>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|_query, _sender| true);
 
     fn shards(&self) -> Vec<u32> {
         vec![self.0.partition()]
@@ -40,6 +46,8 @@ impl SessionCredentialQuery {
     }
 }
 
+remote_query!(SessionCredential(SessionCredentialQuery));
+
 impl ReadQuery for SessionCredentialQuery {
     type Answer = Option<u64>;
 
@@ -61,6 +69,8 @@ impl ReadQuery for SessionCredentialQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OperatorEmailsQuery;
 
+remote_query!(OperatorEmails(OperatorEmailsQuery));
+
 impl ReadQuery for OperatorEmailsQuery {
     type Answer = Vec<String>;
 
@@ -78,6 +88,8 @@ impl ReadQuery for OperatorEmailsQuery {
 /// Looks up an account by its normalized e-mail address.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AccountByEmail(pub String);
+
+remote_query!(AccountByEmail(AccountByEmail) -> Account);
 
 impl ReadQuery for AccountByEmail {
     type Answer = Option<Box<Account>>;
@@ -105,6 +117,8 @@ pub struct AccountOrdersQuery {
     pub limit: usize,
 }
 
+remote_query!(OrdersOf(AccountOrdersQuery) -> OrderIds);
+
 impl ReadQuery for AccountOrdersQuery {
     type Answer = Vec<OrderId>;
 
@@ -121,6 +135,8 @@ impl ReadQuery for AccountOrdersQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct FollowsQuery(pub AccountId);
 
+remote_query!(Follows(FollowsQuery) -> Follows);
+
 impl ReadQuery for FollowsQuery {
     type Answer = Vec<Follow>;
 
@@ -136,6 +152,8 @@ impl ReadQuery for FollowsQuery {
 /// Fetches an account's event lists.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct EventListsQuery(pub AccountId);
+
+remote_query!(ListsOf(EventListsQuery) -> Lists);
 
 impl ReadQuery for EventListsQuery {
     type Answer = Vec<EventList>;
@@ -157,6 +175,8 @@ pub struct AccountReviewsQuery {
     /// The events to look up.
     pub events: Vec<EventId>,
 }
+
+remote_query!(ReviewsBy(AccountReviewsQuery) -> Reviews);
 
 impl ReadQuery for AccountReviewsQuery {
     type Answer = Vec<Review>;

@@ -1,5 +1,6 @@
 //! Finds the venues whose seats a box office's branches are selling.
 
+use crate::remote_query;
 use marquee_ledger::OfficeId;
 use marquee_replication::GroupId;
 use serde::{Deserialize, Serialize};
@@ -15,6 +16,8 @@ pub struct AllottingVenuesQuery {
     /// The group that hosts the branches.
     pub host: GroupId,
 }
+
+remote_query!(AllottingVenues(AllottingVenuesQuery));
 
 impl ReadQuery for AllottingVenuesQuery {
     type Answer = Vec<u32>;

@@ -1,5 +1,6 @@
 //! The attendance of performances, from the counts that the ledger keeps.
 
+use crate::remote_query;
 use std::collections::BTreeMap;
 
 use marquee_ledger::order::TicketStatus;
@@ -8,13 +9,10 @@ use marquee_ledger::{FatalError, OrderId, PerformanceId};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Snapshot};
 
 const ORDER_BATCH_SIZE: usize = 200;
-
-/// An [`AttendanceQuery`] for one group.
-pub type IndexedAttendance = Indexed<AttendanceQuery>;
 
 /// Counts the tickets of performances by their use.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -38,6 +36,8 @@ pub struct TicketUse {
     /// Number of valid tickets that were not checked in.
     pub unused: u32,
 }
+
+remote_query!(Attendance(Indexed<AttendanceQuery>));
 
 impl IndexQuery for AttendanceQuery {
     type Answer = Vec<(PerformanceId, TicketUse)>;

@@ -1,5 +1,6 @@
 //! Selects customers by their tickets and their last purchase.
 
+use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -12,7 +13,7 @@ use marquee_state::sales_index::views::orders::{OrderList, split_recency};
 use serde::{Deserialize, Serialize};
 
 use super::customers::{CustomerCursor, CustomerReader};
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Snapshot};
 
 /// The most orders of an event, or subscriptions, that a group reads to name an audience at once.
@@ -50,18 +51,12 @@ pub enum SeasonTicket {
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct AudienceMembersQuery(pub(crate) TicketFilter);
 
-/// An [`AudienceMembersQuery`] for one group.
-pub type IndexedAudienceMembers = Indexed<AudienceMembersQuery>;
-
 /// Fetches the conditions that each lowercase e-mail address meets in one group, in the same sequence.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AudienceMatchesQuery {
     pub(crate) filter: TicketFilter,
     pub(crate) emails: Vec<String>,
 }
-
-/// An [`AudienceMatchesQuery`] for one group.
-pub type IndexedAudienceMatches = Indexed<AudienceMatchesQuery>;
 
 /// The conditions of a [`TicketFilter`] that are met or not set.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -73,9 +68,6 @@ pub struct TicketMatches {
 /// Fetches the ids and names of the seller's packages.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct PackageNamesQuery;
-
-/// A [`PackageNamesQuery`] for one group.
-pub type IndexedPackageNames = Indexed<PackageNamesQuery>;
 
 impl Audience {
     /// Returns the span of all venues' periods.
@@ -111,6 +103,8 @@ impl SeasonTicket {
         Ok(sale.is_some_and(|sale| sale.added_to.is_none() && self.includes(sale.package)))
     }
 }
+
+remote_query!(AudienceMembers(Indexed<AudienceMembersQuery>));
 
 impl IndexQuery for AudienceMembersQuery {
     type Answer = Option<BTreeSet<String>>;
@@ -153,6 +147,8 @@ impl IndexQuery for AudienceMembersQuery {
     }
 }
 
+remote_query!(AudienceMatches(Indexed<AudienceMatchesQuery>));
+
 impl IndexQuery for AudienceMatchesQuery {
     type Answer = Vec<TicketMatches>;
 
@@ -181,6 +177,8 @@ impl IndexQuery for AudienceMatchesQuery {
         Ok(all)
     }
 }
+
+remote_query!(PackageNames(Indexed<PackageNamesQuery>));
 
 impl IndexQuery for PackageNamesQuery {
     type Answer = Vec<(PackageId, String)>;

@@ -1,5 +1,6 @@
 //! Audit log queries, answered by the leader of the log's account shard.
 
+use crate::remote_query;
 use marquee_ledger::OrganizationId;
 use marquee_state::audit::{AuditCursor, AuditFilter, AuditPage};
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,8 @@ pub struct AuditQuery {
     /// Maximum number of results.
     pub limit: usize,
 }
+
+remote_query!(AuditEntries(AuditQuery) -> AuditEntries);
 
 impl ReadQuery for AuditQuery {
     type Answer = AuditPage;

@@ -2,6 +2,7 @@
 
 mod from_index;
 
+use crate::remote_query;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
@@ -154,6 +155,8 @@ impl BooksQuery {
     }
 }
 
+remote_query!(Books(BooksQuery));
+
 impl ReadQuery for BooksQuery {
     type Answer = BooksPage;
 
@@ -206,6 +209,8 @@ impl GuestPeriodsQuery {
         Self { periods, guest }
     }
 }
+
+remote_query!(GuestPeriods(GuestPeriodsQuery));
 
 impl ReadQuery for GuestPeriodsQuery {
     type Answer = Vec<AccountingPeriod>;

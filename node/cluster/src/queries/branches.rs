@@ -1,5 +1,7 @@
 //! Branch queries, answered by the venue's home node.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use std::collections::BTreeMap;
 
 use marquee_ledger::office::allotment::{
@@ -66,8 +68,12 @@ pub fn return_deadline_ms(starts_at_ms: u64, back_ms_before: Option<u64>) -> u64
     })
 }
 
+remote_query!(AllottedTo(AllotmentsQuery) -> BranchNews);
+
 impl ReadQuery for AllotmentsQuery {
     type Answer = AllotmentsResponse;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.owns_branch(query.branch));
 
     fn sold(&self) -> Vec<u32> {
         vec![self.branch.venue()]
@@ -120,6 +126,8 @@ impl ReadQuery for AllotmentsQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OfficeMembersQuery(pub OfficeId);
 
+remote_query!(OfficeMembers(OfficeMembersQuery));
+
 impl ReadQuery for OfficeMembersQuery {
     type Answer = Vec<(Member, Option<(AccountId, u64)>)>;
 
@@ -152,6 +160,8 @@ impl ClerkOfficesQuery {
     }
 }
 
+remote_query!(ClerkOffices(ClerkOfficesQuery));
+
 impl ReadQuery for ClerkOfficesQuery {
     type Answer = Vec<(u32, Member, Option<(AccountId, u64)>)>;
 
@@ -173,6 +183,8 @@ impl ReadQuery for ClerkOfficesQuery {
 /// Lists the branches of the venue with this number.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct VenueBranchesQuery(pub u32);
+
+remote_query!(BranchesOf(VenueBranchesQuery) -> Branches);
 
 impl ReadQuery for VenueBranchesQuery {
     type Answer = Vec<(OfficeId, Branch)>;

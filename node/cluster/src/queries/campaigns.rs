@@ -1,5 +1,6 @@
 //! Sales by campaign, and the campaigns of orders.
 
+use crate::remote_query;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -9,7 +10,7 @@ use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::campaigns::{CampaignKey, CampaignRow, CampaignSubject};
 use serde::{Deserialize, Serialize};
 
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use super::{ReadQuery, distinct_venues};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::sales::DayRange;
@@ -18,9 +19,6 @@ use crate::reports::sales::DayRange;
 const INDEX_ROWS_MAX: usize = 50_000;
 /// The number of campaigns in a report.
 const CAMPAIGNS_MAX: usize = 1_000;
-
-/// The wire form of [`CampaignReportQuery`].
-pub type IndexedCampaignReport = Indexed<CampaignReportQuery>;
 
 /// Sums the sales of a period by campaign.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -77,6 +75,8 @@ impl CampaignReport {
     }
 }
 
+remote_query!(CampaignReport(Indexed<CampaignReportQuery>));
+
 impl IndexQuery for CampaignReportQuery {
     type Answer = CampaignReport;
 
@@ -92,6 +92,8 @@ impl IndexQuery for CampaignReportQuery {
         Ok(CampaignReport::ranked(parts, rows.next().is_some()))
     }
 }
+
+remote_query!(OrderCampaigns(OrderCampaignsQuery));
 
 impl ReadQuery for OrderCampaignsQuery {
     type Answer = Vec<(OrderId, Campaign)>;

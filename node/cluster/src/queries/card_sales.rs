@@ -1,5 +1,6 @@
 //! The gift cards and passes that a purchase has sold, for its booking page, PDF and e-mail.
 
+use crate::remote_query;
 use marquee_ledger::cards::CardState;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{Order, OrderId};
@@ -30,6 +31,8 @@ impl CardSalesQuery {
         (order.is_card_sale() || order.has_other_orders()).then_some(Self(order.id))
     }
 }
+
+remote_query!(CardSales(CardSalesQuery));
 
 impl ReadQuery for CardSalesQuery {
     type Answer = Vec<CardSale>;

@@ -1,5 +1,6 @@
 //! Queries of a venue's gift cards, credit and passes.
 
+use crate::remote_query;
 use marquee_ledger::cards::{
     CardComparison, CardCredential, CardEntry, CardRefusal, CardState, ImportedCard,
 };
@@ -106,6 +107,8 @@ impl CardsQuery {
         Self { venue, selection, now_ms }
     }
 }
+
+remote_query!(Cards(CardsQuery));
 
 impl ReadQuery for CardsQuery {
     type Answer = CardsPage;

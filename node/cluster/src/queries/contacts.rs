@@ -1,5 +1,6 @@
 //! The records and [contact details](marquee_ledger::contact) of a customer, and their lookup by e-mail address.
 
+use crate::remote_query;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
@@ -16,7 +17,7 @@ use marquee_state::sales_index::views::customers::is_purchase;
 use serde::{Deserialize, Serialize};
 
 use super::customers::{CustomerOrders, CustomerReader};
-use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use super::indexed::{Gaps, IndexQuery, Selection};
 use super::people::PersonQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 
@@ -27,9 +28,6 @@ pub struct ContactsQuery {
     emails: Vec<String>,
     has_history: bool,
 }
-
-/// A [`ContactsQuery`] for one group.
-pub type IndexedContacts = Indexed<ContactsQuery>;
 
 /// The records of one person. A query without history fills only `entries`, `customers` and the `unlinked` records
 /// that have copies of details.
@@ -184,6 +182,8 @@ impl CustomerRecords {
             .all(|venue| venues.contains(&venue))
     }
 }
+
+remote_query!(Contacts(Indexed<ContactsQuery>));
 
 impl IndexQuery for ContactsQuery {
     type Answer = Vec<CustomerRecords>;

@@ -1,5 +1,6 @@
 //! The queries with which any full node serves a customer's page and its actions.
 
+use crate::remote_query;
 use std::time::Duration;
 
 use marquee_compile_once::compile_once;
@@ -15,7 +16,7 @@ use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use super::people::PersonQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::known_customers::suggest_customers;
@@ -58,9 +59,6 @@ pub struct FoundPerson {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct CustomerSearchQuery(String);
 
-/// A [`CustomerSearchQuery`] for one group.
-pub type IndexedCustomerSearch = Indexed<CustomerSearchQuery>;
-
 /// A person that matches a [`CustomerSearchQuery`].
 #[derive(Debug, Serialize, Deserialize)]
 pub struct CustomerMatch {
@@ -82,9 +80,6 @@ pub struct BuyerDataQuery {
     orders: Vec<OrderId>,
     now_ms: u64,
 }
-
-/// A [`BuyerDataQuery`] for one group.
-pub type IndexedBuyerData = Indexed<BuyerDataQuery>;
 
 /// The result of a [`BuyerDataQuery`].
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -117,6 +112,8 @@ impl FindPersonQuery {
         }
     }
 }
+
+remote_query!(FindPerson(FindPersonQuery));
 
 impl ReadQuery for FindPersonQuery {
     type Answer = PersonLookup;
@@ -180,6 +177,8 @@ impl CustomerSearchQuery {
     }
 }
 
+remote_query!(CustomerSearch(Indexed<CustomerSearchQuery>));
+
 impl IndexQuery for CustomerSearchQuery {
     type Answer = Vec<CustomerMatch>;
 
@@ -225,6 +224,8 @@ impl BuyerDataQuery {
         Self { orders, now_ms }
     }
 }
+
+remote_query!(BuyerData(Indexed<BuyerDataQuery>));
 
 impl IndexQuery for BuyerDataQuery {
     type Answer = BuyerData;

@@ -1,5 +1,6 @@
 //! The totals and orders of customers. A customer is an e-mail address, whatever its case, that has bought tickets.
 
+use crate::remote_query;
 use std::collections::BTreeMap;
 
 use marquee_compile_once::compile_once;
@@ -11,7 +12,7 @@ use marquee_state::sales_index::views::orders::{Recency, recency, split_recency}
 use marquee_state::sales_index::{SalesIndex, Scope, View};
 use serde::{Deserialize, Serialize};
 
-use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use super::indexed::{Gaps, IndexQuery, Selection};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::purchase_rows::PurchaseRows;
 
@@ -58,9 +59,6 @@ pub struct CustomerTotalsQuery {
     as_of_ms: u64,
 }
 
-/// A [`CustomerTotalsQuery`] for one group.
-pub type IndexedCustomerTotals = Indexed<CustomerTotalsQuery>;
-
 /// Fetches a page of one customer's orders.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct CustomerOrdersQuery {
@@ -71,9 +69,6 @@ pub struct CustomerOrdersQuery {
     after: Option<CustomerCursor>,
     limit: usize,
 }
-
-/// A [`CustomerOrdersQuery`] for one group.
-pub type IndexedCustomerOrders = Indexed<CustomerOrdersQuery>;
 
 impl Customer {
     /// Returns whether the organization may send marketing e-mail.
@@ -186,6 +181,8 @@ impl Replica {
     }
 }
 
+remote_query!(CustomerTotals(Indexed<CustomerTotalsQuery>));
+
 impl IndexQuery for CustomerTotalsQuery {
     type Answer = Vec<Customer>;
 
@@ -212,6 +209,8 @@ impl IndexQuery for CustomerTotalsQuery {
         })
     }
 }
+
+remote_query!(CustomerOrders(Indexed<CustomerOrdersQuery>));
 
 impl IndexQuery for CustomerOrdersQuery {
     /// Has one order too many if others follow, and no cursor.

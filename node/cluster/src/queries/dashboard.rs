@@ -1,5 +1,6 @@
 //! Queries for the organizer's dashboard.
 
+use crate::remote_query;
 use marquee_ledger::{AccountId, PerformanceId};
 use marquee_state::webhooks::{DeliveryStatus, EndpointStatus};
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,8 @@ use crate::replica::{Failure, Replica, Snapshot};
 /// Counts the admitted ticket holders of each performance.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AdmissionsQuery(pub Vec<PerformanceId>);
+
+remote_query!(Admissions(AdmissionsQuery) -> Admissions);
 
 impl ReadQuery for AdmissionsQuery {
     type Answer = Vec<u32>;
@@ -27,6 +30,8 @@ impl ReadQuery for AdmissionsQuery {
 /// Checks whether one of an owner's webhook endpoints is gone, or is enabled and failed its latest delivery.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HasFailingWebhookQuery(pub AccountId);
+
+remote_query!(HasFailingWebhook(HasFailingWebhookQuery) -> HasFailingWebhook);
 
 impl ReadQuery for HasFailingWebhookQuery {
     type Answer = bool;

@@ -1,5 +1,6 @@
 //! Queries for refunds that are owed but not being paid, and for orders that earlier releases left wrong.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_ledger::debts::{DebtKind, LegacyFault};
@@ -92,6 +93,8 @@ pub struct OpenChargeback {
     pub remainder: Money,
 }
 
+remote_query!(Chargebacks(ChargebacksQuery));
+
 impl ReadQuery for ChargebacksQuery {
     type Answer = Vec<OpenChargeback>;
 
@@ -120,6 +123,8 @@ impl ReadQuery for ChargebacksQuery {
         Ok(open)
     }
 }
+
+remote_query!(Debts(DebtsQuery) -> Debts);
 
 impl ReadQuery for DebtsQuery {
     type Answer = Vec<OpenDebt>;
@@ -170,6 +175,8 @@ impl OpenDebt {
         })
     }
 }
+
+remote_query!(LegacyFaults(LegacyFaultsQuery) -> LegacyFaults);
 
 impl ReadQuery for LegacyFaultsQuery {
     type Answer = LegacyScan;

@@ -1,5 +1,6 @@
 //! The query that collects the inputs of the demand forecast from a group.
 
+use crate::remote_query;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::on_sales::OnSaleRecord;
 use marquee_state::accounts::FollowTarget;
@@ -53,6 +54,8 @@ pub struct DemandInputs {
     /// Past on-sales with their outcomes, preferably at the same venues.
     pub history: Vec<OnSaleRecord>,
 }
+
+remote_query!(Demand(DemandQuery) -> Demand);
 
 impl ReadQuery for DemandQuery {
     type Answer = DemandInputs;

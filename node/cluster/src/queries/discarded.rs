@@ -1,5 +1,6 @@
 //! Queries about the [changes that a restore discarded](marquee_ledger::discarded).
 
+use crate::remote_query;
 use marquee_ledger::discarded::{ChangeId, ChangeSummary};
 use marquee_ledger::{OrderId, PerformanceId};
 use serde::{Deserialize, Serialize};
@@ -22,6 +23,8 @@ impl DiscardedChangesQuery {
     }
 }
 
+remote_query!(DiscardedChanges(DiscardedChangesQuery));
+
 impl ReadQuery for DiscardedChangesQuery {
     type Answer = Vec<ChangeSummary>;
 
@@ -35,6 +38,8 @@ impl ReadQuery for DiscardedChangesQuery {
 /// Checks whether an order for the performance belongs to an unexplained change.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HasDiscardedOrdersQuery(pub PerformanceId);
+
+remote_query!(HasDiscardedOrders(HasDiscardedOrdersQuery));
 
 impl ReadQuery for HasDiscardedOrdersQuery {
     type Answer = bool;
@@ -59,6 +64,8 @@ impl From<OrderId> for IsDiscardedOrderQuery {
         Self(order)
     }
 }
+
+remote_query!(IsDiscardedOrder(IsDiscardedOrderQuery));
 
 impl ReadQuery for IsDiscardedOrderQuery {
     type Answer = bool;

@@ -1,18 +1,16 @@
 //! Counts open payment disputes of any age.
 
+use crate::remote_query;
 use marquee_ledger::OrderId;
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Snapshot};
 
 /// Summarizes the open disputes of each venue that has any.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct OpenDisputesQuery;
-
-/// An [`OpenDisputesQuery`] for one group.
-pub type IndexedOpenDisputes = Indexed<OpenDisputesQuery>;
 
 /// The open disputes of one venue.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -24,6 +22,8 @@ pub struct VenueDisputes {
     /// The order with the oldest dispute.
     pub oldest: OrderId,
 }
+
+remote_query!(OpenDisputes(Indexed<OpenDisputesQuery>));
 
 impl IndexQuery for OpenDisputesQuery {
     type Answer = Vec<VenueDisputes>;

@@ -1,5 +1,6 @@
 //! The admission rules of performances, for a node that may have no replica of their venue.
 
+use crate::remote_query;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::office::door::AdmissionRules;
 use serde::{Deserialize, Serialize};
@@ -18,6 +19,8 @@ impl DoorRulesQuery {
         Self(performances)
     }
 }
+
+remote_query!(DoorRules(DoorRulesQuery));
 
 impl ReadQuery for DoorRulesQuery {
     type Answer = Vec<AdmissionRules>;

@@ -1,5 +1,6 @@
 //! Finds the customers and records of an e-mail address at all sellers, for an erasure or an account's new e-mail address.
 
+use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::contact_records::CustomerRecord;
@@ -10,15 +11,12 @@ use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use super::customers::CustomerReader;
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Snapshot};
 
 /// Fetches the customers who have an e-mail address as any of theirs.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct EmailCustomersQuery(String);
-
-/// An [`EmailCustomersQuery`] for one group.
-pub type IndexedEmailCustomers = Indexed<EmailCustomersQuery>;
 
 /// A customer with the linked records that are their own.
 #[derive(Debug, Serialize, Deserialize)]
@@ -40,9 +38,6 @@ pub struct AccountRecordsQuery {
     old_email: String,
     confirmed_until_ms: Option<u64>,
 }
-
-/// An [`AccountRecordsQuery`] for one group.
-pub type IndexedAccountRecords = Indexed<AccountRecordsQuery>;
 
 /// The records of one venue. A venue that has only a customer to change has none.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -106,6 +101,8 @@ impl AccountRecordsQuery {
     }
 }
 
+remote_query!(EmailCustomers(Indexed<EmailCustomersQuery>));
+
 impl IndexQuery for EmailCustomersQuery {
     type Answer = Vec<EmailCustomer>;
 
@@ -132,6 +129,8 @@ impl IndexQuery for EmailCustomersQuery {
         })
     }
 }
+
+remote_query!(AccountRecords(Indexed<AccountRecordsQuery>));
 
 impl IndexQuery for AccountRecordsQuery {
     /// By venue.

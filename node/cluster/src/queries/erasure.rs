@@ -1,5 +1,6 @@
 //! The query for the data that an account's deletion leaves in its orders.
 
+use crate::remote_query;
 use marquee_ledger::erasure::RetainedData;
 use marquee_ledger::{AccountId, Order, OrderId};
 use serde::{Deserialize, Serialize};
@@ -21,6 +22,8 @@ impl RetainedDataQuery {
         Self { account, orders }
     }
 }
+
+remote_query!(RetainedData(RetainedDataQuery));
 
 impl ReadQuery for RetainedDataQuery {
     type Answer = RetainedData;

@@ -1,12 +1,13 @@
 //! Counts sold add-ons, and lists answered questions.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::extras::Subject;
 use serde::{Deserialize, Serialize};
 
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use super::order_list::OrderFilter;
 use crate::replica::{Failure, Snapshot};
 
@@ -19,9 +20,6 @@ pub enum ExtrasQuery {
     Questions(OrderFilter),
 }
 
-/// An [`ExtrasQuery`] for one group.
-pub type IndexedExtras = Indexed<ExtrasQuery>;
-
 /// One group's result.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Extras {
@@ -30,6 +28,8 @@ pub struct Extras {
     /// See [`SalesIndex::answered_questions`].
     pub questions: BTreeSet<String>,
 }
+
+remote_query!(Extras(Indexed<ExtrasQuery>));
 
 impl IndexQuery for ExtrasQuery {
     type Answer = Extras;

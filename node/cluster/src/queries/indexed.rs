@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
@@ -13,9 +12,9 @@ use marquee_state::sales_index::SalesIndex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::{Query, QueryResult, ReadQuery};
+use super::{NamedQuery, ReadQuery, RemoteQuery};
 use crate::replica::{Failure, Replica, Snapshot};
-use crate::rpc::decode_message;
+use crate::rpc::{Reply, RpcRequest};
 
 /// How long a result waits for a leader on another node before it leaves that group's venues out.
 const REMOTE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -83,11 +82,16 @@ pub trait IndexQuery: Clone {
     }
 }
 
-/// The form in which an [`IndexQuery`] is listed in [`Query`].
+/// The form in which an [`IndexQuery`] is sent.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Indexed<Q> {
     selection: Selection,
     query: Q,
+}
+
+impl<Q: NamedQuery> NamedQuery for Indexed<Q> {
+    const NAME: &'static str = Q::NAME;
+    const RESULT_NAME: Option<&'static str> = Q::RESULT_NAME;
 }
 
 impl<Q: IndexQuery> ReadQuery for Indexed<Q> {
@@ -111,16 +115,14 @@ impl Replica {
     pub async fn query_index<Q>(&self, selection: &Selection, query: Q) -> (Vec<Q::Answer>, Gaps)
     where
         Q: IndexQuery,
-        Indexed<Q>: Into<Query>,
+        Indexed<Q>: RemoteQuery<Answer = (Q::Answer, bool)>,
     {
-        let mut queries = Vec::new();
-        for selection in self.split_by_group(selection) {
-            queries.push(Indexed { selection, query: query.clone() }.into());
-        }
-        let (mut answers, mut gaps) = (Vec::new(), Gaps::default());
-        for (venues, encoded) in self.query_leaders(queries).await {
-            let decoded = encoded.as_ref().and_then(decode_message::<(Q::Answer, bool)>);
-            match decoded.filter(|(answer, _is_complete)| Q::is_trusted(answer, &venues)) {
+        let selections = self.split_by_group(selection).into_iter();
+        let queries = selections.map(|selection| Indexed { selection, query: query.clone() }).collect();
+        let mut answers = Vec::new();
+        let mut gaps = Gaps::default();
+        for (venues, answer) in self.query_leaders::<Indexed<Q>>(queries).await {
+            match answer.filter(|(answer, _is_complete)| Q::is_trusted(answer, &venues)) {
                 Some((answer, is_complete)) => {
                     answers.push(answer);
                     gaps.is_indexing |= !is_complete;
@@ -131,7 +133,9 @@ impl Replica {
         (answers, gaps)
     }
 
-    pub(super) fn split_by_group(&self, selection: &Selection) -> Vec<Selection> {
+    /// Returns one selection for each group that has some of the venues.
+    #[must_use]
+    pub fn split_by_group(&self, selection: &Selection) -> Vec<Selection> {
         let mut groups = BTreeMap::<GroupId, Vec<u32>>::new();
         for &venue in &selection.venues {
             groups
@@ -142,26 +146,37 @@ impl Replica {
         groups.into_values().map(|venues| Selection { seller: selection.seller, venues }).collect()
     }
 
+    /// Sends each query to the leader of its venues, all at once. Returns each query's venues, with its result unless
+    /// that leader fails.
+    pub async fn query_leaders<Q: RemoteQuery>(&self, queries: Vec<Q>) -> Vec<(Vec<u32>, Option<Q::Answer>)> {
+        let requests = queries.into_iter().map(|query| (query.sold(), query.to_request())).collect();
+        let mut answers = Vec::new();
+        for (venues, reply) in self.send_to_leaders(requests).await {
+            let answer = reply.and_then(|(group, reply)| self.context().trusted_answer::<Q>(group, &reply).ok());
+            answers.push((venues, answer));
+        }
+        answers
+    }
+
     #[compile_once]
-    pub(super) async fn query_leaders(&self, queries: Vec<Query>) -> Vec<(Vec<u32>, Option<Bytes>)> {
-        join_all(
-            queries.into_iter().map(|query| async move { (query.sold(), self.query_leader(query).await) }),
-        )
+    async fn send_to_leaders(&self, requests: Vec<(Vec<u32>, RpcRequest)>) -> Vec<(Vec<u32>, Option<(GroupId, Reply)>)> {
+        join_all(requests.into_iter().map(|(venues, request)| async move {
+            let reply = self.send_to_leader(&venues, request).await;
+            (venues, reply)
+        }))
         .await
     }
 
     /// Returns `None` if the leader fails.
-    async fn query_leader(&self, query: Query) -> Option<Bytes> {
-        let partition = Partition::Venue(*query.sold().first()?);
+    async fn send_to_leader(&self, venues: &[u32], request: RpcRequest) -> Option<(GroupId, Reply)> {
+        let partition = Partition::Venue(*venues.first()?);
         let local = self.replica_for(partition);
-        let request = self.context().send_to_owner(self.id(), partition, query);
-        let result = match local.as_ref().is_some_and(Self::is_leader) {
-            true => request.await,
-            false => tokio::time::timeout(REMOTE_TIMEOUT, request).await.ok()?,
+        let request = self.context().send_to_owner(self.id(), partition, request);
+        let result = if local.as_ref().is_some_and(Self::is_leader) {
+            request.await
+        } else {
+            tokio::time::timeout(REMOTE_TIMEOUT, request).await.ok()?
         };
-        let result = result.inspect_err(
-            |failure| tracing::debug!(?partition, %failure, "a query of the sales index failed"),
-        );
-        if let Ok(QueryResult::Encoded(bytes)) = result { Some(bytes) } else { None }
+        result.inspect_err(|failure| tracing::debug!(?partition, %failure, "a query of the sales index failed")).ok()
     }
 }

@@ -1,17 +1,17 @@
 //! Finds the venues at which invoices wait for required content.
 
+use crate::remote_query;
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Snapshot};
 
 /// Returns the numbers of the venues at which the selected seller has waiting invoices.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct WaitingInvoicesQuery;
 
-/// A [`WaitingInvoicesQuery`] for one group.
-pub type IndexedWaitingInvoices = Indexed<WaitingInvoicesQuery>;
+remote_query!(WaitingInvoices(Indexed<WaitingInvoicesQuery>));
 
 impl IndexQuery for WaitingInvoicesQuery {
     type Answer = Vec<u32>;

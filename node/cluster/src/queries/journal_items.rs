@@ -1,5 +1,6 @@
 //! Queries of the donations and the ticket revenue in a venue's journal. They cover only the seller's own rows.
 
+use crate::remote_query;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
@@ -56,6 +57,8 @@ impl DonationsQuery {
     }
 }
 
+remote_query!(Donations(DonationsQuery));
+
 impl ReadQuery for DonationsQuery {
     /// The entries, and the cursor of the next page.
     type Answer = (Vec<DonationEntry>, Option<u64>);
@@ -102,6 +105,8 @@ impl TicketRevenueQuery {
         Self(filter)
     }
 }
+
+remote_query!(TicketRevenue(TicketRevenueQuery));
 
 impl ReadQuery for TicketRevenueQuery {
     /// The sums, and the cursor of the next page.

@@ -1,5 +1,6 @@
 //! The query for seats that are off sale.
 
+use crate::remote_query;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::{AllotmentId, PerformanceId};
@@ -25,6 +26,8 @@ pub struct SeatKills {
     /// Seats that are for sale.
     pub free: Vec<SeatIndex>,
 }
+
+remote_query!(SeatKills(SeatKillsQuery) -> SeatKills);
 
 impl ReadQuery for SeatKillsQuery {
     type Answer = SeatKills;

@@ -3,6 +3,7 @@
 //! A row is an e-mail address, which several people can share. It has the name of the last purchase, so it gets that
 //! buyer's details: the purchase's venue identifies the person, and then all venues return their details.
 
+use crate::remote_query;
 use marquee_compile_once::compile_once;
 use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::contact_records::CustomerRecord;
@@ -13,7 +14,7 @@ use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use super::customers::{Customer, CustomerReader};
-use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use super::indexed::{Gaps, IndexQuery, Selection};
 use super::people::PersonQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 
@@ -30,15 +31,9 @@ pub struct ListedDetails {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct BuyersQuery(Vec<Option<OrderId>>);
 
-/// A [`BuyersQuery`] for one group.
-pub type IndexedBuyers = Indexed<BuyersQuery>;
-
 /// Fetches the details of lowercase e-mail addresses, each with the person to select, in the same sequence.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ListedDetailsQuery(Vec<(String, Option<PersonQuery>)>);
-
-/// A [`ListedDetailsQuery`] for one group.
-pub type IndexedListedDetails = Indexed<ListedDetailsQuery>;
 
 impl ListedDetails {
     /// Returns the order with which a customer who has consent last gave it. A withdrawal names it after an erasure.
@@ -53,6 +48,8 @@ impl ListedDetails {
         self.grant.as_ref().filter(|_grant| customer.has_consent()).map(|grant| grant.2.clone())
     }
 }
+
+remote_query!(Buyers(Indexed<BuyersQuery>));
 
 impl IndexQuery for BuyersQuery {
     type Answer = Vec<Option<PersonQuery>>;
@@ -72,6 +69,8 @@ impl IndexQuery for BuyersQuery {
         Ok(buyers)
     }
 }
+
+remote_query!(ListedDetails(Indexed<ListedDetailsQuery>));
 
 impl IndexQuery for ListedDetailsQuery {
     type Answer = Vec<ListedDetails>;

@@ -1,6 +1,7 @@
 //! The results that a staff search shows beside its exact orders and reservations: similar names, and subscribers who
 //! have not renewed. The till, the back office and support all use this query.
 
+use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_compile_once::compile_once;
@@ -19,12 +20,11 @@ use serde::{Deserialize, Serialize};
 use super::indexed::Selection;
 use super::order_list::{OrderFilter, OrderListPage};
 use super::reservations::ReservationQuery;
-use super::{Query, ReadQuery};
+use super::ReadQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::name_cost::{NameScorer, UNMATCHED};
 use crate::reports::order_search::Keywords;
 use crate::reports::similar_names::{Candidate, Subject, rank_names};
-use crate::rpc::decode_message;
 
 /// The most purchases with a similar name, and the most reservations.
 const SIMILAR_MAX: usize = 10;
@@ -212,6 +212,8 @@ impl LookupQuery {
     }
 }
 
+remote_query!(Lookup(LookupQuery));
+
 impl ReadQuery for LookupQuery {
     type Answer = Lookup;
 
@@ -307,16 +309,15 @@ impl Replica {
     /// the exact search reports them. The caller checks the permission.
     #[compile_once]
     pub async fn look_up(&self, queries: Vec<LookupQuery>) -> Lookup {
-        let mut requests = Vec::<Query>::new();
+        let mut requests = Vec::new();
         for query in queries.iter().filter(|query| !query.filter.words.trim().is_empty()) {
             for selection in self.split_by_group(&query.selection) {
-                requests.push(LookupQuery { selection, ..query.clone() }.into());
+                requests.push(LookupQuery { selection, ..query.clone() });
             }
         }
         let mut parts = Vec::new();
-        for (venues, encoded) in self.query_leaders(requests).await {
-            let decoded = encoded.as_ref().and_then(decode_message::<Lookup>);
-            parts.extend(decoded.filter(|part| part.is_within(&venues)));
+        for (venues, part) in self.query_leaders(requests).await {
+            parts.extend(part.filter(|part| part.is_within(&venues)));
         }
         Lookup::merge(parts)
     }

@@ -1,5 +1,7 @@
 //! Message queries, answered by the leader of the recipient's shard.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use marquee_ledger::{AccountId, OrderId, PerformanceId};
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::preferences::ReminderLeadTime;
@@ -18,8 +20,12 @@ pub struct OrderMessagesQuery {
     pub order: OrderId,
 }
 
+remote_query!(MessagesAbout(OrderMessagesQuery) -> Messages);
+
 impl ReadQuery for OrderMessagesQuery {
     type Answer = Vec<Message>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.covers_partition(query.order.partition()));
 
     fn shards(&self) -> Vec<u32> {
         vec![shard_of(&self.to)]
@@ -38,6 +44,8 @@ pub struct GuestOrdersQuery {
     /// Maximum number of results.
     pub limit: usize,
 }
+
+remote_query!(GuestOrders(GuestOrdersQuery) -> OrderIds);
 
 impl ReadQuery for GuestOrdersQuery {
     type Answer = Vec<OrderId>;
@@ -61,6 +69,8 @@ pub struct OrdersByEmailQuery {
     pub limit: usize,
 }
 
+remote_query!(OrdersAt(OrdersByEmailQuery) -> OrderIds);
+
 impl ReadQuery for OrdersByEmailQuery {
     type Answer = Vec<OrderId>;
 
@@ -82,6 +92,8 @@ pub struct OptOutsQuery {
     pub account: Option<AccountId>,
 }
 
+remote_query!(UnwantedAt(OptOutsQuery) -> Unwanted);
+
 impl ReadQuery for OptOutsQuery {
     type Answer = OptOuts;
 
@@ -98,8 +110,12 @@ impl ReadQuery for OptOutsQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct RecipientLanguageQuery(pub EmailAddress);
 
+remote_query!(LanguageOf(RecipientLanguageQuery) -> Language);
+
 impl ReadQuery for RecipientLanguageQuery {
     type Answer = Option<String>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|_query, _sender| true);
 
     fn shards(&self) -> Vec<u32> {
         vec![shard_of(&self.0)]
@@ -123,6 +139,8 @@ pub struct StillWaitlistedQuery {
     /// When the customer joined the waitlist, in Unix milliseconds.
     pub since_ms: u64,
 }
+
+remote_query!(WaitsStill(StillWaitlistedQuery) -> Holds);
 
 impl ReadQuery for StillWaitlistedQuery {
     type Answer = bool;
@@ -150,8 +168,12 @@ pub struct ReminderOptInQuery {
     pub lead: ReminderLeadTime,
 }
 
+remote_query!(WantReminder(ReminderOptInQuery) -> AccountIds);
+
 impl ReadQuery for ReminderOptInQuery {
     type Answer = Vec<AccountId>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|_query, _sender| true);
 
     const READS_MANY: bool = true;
 
@@ -173,6 +195,8 @@ impl ReadQuery for ReminderOptInQuery {
 /// Lists the ids of an organizer's scheduled messages, including those whose deletion was interrupted.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ScheduledMessageIdsQuery(pub AccountId);
+
+remote_query!(ScheduledMessageIds(ScheduledMessageIdsQuery));
 
 impl ReadQuery for ScheduledMessageIdsQuery {
     type Answer = Vec<u128>;

@@ -1,7 +1,8 @@
 //! Read queries that any node can send to a group's leader.
 //!
 //! A query is a type that implements [`ReadQuery`], which defines its result and how a replica reads it.
-//! [`NodeContext::query`] sends it to the leader. To add one, define the type and add it to `list.rs`.
+//! [`NodeContext::query`] sends it to the leader. To add one, define the type and register it with
+//! [`remote_query!`](crate::remote_query).
 //!
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
@@ -33,7 +34,9 @@ pub mod indexed;
 pub mod invoices;
 pub mod journal_items;
 pub mod kills;
-mod list;
+pub mod registry;
+pub mod variant;
+mod wire;
 pub mod listed_details;
 pub mod lookup;
 pub mod messages;
@@ -59,11 +62,18 @@ pub mod waitlist;
 pub mod webhooks;
 pub mod withdrawals;
 
-pub use list::{Found, Query, QueryResult, RemoteQuery};
-use marquee_state::directory::DIRECTORY_GROUP;
+pub use wire::{CopyStatus, NamedQuery, Query, RemoteQuery};
+use marquee_replication::GroupId;
+use marquee_state::directory::{DIRECTORY_GROUP, DirectoryView};
 use marquee_state::partition::Partition;
 
+use self::registry::ReceivedQuery;
+use crate::admission::ConfinedSender;
 use crate::replica::{Failure, Replica, Snapshot};
+use crate::rpc::Reply;
+
+/// Decides whether a confined box office may send a query. With `None`, it may send no query of the type.
+pub type ConfinedAccess<Q> = Option<fn(&Q, &ConfinedSender<'_>) -> bool>;
 
 /// A read query.
 pub trait ReadQuery {
@@ -72,6 +82,9 @@ pub trait ReadQuery {
 
     /// Whether the query is slow enough to need a blocking thread.
     const READS_MANY: bool = false;
+
+    /// The queries of this type that a confined box office may send.
+    const CONFINED_ACCESS: ConfinedAccess<Self> = None;
 
     /// Returns the venues that the answering group must currently own. Any other group's data about them may
     /// be stale.
@@ -89,6 +102,12 @@ pub trait ReadQuery {
     /// # Errors
     /// If reading the state fails.
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure>;
+
+    /// Returns whether `group` may give this result. This node signs the tickets in returned orders, so a box office may
+    /// return only orders of its own venues.
+    fn is_answer_trusted(_answer: &Self::Answer, _view: &DirectoryView, _group: GroupId) -> bool {
+        true
+    }
 }
 
 impl Replica {
@@ -96,9 +115,15 @@ impl Replica {
     ///
     /// # Errors
     /// If reading the state fails, or the group no longer has one of the venues or account shards.
-    pub(crate) fn run_query(&self, query: Query) -> Result<QueryResult, Failure> {
-        let state = self.snapshot_owning(query.sold(), query.shards())?;
-        query.read(self, &state)
+    pub(crate) fn run_query(&self, query: Box<dyn ReceivedQuery>) -> Result<Reply, Failure> {
+        let state = self.snapshot_owning(query.venues(), query.account_shards())?;
+        query.reply(self, &state)
+    }
+
+    pub(crate) fn copy_status(&self) -> Result<CopyStatus, Failure> {
+        let head = self.snapshot()?.ledger()?.chain_head()?;
+        let (index, at_ms) = head.map_or((0, 0), |head| (head.index, head.now_ms));
+        Ok(CopyStatus { index, at_ms })
     }
 
     /// Returns a snapshot, unless the group lacks one of these venues or account shards in it.
@@ -172,28 +197,4 @@ impl Replica {
 /// Sorts and deduplicates venue numbers.
 fn distinct_venues(ids: impl Iterator<Item = u32>) -> Vec<u32> {
     ids.collect::<std::collections::BTreeSet<_>>().into_iter().collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-
-    use marquee_ledger::AccountId;
-    use serde::de::IgnoredAny;
-
-    use super::accounts::{AccountByEmail, AccountOrdersQuery};
-    use super::*;
-
-    #[test]
-    fn query_wire_names_match_earlier_versions() {
-        let sent = |query: Query| rmp_serde::encode::to_vec_named(&query).unwrap();
-        let email = sent(AccountByEmail("ann@example.org".to_owned()).into());
-        let email: BTreeMap<String, String> = rmp_serde::from_slice(&email).unwrap();
-        assert_eq!(email, BTreeMap::from([("AccountByEmail".to_owned(), "ann@example.org".to_owned())]));
-        let orders = sent(AccountOrdersQuery { account: AccountId(7), before: None, limit: 20 }.into());
-        let orders: BTreeMap<String, BTreeMap<String, IgnoredAny>> = rmp_serde::from_slice(&orders).unwrap();
-        assert!(orders["OrdersOf"].keys().eq(["account", "before", "limit"]));
-        let unit: String = rmp_serde::from_slice(&sent(Query::CopyStatus)).unwrap();
-        assert_eq!(unit, "CopyStatus");
-    }
 }

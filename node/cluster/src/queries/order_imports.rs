@@ -1,5 +1,6 @@
 //! Queries for imports of orders that another system sold.
 
+use crate::remote_query;
 use std::collections::BTreeMap;
 
 use marquee_ledger::contact::ContactDetails;
@@ -112,6 +113,8 @@ impl TouchedOrdersQuery {
     }
 }
 
+remote_query!(ImportPreview(ImportPreviewQuery));
+
 impl ReadQuery for ImportPreviewQuery {
     type Answer = ImportPreview;
 
@@ -131,6 +134,8 @@ impl ReadQuery for ImportPreviewQuery {
     }
 }
 
+remote_query!(EarlierOrders(EarlierOrdersQuery));
+
 impl ReadQuery for EarlierOrdersQuery {
     type Answer = Vec<EarlierOrder>;
 
@@ -145,6 +150,8 @@ impl ReadQuery for EarlierOrdersQuery {
     }
 }
 
+remote_query!(Imports(ImportsQuery));
+
 impl ReadQuery for ImportsQuery {
     type Answer = Vec<ImportRecord>;
 
@@ -156,6 +163,8 @@ impl ReadQuery for ImportsQuery {
         Ok(state.ledger()?.imports(self.venue, self.seller, self.before, self.limit)?)
     }
 }
+
+remote_query!(TouchedOrders(TouchedOrdersQuery));
 
 impl ReadQuery for TouchedOrdersQuery {
     type Answer = Vec<OrderId>;
@@ -170,6 +179,8 @@ impl ReadQuery for TouchedOrdersQuery {
         Ok(state.ledger()?.touched_orders(self.0, TOUCHED_EXAMPLES)?)
     }
 }
+
+remote_query!(KnownDetails(KnownDetailsQuery));
 
 impl ReadQuery for KnownDetailsQuery {
     type Answer = Vec<Option<(CustomerId, ContactDetails)>>;
@@ -190,6 +201,8 @@ impl ReadQuery for KnownDetailsQuery {
         Ok(known)
     }
 }
+
+remote_query!(ImportedSubscribers(ImportedSubscribersQuery));
 
 impl ReadQuery for ImportedSubscribersQuery {
     type Answer = Vec<bool>;

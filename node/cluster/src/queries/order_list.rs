@@ -1,5 +1,6 @@
 //! Lists and searches orders of any age through the sales index.
 
+use crate::remote_query;
 use std::ops::Range;
 
 use marquee_ledger::order::OrderStatus;
@@ -9,7 +10,7 @@ use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::orders::OrderList;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use super::indexed::{Gaps, IndexQuery, Selection};
 use crate::replica::{Failure, Snapshot};
 use crate::reports::order_listing;
 
@@ -102,9 +103,6 @@ pub struct OrderListQuery {
     pub(crate) limit: usize,
 }
 
-/// An [`OrderListQuery`] for one group.
-pub type IndexedOrderList = Indexed<OrderListQuery>;
-
 impl OrderListQuery {
     /// Creates the query for the page behind `cursor`.
     #[must_use]
@@ -130,6 +128,8 @@ impl OrderListQuery {
         OrderListPage { orders: orders.into_iter().map(|(_position, order)| order).collect(), next, gaps }
     }
 }
+
+remote_query!(OrderList(Indexed<OrderListQuery>));
 
 impl IndexQuery for OrderListQuery {
     type Answer = GroupOrders;

@@ -1,5 +1,6 @@
 //! The records that a venue stores beside an order: scans, door notes and the order's purchase.
 
+use crate::remote_query;
 use marquee_ledger::answers::AnswerChange;
 use marquee_ledger::attendees::Attendees;
 use marquee_ledger::commerce::{PurchaseCancellation, PurchaseState, PurchaseView};
@@ -24,6 +25,8 @@ impl OrderRecordsQuery {
         Self(orders)
     }
 }
+
+remote_query!(OrderRecords(OrderRecordsQuery));
 
 impl ReadQuery for OrderRecordsQuery {
     type Answer = Vec<Option<OrderRecords>>;

@@ -1,5 +1,10 @@
 //! Order queries, answered by the venue's home node.
 
+use crate::admission::is_order_trusted;
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
+use marquee_replication::GroupId;
+use marquee_state::directory::DirectoryView;
 use std::collections::BTreeMap;
 
 use marquee_ledger::commerce::Payment;
@@ -16,8 +21,12 @@ use crate::reports::revenue::{self, RevenueTotals};
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OrdersByIdQuery(pub Vec<OrderId>);
 
+remote_query!(Orders(OrdersByIdQuery) -> Orders);
+
 impl ReadQuery for OrdersByIdQuery {
     type Answer = Vec<(Order, Option<ChainLink>)>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| query.0.iter().all(|order| sender.covers_partition(order.partition())));
 
     fn sold(&self) -> Vec<u32> {
         distinct_venues(self.0.iter().map(|order| order.partition()))
@@ -31,11 +40,17 @@ impl ReadQuery for OrdersByIdQuery {
         };
         ledger.orders(&self.0)?.into_iter().map(prove).collect()
     }
+
+    fn is_answer_trusted(orders: &Self::Answer, view: &DirectoryView, group: GroupId) -> bool {
+        orders.iter().all(|(order, _receipt)| is_order_trusted(view, group, order))
+    }
 }
 
 /// Fetches the event and performance of those orders that have seats. It is much cheaper than an [`OrdersByIdQuery`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OrderedPerformancesQuery(pub(crate) Vec<OrderId>);
+
+remote_query!(OrderedPerformances(OrderedPerformancesQuery));
 
 impl ReadQuery for OrderedPerformancesQuery {
     type Answer = Vec<(EventId, PerformanceId)>;
@@ -62,6 +77,8 @@ impl PerformanceRefundsQuery {
         Self(performances)
     }
 }
+
+remote_query!(PerformanceRefunds(PerformanceRefundsQuery));
 
 impl ReadQuery for PerformanceRefundsQuery {
     /// The amounts of each performance, in minor units.
@@ -90,6 +107,8 @@ impl OrderPaymentsQuery {
     }
 }
 
+remote_query!(OrderPayments(OrderPaymentsQuery));
+
 impl ReadQuery for OrderPaymentsQuery {
     type Answer = Vec<Payment>;
 
@@ -112,6 +131,8 @@ impl ReadQuery for OrderPaymentsQuery {
 /// Fetches those tickets of the orders that were used, each with its first entry in Unix milliseconds.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct FirstEntriesQuery(pub Vec<OrderId>);
+
+remote_query!(FirstEntries(FirstEntriesQuery) -> FirstEntries);
 
 impl ReadQuery for FirstEntriesQuery {
     type Answer = Vec<(TicketId, Option<u64>)>;
@@ -140,6 +161,8 @@ impl ReadQuery for FirstEntriesQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HasOpenBalanceQuery(pub u32);
 
+remote_query!(HasOpenBalance(HasOpenBalanceQuery) -> Holds);
+
 impl ReadQuery for HasOpenBalanceQuery {
     type Answer = bool;
 
@@ -151,6 +174,8 @@ impl ReadQuery for HasOpenBalanceQuery {
         Ok(!state.ledger()?.open_balances(self.0, None, 1)?.is_empty())
     }
 }
+
+remote_query!(PerformanceOrders(OrderSearchQuery) -> PerformanceOrders);
 
 impl ReadQuery for OrderSearchQuery {
     type Answer = OrderSearchPage;
@@ -164,6 +189,10 @@ impl ReadQuery for OrderSearchQuery {
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<OrderSearchPage, Failure> {
         order_search::search_orders(&state.ledger()?, &self)
     }
+
+    fn is_answer_trusted(page: &Self::Answer, view: &DirectoryView, group: GroupId) -> bool {
+        page.orders.iter().all(|order| is_order_trusted(view, group, order))
+    }
 }
 
 /// Looks up an order by booking number.
@@ -174,6 +203,8 @@ pub struct OrderByNumberQuery {
     /// The booking number in text form.
     pub number: String,
 }
+
+remote_query!(OrderNumbered(OrderByNumberQuery) -> OrderIds);
 
 impl ReadQuery for OrderByNumberQuery {
     type Answer = Vec<OrderId>;
@@ -193,6 +224,8 @@ impl ReadQuery for OrderByNumberQuery {
 /// Fetches the revenue totals of performances.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct RevenueQuery(pub Vec<PerformanceId>);
+
+remote_query!(Takings(RevenueQuery) -> Takings);
 
 impl ReadQuery for RevenueQuery {
     type Answer = Box<RevenueTotals>;

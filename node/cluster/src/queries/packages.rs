@@ -1,5 +1,6 @@
 //! Reads season ticket packages and their renewals.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_ledger::packages::{Package, PackageOffer, Renewal};
@@ -11,7 +12,7 @@ use marquee_state::sales_index::{SalesIndex, View};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::sales::DayRange;
 
@@ -38,9 +39,6 @@ pub struct RenewalsQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SubscriberQuery(EmailAddress);
 
-/// A [`SubscriberQuery`] for one group.
-pub type IndexedSubscriber = Indexed<SubscriberQuery>;
-
 /// Fetches the order, ticket index and series barcode of each ticket to which such a barcode admits.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SeriesBarcodesQuery(Vec<OrderId>);
@@ -48,9 +46,6 @@ pub struct SeriesBarcodesQuery(Vec<OrderId>);
 /// Fetches each venue's [`season_sales`](SalesIndex::season_sales).
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct SeasonSalesQuery(CampaignSubject, DayRange);
-
-/// A [`SeasonSalesQuery`] for one group.
-pub type IndexedSeasonSales = Indexed<SeasonSalesQuery>;
 
 impl SeasonSalesQuery {
     /// Selects the sales and refunds of a period.
@@ -113,6 +108,8 @@ impl RenewalsQuery {
     }
 }
 
+remote_query!(Packages(PackagesQuery));
+
 impl ReadQuery for PackagesQuery {
     type Answer = Vec<PackageOffer>;
 
@@ -148,6 +145,8 @@ impl ReadQuery for PackagesQuery {
     }
 }
 
+remote_query!(Renewals(RenewalsQuery));
+
 impl ReadQuery for RenewalsQuery {
     type Answer = Vec<Renewal>;
 
@@ -163,6 +162,8 @@ impl ReadQuery for RenewalsQuery {
         })
     }
 }
+
+remote_query!(Subscriber(Indexed<SubscriberQuery>));
 
 impl IndexQuery for SubscriberQuery {
     type Answer = Vec<(Package, Renewal)>;
@@ -193,6 +194,8 @@ impl IndexQuery for SubscriberQuery {
     }
 }
 
+remote_query!(SeriesBarcodes(SeriesBarcodesQuery));
+
 impl ReadQuery for SeriesBarcodesQuery {
     type Answer = Vec<(OrderId, u8, String)>;
 
@@ -212,6 +215,8 @@ impl ReadQuery for SeriesBarcodesQuery {
         Ok(barcodes)
     }
 }
+
+remote_query!(SeasonSales(Indexed<SeasonSalesQuery>));
 
 impl IndexQuery for SeasonSalesQuery {
     type Answer = Vec<(u32, Vec<(u64, Currency, i64)>)>;

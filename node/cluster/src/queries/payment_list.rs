@@ -1,5 +1,6 @@
 //! Pages through the operator's three lists: pending payments, debts and chargeback balances.
 
+use crate::remote_query;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrderId;
 use marquee_ledger::order::RefundId;
@@ -91,6 +92,8 @@ fn keep_page<T>(
     *last = entries.last().map(position).or(*last);
     has_more
 }
+
+remote_query!(PaymentPage(PaymentPageQuery));
 
 impl ReadQuery for PaymentPageQuery {
     type Answer = PaymentPage;

@@ -1,5 +1,9 @@
 //! Payment queries, answered by the leader of the group whose outbox processes the payments.
 
+use crate::admission::is_order_trusted;
+use crate::remote_query;
+use marquee_replication::GroupId;
+use marquee_state::directory::DirectoryView;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::journal::ChainLink;
@@ -33,6 +37,8 @@ pub struct PaidOrdersQuery {
     pub limit: usize,
 }
 
+remote_query!(PaidAfter(PaidOrdersQuery) -> Orders);
+
 impl ReadQuery for PaidOrdersQuery {
     /// The hash chain links are always `None`.
     type Answer = Vec<(Order, Option<ChainLink>)>;
@@ -58,11 +64,17 @@ impl ReadQuery for PaidOrdersQuery {
             }
         }
     }
+
+    fn is_answer_trusted(orders: &Self::Answer, view: &DirectoryView, group: GroupId) -> bool {
+        orders.iter().all(|(order, _receipt)| is_order_trusted(view, group, order))
+    }
 }
 
 /// Fetches the recorded gateway calls of orders. Orders without any are skipped.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct GatewayCallsQuery(pub Vec<OrderId>);
+
+remote_query!(CallsOf(GatewayCallsQuery) -> Calls);
 
 impl ReadQuery for GatewayCallsQuery {
     type Answer = Vec<(OrderId, Vec<GatewayCall>)>;
@@ -96,6 +108,8 @@ pub struct PendingPayment {
     /// When it became pending, in Unix milliseconds.
     pub since_ms: u64,
 }
+
+remote_query!(OpenPayments(PendingPaymentsQuery) -> OpenPayments);
 
 impl ReadQuery for PendingPaymentsQuery {
     type Answer = Vec<PendingPayment>;

@@ -2,6 +2,7 @@
 //!
 //! [`Reader::customer_of`] decides within a venue. Venues are joined by e-mail address and name.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_ledger::contact::ContactDetails;
@@ -20,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use super::contacts::CustomerRecords;
 use super::customers::{CustomerReader, cursor_position};
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Snapshot};
 
 /// Fetches all records of the person that one record leads to.
@@ -39,9 +40,6 @@ pub struct PersonQuery {
     #[serde(skip)]
     is_others_record: bool,
 }
-
-/// A [`PersonQuery`] for one group.
-pub type IndexedPerson = Indexed<PersonQuery>;
 
 /// Each function fails on a storage error or a corrupt record.
 impl PersonQuery {
@@ -280,6 +278,8 @@ impl PersonQuery {
         Ok(())
     }
 }
+
+remote_query!(Person(Indexed<PersonQuery>));
 
 impl IndexQuery for PersonQuery {
     type Answer = CustomerRecords;

@@ -1,5 +1,6 @@
 //! Reads a phone order for the node that renders its e-mail.
 
+use crate::remote_query;
 use marquee_ledger::HoldId;
 use marquee_ledger::office::phone_orders::PhoneOrder;
 use serde::{Deserialize, Serialize};
@@ -18,6 +19,8 @@ impl PhoneOrderQuery {
         Self(reservation)
     }
 }
+
+remote_query!(PhoneOrder(PhoneOrderQuery));
 
 impl ReadQuery for PhoneOrderQuery {
     type Answer = Option<PhoneOrder>;

@@ -1,12 +1,13 @@
 //! The queries for an event's promo codes.
 
+use crate::remote_query;
 use marquee_ledger::promo_codes::{CodeUsage, PromoCode, UnlimitedCodes, code_key};
 use marquee_ledger::{EventId, FatalError};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Maximum number of limited codes in one response.
@@ -36,6 +37,8 @@ pub struct StoredCodes {
     pub limited: Vec<(PromoCode, CodeUsage)>,
 }
 
+remote_query!(PromoCodes(PromoCodesQuery) -> PromoCodes);
+
 impl ReadQuery for PromoCodesQuery {
     type Answer = StoredCodes;
 
@@ -59,9 +62,6 @@ impl ReadQuery for PromoCodesQuery {
     }
 }
 
-/// The wire form of [`CodePageQuery`].
-pub type IndexedCodePage = Indexed<CodePageQuery>;
-
 /// Fetches a page of an event's limited codes, ordered by text.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct CodePageQuery {
@@ -79,6 +79,8 @@ impl CodePageQuery {
         Self { event, first: first.to_owned(), search: search.to_owned(), limit }
     }
 }
+
+remote_query!(CodePage(Indexed<CodePageQuery>));
 
 impl IndexQuery for CodePageQuery {
     type Answer = Vec<(PromoCode, CodeUsage)>;

@@ -1,5 +1,6 @@
 //! Queries that decide whether a venue may move and whether a group may be retired.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_ledger::migration::MigrationPhase;
@@ -15,6 +16,8 @@ use crate::waiting_room::read_sale;
 /// whose sale has not ended.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ActiveRoomsQuery;
+
+remote_query!(ActiveRooms(ActiveRoomsQuery) -> ActiveRooms);
 
 impl ReadQuery for ActiveRoomsQuery {
     type Answer = BTreeSet<u32>;
@@ -37,6 +40,8 @@ impl ReadQuery for ActiveRoomsQuery {
 /// Names, in English, the kinds of data and pending work that would be lost if the group were retired.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct RemainingWorkQuery;
+
+remote_query!(RemainingWork(RemainingWorkQuery) -> RemainingWork);
 
 impl ReadQuery for RemainingWorkQuery {
     type Answer = Vec<String>;

@@ -1,5 +1,6 @@
 //! Finds open reservations for the till, the back office and support.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_ledger::office::till::Reservation;
@@ -8,7 +9,7 @@ use marquee_ledger::{Hold, HoldId, PerformanceId};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Snapshot};
 use crate::reports::order_search::Keywords;
 
@@ -16,9 +17,6 @@ use crate::reports::order_search::Keywords;
 /// whom only the catalog knows before a sale.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ReservationQuery(Keywords);
-
-/// A [`ReservationQuery`] for one group.
-pub type IndexedReservations = Indexed<ReservationQuery>;
 
 /// An open reservation that matches a search.
 #[derive(Debug, Serialize, Deserialize)]
@@ -95,6 +93,8 @@ impl ReservationQuery {
         Ok(matches)
     }
 }
+
+remote_query!(ReservationSearch(Indexed<ReservationQuery>));
 
 impl IndexQuery for ReservationQuery {
     type Answer = Vec<ReservationMatch>;

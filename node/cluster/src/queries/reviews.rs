@@ -1,5 +1,7 @@
 //! The reviews on an event's page, answered by the group that stores events.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use marquee_ledger::EventId;
 use marquee_state::reviews::Review;
 use serde::{Deserialize, Serialize};
@@ -36,8 +38,12 @@ pub struct PublicReview {
     pub reply: Option<String>,
 }
 
+remote_query!(LatestReviews(LatestReviewsQuery));
+
 impl ReadQuery for LatestReviewsQuery {
     type Answer = Vec<PublicReview>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|_query, _sender| true);
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let publish = |review: Review| PublicReview {

@@ -1,5 +1,6 @@
 //! Sales statistics queries, answered by the venue's home node.
 
+use crate::remote_query;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::capacity::AreaCount;
 use marquee_ledger::read::{AreaCounts, Performance, SeatCounts};
@@ -20,6 +21,8 @@ pub struct SalesQuery {
     pub period: DayRange,
 }
 
+remote_query!(Sales(SalesQuery) -> Sales);
+
 impl ReadQuery for SalesQuery {
     type Answer = Vec<SalesSummary>;
 
@@ -38,6 +41,8 @@ impl ReadQuery for SalesQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SeatSalesQuery(pub Vec<PerformanceId>);
 
+remote_query!(SoldPlaces(SeatSalesQuery) -> SoldPlaces);
+
 impl ReadQuery for SeatSalesQuery {
     type Answer = SeatSalesCounts;
 
@@ -55,6 +60,8 @@ impl ReadQuery for SeatSalesQuery {
 /// Fetches the counts of a performance's tiers and add-ons, or `None` if it has no quantity limits.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct StockQuery(pub PerformanceId);
+
+remote_query!(Stock(StockQuery));
 
 impl ReadQuery for StockQuery {
     type Answer = Option<Stock>;
@@ -121,6 +128,8 @@ impl Inventory {
         &self.area_counts
     }
 }
+
+remote_query!(Inventory(InventoryQuery));
 
 impl ReadQuery for InventoryQuery {
     type Answer = Vec<Option<Inventory>>;

@@ -1,5 +1,6 @@
 //! Queries of the journal's entries without an order.
 
+use crate::remote_query;
 use std::ops::Range;
 
 use marquee_ledger::OrganizationId;
@@ -28,6 +29,8 @@ impl HasStatementQuery {
         Self { venue, seller, reference }
     }
 }
+
+remote_query!(HasStatement(HasStatementQuery));
 
 impl ReadQuery for HasStatementQuery {
     type Answer = bool;
@@ -77,6 +80,8 @@ impl StatementsQuery {
         Self { venue, organization, selection }
     }
 }
+
+remote_query!(Statements(StatementsQuery));
 
 impl ReadQuery for StatementsQuery {
     type Answer = StatementsPage;

@@ -1,5 +1,6 @@
 //! Support conversation queries, answered by the leaders of the shards that store them.
 
+use crate::remote_query;
 use marquee_ledger::{AccountId, BookingNumber, ConversationId};
 use marquee_search::fold::fold;
 use marquee_state::support::{Conversation, ConversationStatus, QueueCursor, SupportMessage};
@@ -27,6 +28,8 @@ pub struct ConversationThread {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ConversationById(pub ConversationId);
 
+remote_query!(ConversationById(ConversationById) -> Conversation);
+
 impl ReadQuery for ConversationById {
     type Answer = Option<Box<ConversationThread>>;
 
@@ -51,6 +54,8 @@ pub struct AccountConversationsQuery {
     /// Maximum number of results.
     pub limit: usize,
 }
+
+remote_query!(ConversationsOf(AccountConversationsQuery) -> Conversations);
 
 impl ReadQuery for AccountConversationsQuery {
     type Answer = ConversationSearchPage;
@@ -90,6 +95,8 @@ pub struct ConversationSearchPage {
     /// Cursor for the next page, if the scan stopped early.
     pub next: Option<QueueCursor>,
 }
+
+remote_query!(ConversationWish(ConversationSearchQuery) -> Conversations);
 
 impl ReadQuery for ConversationSearchQuery {
     type Answer = ConversationSearchPage;

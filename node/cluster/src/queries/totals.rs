@@ -1,5 +1,6 @@
 //! Sales figures and balance alerts from the sums of the sales index.
 
+use crate::remote_query;
 use std::collections::BTreeMap;
 
 use marquee_ledger::sales_totals::{DaySales, TicketTypeSales};
@@ -7,20 +8,13 @@ use marquee_ledger::{Currency, EventId, HallId, OrderId, PerformanceId};
 use marquee_state::sales_index::{AllTimeSales, SalesIndex};
 use serde::{Deserialize, Serialize};
 
-use super::indexed::{IndexQuery, Indexed, Selection};
+use super::indexed::{IndexQuery, Selection};
 use crate::replica::{Failure, Snapshot};
 use crate::reports::revenue::{RevenueTotals, compute_revenue};
 use crate::reports::sales::{DayRange, SalesSummary, add_sales};
 
 /// The number of uncounted orders that one query reads. An event with more has no figure until they are counted.
 const UNCOUNTED_ORDERS_MAX: u64 = 2_000;
-
-/// The wire form of [`SalesReportQuery`].
-pub type IndexedSalesReport = Indexed<SalesReportQuery>;
-/// The wire form of [`EventRevenueQuery`].
-pub type IndexedEventRevenue = Indexed<EventRevenueQuery>;
-/// The wire form of [`BalanceAlertsQuery`].
-pub type IndexedBalanceAlerts = Indexed<BalanceAlertsQuery>;
 
 /// Sums the sales of a period.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -90,6 +84,8 @@ impl SalesReport {
     }
 }
 
+remote_query!(SalesReport(Indexed<SalesReportQuery>));
+
 impl IndexQuery for SalesReportQuery {
     type Answer = SalesReport;
 
@@ -124,6 +120,8 @@ impl IndexQuery for SalesReportQuery {
 /// Sums the booked orders, valid tickets and money of each event. The other counts of the result are not meaningful.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct EventRevenueQuery(pub Vec<EventId>);
+
+remote_query!(EventRevenue(Indexed<EventRevenueQuery>));
 
 impl IndexQuery for EventRevenueQuery {
     /// `None` for an event whose orders are still being counted.
@@ -167,6 +165,8 @@ impl IndexQuery for EventRevenueQuery {
 /// Finds the seller's performances with open balances. For each of the listed venues, the most urgent one is enough.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct BalanceAlertsQuery(pub Vec<u32>);
+
+remote_query!(BalanceAlerts(Indexed<BalanceAlertsQuery>));
 
 impl IndexQuery for BalanceAlertsQuery {
     /// Whether each performance has a failed refund.

@@ -1,6 +1,8 @@
 //! Queries about a venue that its past, present or future group can answer. A move queries both source and
 //! destination, regardless of the directory.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::migration::{Conflict, MigrationPhase, MigrationState, SEAT_CLAIMS_MAX, SeatClaim};
@@ -20,6 +22,8 @@ use crate::replica::{Failure, Replica, Snapshot};
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SalesPausesQuery;
 
+remote_query!(SalesPauses(SalesPausesQuery));
+
 impl ReadQuery for SalesPausesQuery {
     type Answer = Vec<SalesPause>;
 
@@ -32,8 +36,12 @@ impl ReadQuery for SalesPausesQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct VenueManifestQuery(pub u32);
 
+remote_query!(VenueItems(VenueManifestQuery) -> VenueItems);
+
 impl ReadQuery for VenueManifestQuery {
     type Answer = Vec<(RecordId, u128)>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.covers_partition(query.0));
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(state.catalog().manifest(self.0)?)
@@ -44,8 +52,12 @@ impl ReadQuery for VenueManifestQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct VenueStateQuery(pub u32);
 
+remote_query!(VenueStanding(VenueStateQuery) -> VenueStanding);
+
 impl ReadQuery for VenueStateQuery {
     type Answer = MigrationState;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.covers_partition(query.0));
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(state.ledger()?.migration_state(self.0)?)
@@ -55,6 +67,8 @@ impl ReadQuery for VenueStateQuery {
 /// Fetches the progress of a venue's move out of this group.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct MoveProgressQuery(pub u32);
+
+remote_query!(VenueMove(MoveProgressQuery) -> VenueMove);
 
 impl ReadQuery for MoveProgressQuery {
     type Answer = Option<MoveProgress>;
@@ -97,6 +111,8 @@ pub struct ConflictList {
     pub changed: Vec<ChangedRecord>,
 }
 
+remote_query!(Conflicts(ConflictsQuery) -> Conflicts);
+
 impl ReadQuery for ConflictsQuery {
     type Answer = Option<ConflictList>;
 
@@ -124,6 +140,8 @@ impl ReadQuery for ConflictsQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct UnmergedRecordsQuery(pub(crate) u32);
 
+remote_query!(UnmergedRecords(UnmergedRecordsQuery));
+
 impl ReadQuery for UnmergedRecordsQuery {
     type Answer = Vec<UnmergedRecord>;
 
@@ -145,8 +163,12 @@ pub struct RecordDifferencesQuery {
     pub(crate) records: Vec<UnmergedRecord>,
 }
 
+remote_query!(RecordDifferences(RecordDifferencesQuery));
+
 impl ReadQuery for RecordDifferencesQuery {
     type Answer = Vec<RecordDifference>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.has_conflicts_at(query.venue));
 
     const READS_MANY: bool = true;
 
@@ -170,6 +192,8 @@ impl ReadQuery for RecordDifferencesQuery {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SeatOwnersQuery(pub Vec<(PerformanceId, Vec<u32>)>);
 
+remote_query!(SeatOwners(SeatOwnersQuery) -> SeatOwners);
+
 impl ReadQuery for SeatOwnersQuery {
     type Answer = Vec<Option<Vec<(u8, u128)>>>;
 
@@ -186,8 +210,12 @@ pub struct UnclaimedSeatsQuery {
     pub(crate) claims: Vec<SeatClaim>,
 }
 
+remote_query!(UnclaimedSeats(UnclaimedSeatsQuery));
+
 impl ReadQuery for UnclaimedSeatsQuery {
     type Answer = Vec<SeatClaim>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.has_conflicts_at(query.venue));
 
     fn sold(&self) -> Vec<u32> {
         vec![self.venue]

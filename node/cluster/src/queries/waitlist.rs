@@ -1,5 +1,7 @@
 //! Queries about parties on waitlists.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::waitlist::{EntryStatus, EntryToken};
 use marquee_state::messages::waitlist::waitlist_shard;
@@ -17,6 +19,8 @@ pub struct WaitlistEntryQuery {
     /// The entry's token.
     pub token: EntryToken,
 }
+
+remote_query!(WaitlistEntry(WaitlistEntryQuery) -> WaitlistEntry);
 
 impl ReadQuery for WaitlistEntryQuery {
     type Answer = Option<Box<EntryStatus>>;
@@ -46,6 +50,8 @@ impl NotificationListQuery {
     }
 }
 
+remote_query!(NotificationList(NotificationListQuery));
+
 impl ReadQuery for NotificationListQuery {
     type Answer = Vec<(u64, WaitlistEntry)>;
 
@@ -69,8 +75,12 @@ pub struct WaitlistMessagesQuery {
     pub performance: Option<PerformanceId>,
 }
 
+remote_query!(WaitlistMessages(WaitlistMessagesQuery) -> Messages);
+
 impl ReadQuery for WaitlistMessagesQuery {
     type Answer = Vec<Message>;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.covers_performance(query.performance));
 
     fn shards(&self) -> Vec<u32> {
         vec![self.shard]

@@ -1,5 +1,7 @@
 //! Webhook queries, answered by the leader of the account's shard.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use marquee_ledger::AccountId;
 use marquee_state::webhooks::{Endpoint, EndpointExtension, WebhookEventTypes};
 use serde::{Deserialize, Serialize};
@@ -11,8 +13,12 @@ use crate::replica::{Failure, Replica, Snapshot};
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SubscribedEventsQuery(pub AccountId);
 
+remote_query!(KindsWanted(SubscribedEventsQuery) -> KindsWanted);
+
 impl ReadQuery for SubscribedEventsQuery {
     type Answer = WebhookEventTypes;
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|_query, _sender| true);
 
     fn shards(&self) -> Vec<u32> {
         vec![self.0.partition()]
@@ -27,6 +33,8 @@ impl ReadQuery for SubscribedEventsQuery {
 /// Lists an account's webhook endpoints, oldest first, each with the record of its creator.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct EndpointCreatorsQuery(pub AccountId);
+
+remote_query!(EndpointCreators(EndpointCreatorsQuery));
 
 impl ReadQuery for EndpointCreatorsQuery {
     type Answer = Vec<(Endpoint, EndpointExtension)>;

@@ -1,5 +1,6 @@
 //! Lists the marketing consents that have ended, oldest first, so that a mailing tool can remove them.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
@@ -8,7 +9,7 @@ use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use super::customers::CustomerReader;
-use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use super::indexed::{Gaps, IndexQuery, Selection};
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// A position in the list: a time in Unix milliseconds, and an order. It contains no personal data.
@@ -56,9 +57,6 @@ pub struct WithdrawalsQuery {
     limit: usize,
 }
 
-/// A [`WithdrawalsQuery`] for one group.
-pub type IndexedWithdrawals = Indexed<WithdrawalsQuery>;
-
 impl Withdrawal {
     const fn position(&self) -> WithdrawalCursor {
         (self.at_ms, self.order)
@@ -76,6 +74,8 @@ impl WithdrawalReason {
         }
     }
 }
+
+remote_query!(Withdrawals(Indexed<WithdrawalsQuery>));
 
 impl IndexQuery for WithdrawalsQuery {
     type Answer = Vec<Withdrawal>;

@@ -4,6 +4,7 @@
 //! the next purchases that are their buyers' latest in that group. Then all groups return these buyers' sums. A customer
 //! is listed in the batch that spans their latest purchase of all.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
@@ -19,7 +20,7 @@ use super::keywords::Keywords;
 use super::name_search::NameSearch;
 use crate::queries::audiences::{Audience, AudienceMatchesQuery, AudienceMembersQuery};
 use crate::queries::customers::{Customer, CustomerCursor, CustomerReader, cursor_position};
-use crate::queries::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use crate::queries::indexed::{Gaps, IndexQuery, Selection};
 use crate::queries::listed_details::ListedDetails;
 use crate::replica::{Failure, Replica, Snapshot};
 
@@ -73,9 +74,6 @@ pub struct CandidatesQuery {
     /// Requests all customers with consent instead. If they exceed the limit, the group stops without returning any.
     selects_consents: bool,
 }
-
-/// A [`CandidatesQuery`] for one group.
-pub type IndexedCandidates = Indexed<CandidatesQuery>;
 
 /// The result of a [`CandidatesQuery`].
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -280,6 +278,8 @@ impl CustomerScan {
         self.gaps.merge(gaps);
     }
 }
+
+remote_query!(CustomerCandidates(Indexed<CandidatesQuery>));
 
 impl IndexQuery for CandidatesQuery {
     type Answer = Candidates;

@@ -1,5 +1,6 @@
 //! The control loop: observes the cluster, plans, and submits the plan's steps.
 
+use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -58,6 +59,8 @@ pub struct GroupObservation {
     pub(crate) busy_venue: Option<u32>,
     pub(crate) has_paused_sales: bool,
 }
+
+remote_query!(ObserveGroup(ObserveGroupQuery));
 
 impl ReadQuery for ObserveGroupQuery {
     type Answer = GroupObservation;

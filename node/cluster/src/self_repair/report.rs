@@ -1,5 +1,6 @@
 //! The controller's decisions and its reasons for waiting, for operators.
 
+use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
@@ -47,6 +48,8 @@ pub struct RepairMessage {
     /// Names and values of the message's arguments.
     pub arguments: Vec<(&'static str, String)>,
 }
+
+remote_query!(RepairReport(RepairReportQuery));
 
 impl ReadQuery for RepairReportQuery {
     type Answer = RepairReport;

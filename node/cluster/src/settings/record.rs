@@ -1,5 +1,7 @@
 //! The directory's record of the settings.
 
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use bytes::Bytes;
 use marquee_config::SharedSettings;
 use marquee_state::directory::NamedRecord;
@@ -90,8 +92,12 @@ pub struct SettingsQuery {
     pub(crate) with_secrets: bool,
 }
 
+remote_query!(Settings(SettingsQuery));
+
 impl ReadQuery for SettingsQuery {
     type Answer = (Stamp, Option<Bytes>);
+
+    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, _sender| !query.with_secrets);
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let record = state.directory().named_record(RECORD_NAME)?;

@@ -1,5 +1,6 @@
 //! The leader's side of a room: merging reports, advancing the threshold and publishing the status.
 
+use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -197,6 +198,8 @@ impl ActiveRoom {
         is_changed
     }
 }
+
+remote_query!(WaitingRoom(RoomQuery) -> WaitingRoom);
 
 impl ReadQuery for RoomQuery {
     type Answer = Option<Box<StatusUpdate>>;

@@ -6,7 +6,7 @@ use axum::extract::State;
 use marquee_cluster::migration::takeover::replica_lacks_venue;
 use marquee_cluster::planning::{Plan, PlanWarning, ReplicaPosition, ReplicaPositions, TakeoverTarget};
 use marquee_cluster::queries::venues::VenueStateQuery;
-use marquee_cluster::queries::{Found, Query as Question};
+use marquee_cluster::queries::{CopyStatus, Query as GroupQuery};
 use marquee_cluster::rpc::{Reply, RpcRequest};
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::cluster::LEADER_TIMEOUT;
@@ -182,7 +182,7 @@ impl OperatorContext<'_> {
         let asked = self.view.replicas(group).iter().map(|node| async move {
             // A node that is only slow may have the newest replica, and choosing another one would lose sales.
             let timeout = if self.net.is_alive(*node) { LEADER_TIMEOUT * 5 } else { LEADER_TIMEOUT };
-            let (request, deadline) = (RpcRequest::Query(Question::CopyStatus), Instant::now() + timeout);
+            let (request, deadline) = (RpcRequest::Query(GroupQuery::COPY_STATUS), Instant::now() + timeout);
             let asked = context.home_client.send_to_node(*node, group, &request, deadline);
             let reply = tokio::time::timeout(timeout, asked).await.ok().flatten()?;
             parse_copy_status(*node, &reply)
@@ -192,6 +192,6 @@ impl OperatorContext<'_> {
 }
 
 fn parse_copy_status(node: NodeId, reply: &Reply) -> Option<(NodeId, ReplicaPosition)> {
-    let Reply::Found(Found::CopyStatus { index, at_ms }) = reply else { return None };
-    Some((node, ReplicaPosition { index: *index, at_ms: *at_ms }))
+    let CopyStatus { index, at_ms } = CopyStatus::from_reply(reply)?;
+    Some((node, ReplicaPosition { index, at_ms }))
 }

@@ -6,7 +6,7 @@ use axum::extract::State;
 use marquee_cluster::migration::takeover::replica_lacks_venue;
 use marquee_cluster::planning::{Plan, PlanStep};
 use marquee_cluster::queries::venues::VenueStateQuery;
-use marquee_cluster::queries::{Found, Query as GroupQuery};
+use marquee_cluster::queries::{CopyStatus, Query as GroupQuery};
 use marquee_cluster::rpc::{Reply, RpcRequest};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{Command, DIRECTORY_GROUP, DirectoryView, GroupKind, SHARD_COUNT};
@@ -136,13 +136,13 @@ impl OperatorContext<'_> {
         if !owns_data {
             return Ok(());
         }
-        let request = RpcRequest::Query(GroupQuery::CopyStatus);
+        let request = RpcRequest::Query(GroupQuery::COPY_STATUS);
         for &node in &record.replicas {
             let reply = context
                 .home_client
                 .send_to_node(node, group, &request, Instant::now() + RESPONSE_TIMEOUT)
                 .await;
-            if let Some(Reply::Found(Found::CopyStatus { index: 1.., .. })) = reply {
+            if reply.as_ref().and_then(CopyStatus::from_reply).is_some_and(|copy| copy.index > 0) {
                 let is_standby = record.kind != GroupKind::Shared && node != record.preferred;
                 if is_standby && !owns_shards && self.replica_lacks_all_venues(group, node).await {
                     continue;
