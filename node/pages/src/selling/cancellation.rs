@@ -22,7 +22,7 @@ use marquee_ledger::rules::{Action, Prohibition};
 use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::permissions::OrderRole;
-use marquee_services::selling::use_cases::{self, ActingAs, StaffChoices};
+use marquee_services::selling::use_cases::{self, ActingAs, RefundInput};
 use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
 use serde::Deserialize;
@@ -400,16 +400,7 @@ pub(crate) async fn cancel_tickets(
 ) -> Result<Response, Problem> {
     let tickets: Result<Vec<TicketId>, _> = posted.form.tickets.split_whitespace().map(str::parse).collect();
     let tickets = tickets.map_err(|_no_id| Problem::not_found("ticket"))?;
-    let key = posted.idempotency_key();
-    use_cases::cancel_tickets(
-        &page_context.context(),
-        key,
-        id,
-        ActingAs::Either,
-        Some(tickets),
-        None,
-        StaffChoices::default(),
-    )
-    .await?;
+    let input = RefundInput::cancellation(ActingAs::Either, tickets);
+    use_cases::refund(&page_context.context(), posted.idempotency_key(), id, input).await?;
     Ok(redirect_to(&format!("/bookings/{id}?notice=canceled")))
 }

@@ -17,8 +17,7 @@ use marquee_state::organizations::Permission;
 use super::SalesError;
 use super::guest_lines::GuestLine;
 use super::use_cases::{
-    ActingAs, NAME_CHARS_MAX, StaffChoices, authorize_performance, cancel_tickets, seat_problem,
-    validate_reason,
+    ActingAs, NAME_CHARS_MAX, RefundInput, authorize_performance, refund, seat_problem, validate_reason,
 };
 use crate::office::read_ledger;
 use crate::organizations::suspension;
@@ -283,8 +282,7 @@ pub async fn remove(
     let Some(guest) = guest.filter(|guest| !guest.unused.is_empty()) else {
         return Ok(());
     };
-    cancel_tickets(context, key, order, ActingAs::Seller, Some(guest.unused), None, StaffChoices::default())
-        .await
+    refund(context, key, order, RefundInput::cancellation(ActingAs::Seller, guest.unused)).await
 }
 
 /// Returns the placement with the number of tickets that it has left.

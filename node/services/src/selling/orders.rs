@@ -203,10 +203,7 @@ impl SalesService {
     }
 
     /// Refunds money without canceling tickets. `amount` defaults to the full refundable amount.
-    ///
-    /// # Errors
-    /// If the ledger rejects the command or does not respond.
-    pub async fn refund(
+    pub(super) async fn refund_whole_order(
         &self,
         key: Option<RequestKey>,
         order: OrderId,

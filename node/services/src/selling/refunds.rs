@@ -1,6 +1,7 @@
 //! Reading an order's purchase for quotes, and submitting the refunds that staff choose.
 
 use marquee_cluster::replica::Failure;
+use marquee_ledger::cards::CreditSource;
 use marquee_ledger::commerce::{PurchaseView, RefundCommand};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::read::Reader;
@@ -61,15 +62,27 @@ impl SalesService {
         Ok(read(&ledger)?)
     }
 
-    pub(super) async fn submit_refund(
+    /// Submits an authorized refund that returns money.
+    pub(super) async fn refund_as_money(
         &self,
         key: Option<RequestKey>,
-        command: RefundCommand,
+        refund: CreditSource,
     ) -> Result<(), SalesError> {
-        let order = command.order();
-        self.0.replica.context().traces.record(order);
-        tracing::info!(%order, "canceling or refunding an order on the buyer's behalf");
-        self.0.replica.submit(key, Command::Refund(Box::new(command))).await?.result?;
-        Ok(())
+        match refund {
+            CreditSource::Cancellation(cancellation) => self.submit_cancellation(key, cancellation).await,
+            // The ledger has a separate command for a whole order.
+            CreditSource::Refund(RefundCommand::Reduce { order, tickets, amount, reason, by })
+                if tickets.is_empty() =>
+            {
+                self.refund_whole_order(key, order, amount, reason, by).await
+            }
+            CreditSource::Refund(command) => {
+                let order = command.order();
+                self.0.replica.context().traces.record(order);
+                tracing::info!(%order, "canceling or refunding an order on the buyer's behalf");
+                self.0.replica.submit(key, Command::Refund(Box::new(command))).await?.result?;
+                Ok(())
+            }
+        }
     }
 }

@@ -31,7 +31,7 @@ use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::remote_records::RemoteRecords;
 pub(crate) use marquee_services::selling::use_cases::PAYMENT_METHOD_BYTES_MAX;
-use marquee_services::selling::use_cases::{self, ActingAs, Contact, OrderInput, StaffChoices};
+use marquee_services::selling::use_cases::{self, ActingAs, Contact, OrderInput, RefundInput, RefundScope};
 pub(crate) use marquee_services::selling::use_cases::{
     NAME_CHARS_MAX, REASON_CHARS_MAX, load_authorized_order, validate_contact, validate_line,
 };
@@ -402,13 +402,28 @@ async fn cancel_booking(
     Json(body): Json<CancelTicketsForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
     let key = idempotency.key();
-    let reason = body.reason.as_deref().unwrap_or_default();
+    let reason = body.reason.unwrap_or_default();
     let acting = ActingAs::seller_if(body.as_seller);
-    let choices = StaffChoices::new(body.refund_amount, body.free_used_seats).with_credit(body.as_credit);
     if body.whole_basket != Some(true) {
-        use_cases::cancel_tickets(&context, key, id, acting, body.tickets, Some(reason), choices).await?;
-    } else if body.tickets.is_none() && choices == StaffChoices::default() {
-        Box::pin(use_cases::withdraw_basket(&context, key, id, acting, reason)).await?;
+        let scope = RefundScope::Tickets {
+            acting,
+            tickets: body.tickets,
+            amount: body.refund_amount,
+            frees_used_seats: body.free_used_seats,
+        };
+        use_cases::refund(
+            &context,
+            key,
+            id,
+            RefundInput { scope, reason: Some(reason), is_credit: body.as_credit },
+        )
+        .await?;
+    } else if body.tickets.is_none()
+        && body.refund_amount.is_none()
+        && !body.free_used_seats
+        && !body.as_credit
+    {
+        Box::pin(use_cases::withdraw_basket(&context, key, id, acting, &reason)).await?;
     } else {
         return Err(Problem::invalid("/whole_basket", "can be combined only with reason and as_seller"));
     }
@@ -431,14 +446,9 @@ async fn refund_booking(
     idempotency: IdempotencyKey,
     Json(body): Json<RefundForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let input = use_cases::RefundInput {
-        amount: body.amount,
-        tickets: body.tickets,
-        lines: body.lines,
-        reason: body.reason,
-        is_credit: body.as_credit,
-    };
-    use_cases::refund_order(&context, idempotency.key(), id, input).await?;
+    let scope = RefundScope::Amount { amount: body.amount, tickets: body.tickets, lines: body.lines };
+    let input = RefundInput { scope, reason: Some(body.reason), is_credit: body.as_credit };
+    use_cases::refund(&context, idempotency.key(), id, input).await?;
     order_response(&app, id, &context)
 }
 

@@ -3,7 +3,7 @@
 use axum::extract::State;
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
-use marquee_services::selling::use_cases;
+use marquee_services::selling::use_cases::{self, RefundInput, RefundScope};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -47,6 +47,11 @@ pub(super) async fn cancel_purchase(
     idempotency: IdempotencyKey,
     Json(body): Json<PurchaseCancellationForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    use_cases::refund_remaining_dates(&context, idempotency.key(), id, &body.reason, body.as_credit).await?;
+    let input = RefundInput {
+        scope: RefundScope::RemainingDates,
+        reason: Some(body.reason),
+        is_credit: body.as_credit,
+    };
+    use_cases::refund(&context, idempotency.key(), id, input).await?;
     order_response(&app, id, &context)
 }

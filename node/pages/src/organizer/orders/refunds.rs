@@ -16,7 +16,7 @@ use marquee_ledger::{Order, OrderId, Refusal, TicketId};
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::gift_cards::credit_restriction;
-use marquee_services::selling::use_cases::{self, ActingAs, RefundInput, StaffChoices};
+use marquee_services::selling::use_cases::{self, ActingAs, RefundInput, RefundScope};
 
 use super::refund_review::{RefundReview, build_review};
 use crate::organizer::access::OrganizerContext;
@@ -151,25 +151,24 @@ pub(in crate::organizer) async fn issue_refund(
         let page = build_page(&organizer, &purchase, &details, &form, Some(&selection))?;
         return organizer.render_with_status(StatusCode::CONFLICT, &page);
     }
-    let (context, key, reason) = (organizer.context(), posted.idempotency_key(), form.fields.get("reason"));
     let tickets: Vec<TicketId> = selection.tickets.iter().map(|index| ticket_id(order, *index)).collect();
     let tickets = (!tickets.is_empty()).then_some(tickets);
-    let done = if !selection.dates.is_empty() {
-        use_cases::refund_remaining_dates(&context, key, id, &reason, selection.is_credit).await
+    let amount = selection.amount;
+    let scope = if !selection.dates.is_empty() {
+        RefundScope::RemainingDates
     } else if selection.cancels {
-        let choices = StaffChoices::new(selection.amount, form.fields.contains("frees_used_seats"))
-            .with_credit(selection.is_credit);
-        use_cases::cancel_tickets(&context, key, id, ActingAs::Seller, tickets, Some(&reason), choices).await
+        let frees_used_seats = form.fields.contains("frees_used_seats");
+        RefundScope::Tickets { acting: ActingAs::Seller, tickets, amount, frees_used_seats }
     } else {
-        let input = RefundInput {
-            amount: selection.amount,
+        RefundScope::Amount {
+            amount,
             tickets,
             lines: Some(selection.lines).filter(|lines| !lines.is_empty()),
-            reason,
-            is_credit: selection.is_credit,
-        };
-        use_cases::refund_order(&context, key, id, input).await
+        }
     };
+    let input =
+        RefundInput { scope, reason: Some(form.fields.get("reason")), is_credit: selection.is_credit };
+    let done = use_cases::refund(&organizer.context(), posted.idempotency_key(), id, input).await;
     match form.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&organizer.order_path(id))),
         None => {

@@ -3,93 +3,15 @@
 use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::answers::AnswerCorrection;
-use marquee_ledger::cards::CreditSource;
 use marquee_ledger::command::{BuyerChange, Cancellation, Secret};
-use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{Command, Order, OrderId, RequestKey, TicketId};
+use marquee_ledger::{Command, Order, OrderId, RequestKey};
 use marquee_state::organizations::Permission;
 
-use super::{
-    ActingAs, authorize_order, selected_tickets, validate_contact, validate_reason, validate_required_reason,
-};
+use super::{ActingAs, authorize_order, validate_contact, validate_reason, validate_required_reason};
 use crate::messaging::email_delivery;
 use crate::quotas::Quotas;
-use crate::selling::gift_cards::{explain_used_card, refund_to_credit};
 use crate::{NodeServices, Problem, RequestContext, kinds};
-
-/// The default reason for a buyer's cancellation, as stored in the ledger.
-pub const CANCELLED_BY_BUYER: &str = "Cancelled by the buyer";
-/// The default reason for a cancellation by staff, as stored in the ledger.
-pub const CANCELLED_BY_ORGANIZER: &str = "Cancelled by the organizer";
-
-/// The options of a cancellation that only staff have.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct StaffChoices {
-    refund: Option<i64>,
-    frees_used_seats: bool,
-    is_credit: bool,
-}
-
-impl StaffChoices {
-    /// `refund` replaces the full refund, in minor units. `frees_used_seats` puts the seats of used tickets on sale.
-    #[must_use]
-    pub const fn new(refund: Option<i64>, frees_used_seats: bool) -> Self {
-        Self { refund, frees_used_seats, is_credit: false }
-    }
-
-    /// Chooses whether a new card takes the place of the refunded money.
-    #[must_use]
-    pub const fn with_credit(self, is_credit: bool) -> Self {
-        Self { is_credit, ..self }
-    }
-}
-
-/// Cancels the listed tickets, or all valid ones, and refunds them under the terms of the acting party.
-///
-/// # Errors
-/// If the caller is not authorized, the input is invalid, or the ledger rejects the cancellation.
-#[compile_once]
-pub async fn cancel_tickets(
-    context: &RequestContext,
-    key: Option<RequestKey>,
-    id: OrderId,
-    acting: ActingAs,
-    tickets: Option<Vec<TicketId>>,
-    reason: Option<&str>,
-    choices: StaffChoices,
-) -> Result<(), Problem> {
-    let acting = if choices == StaffChoices::default() { acting } else { ActingAs::Seller };
-    let StaffChoices { refund, frees_used_seats, is_credit } = choices;
-    let (order, role) = authorize_order(context, id, acting, &[Permission::Refund])?;
-    if order.awaits_transfer()
-        && context.selling().purchase_view(&order)?.orders().iter().any(Order::is_basket_member)
-    {
-        return Err(Problem::new(kinds::UNPAID_BASKET));
-    }
-    let (tickets, ground) = (selected_tickets(tickets)?, role.cancelling_party());
-    let by = context.account_id().filter(|_by| role.may_act_for_seller());
-    let default_reason = if by.is_some() { CANCELLED_BY_ORGANIZER } else { CANCELLED_BY_BUYER };
-    let reason = validate_reason(reason.unwrap_or(default_reason))?;
-    let cancellation = Cancellation { order: id, tickets, ground, reason, by, frees_used_seats };
-    let result = match refund {
-        Some(refund) if is_credit => {
-            refund_to_credit(
-                context,
-                key,
-                CreditSource::Refund(RefundCommand::Cancel { cancellation, refund }),
-            )
-            .await
-        }
-        None if is_credit => refund_to_credit(context, key, CreditSource::Cancellation(cancellation)).await,
-        Some(refund) => {
-            let command = RefundCommand::Cancel { cancellation, refund };
-            context.selling().submit_refund(key, command).await.map_err(Problem::from)
-        }
-        None => context.selling().submit_cancellation(key, cancellation).await.map_err(Problem::from),
-    };
-    result.map_err(|problem| explain_used_card(context.replica(), Some(id), false, problem))
-}
 
 /// Withdraws an order that awaits a bank transfer. Does nothing if it has since been paid or has expired.
 ///
@@ -130,83 +52,6 @@ pub async fn withdraw_basket(
     };
     context.selling().submit_cancellation(key, cancellation).await?;
     Ok(())
-}
-
-/// Refunds an amount, by default all that is refundable, for the listed tickets or the whole order. No ticket is
-/// canceled.
-///
-/// # Errors
-/// If the caller is not authorized, the reason is invalid, or the ledger rejects the refund.
-#[compile_once]
-pub async fn refund(
-    context: &RequestContext,
-    key: Option<RequestKey>,
-    id: OrderId,
-    amount: Option<i64>,
-    tickets: Option<Vec<TicketId>>,
-    reason: &str,
-) -> Result<(), Problem> {
-    let input = RefundInput { amount, tickets, reason: reason.to_owned(), ..RefundInput::default() };
-    refund_order(context, key, id, input).await
-}
-
-/// A refund that cancels no ticket.
-#[derive(Debug, Default)]
-pub struct RefundInput {
-    /// Minor units. Defaults to all that is refundable.
-    pub amount: Option<i64>,
-    /// The tickets whose price is lowered. Defaults to the whole order.
-    pub tickets: Option<Vec<TicketId>>,
-    /// Instead of tickets, the indices of order lines. An add-on or donation that is refunded in full ends.
-    pub lines: Option<Vec<u16>>,
-    /// The reason shown to the buyer.
-    pub reason: String,
-    /// Whether a new card takes the place of money.
-    pub is_credit: bool,
-}
-
-/// Refunds an amount for the listed tickets or lines, or for the whole order.
-///
-/// # Errors
-/// If the caller is not authorized, the input is invalid, or the ledger rejects the refund.
-#[compile_once]
-pub async fn refund_order(
-    context: &RequestContext,
-    key: Option<RequestKey>,
-    id: OrderId,
-    input: RefundInput,
-) -> Result<(), Problem> {
-    let RefundInput { amount, tickets, lines, reason, is_credit } = input;
-    let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::Refund])?;
-    let (tickets, reason, by) = (selected_tickets(tickets)?, validate_reason(&reason)?, context.account_id());
-    let explain = |problem: Problem| explain_used_card(context.replica(), Some(id), false, problem);
-    let command = match lines {
-        Some(_) if !tickets.is_empty() => {
-            return Err(Problem::invalid("/lines", "cannot be combined with \"tickets\""));
-        }
-        Some(lines) => {
-            let count = order.lines().len();
-            if !(1..=count).contains(&lines.len()) || lines.iter().any(|index| usize::from(*index) >= count) {
-                let detail = format!(
-                    "must list at least one of the booking's {count} lines by its index, starting at 0"
-                );
-                return Err(Problem::invalid("/lines", &detail));
-            }
-            RefundCommand::Lines { order: id, lines, amount, reason, by }
-        }
-        None if tickets.is_empty() && !is_credit => {
-            return context
-                .selling()
-                .refund(key, id, amount, reason, by)
-                .await
-                .map_err(|error| explain(error.into()));
-        }
-        None => RefundCommand::Reduce { order: id, tickets, amount, reason, by },
-    };
-    if is_credit {
-        return refund_to_credit(context, key, CreditSource::Refund(command)).await.map_err(explain);
-    }
-    context.selling().submit_refund(key, command).await.map_err(|error| explain(error.into()))
 }
 
 /// A change of an order's buyer by staff. Fields that are `None` keep their values.
