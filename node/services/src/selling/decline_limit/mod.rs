@@ -12,9 +12,8 @@ pub(super) use attempts::PaymentAttempts;
 use attempts::{Payer, Verdict};
 use http::StatusCode;
 use marquee_cluster::card_testing::PaymentOutcome;
-use marquee_ledger::basket::BasketOrder;
-use marquee_ledger::command::PaymentChoice;
-use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
+use marquee_ledger::command::{PaymentChoice, Secret};
+use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::placement::OrderPlacement;
 use marquee_ledger::{HoldId, OrderId, RequestKey};
 use tokio::time::{Instant, sleep};
@@ -60,23 +59,23 @@ impl SalesService {
 
     /// Counts the one payment for held seats. `network` is `None` for exempt clients, to whom only the limit per hold
     /// applies.
-    pub(super) async fn admit_basket_payment(
+    pub(super) async fn admit_held_payment(
         &self,
         network: Option<ClientNetwork>,
         key: Option<RequestKey>,
-        basket: &mut BasketOrder,
+        holds: &[(HoldId, Secret)],
+        buyer: &Buyer,
+        payment: &mut PaymentChoice,
     ) -> Result<PaymentPermit, Problem> {
-        // The ledger enforces the expected rest.
-        let is_prepaid = !basket.cards.is_empty() && basket.expected_rest == Some(0);
-        if is_prepaid || basket.payment.method == BANK_TRANSFER_GATEWAY {
+        if payment.method == BANK_TRANSFER_GATEWAY {
             return Ok(PaymentPermit::Exempt);
         }
-        let venue = basket.holds.first().ok_or_else(Problem::hold_expired)?.hold.partition();
-        let mut payers = Payer::of_client(network, &basket.buyer);
-        payers.extend(basket.holds.iter().map(|item| Payer::Hold(item.hold, item.secret.0)));
+        let venue = holds.first().ok_or_else(Problem::hold_expired)?.0.partition();
+        let mut payers = Payer::of_client(network, buyer);
+        payers.extend(holds.iter().map(|(hold, secret)| Payer::Hold(*hold, secret.0)));
         self.admit_payment(venue, key, &payers).await.or_else(|problem| {
-            let total = self.total_if_nothing_due(basket.holds.iter().map(|item| item.hold))?;
-            self.admit_if_free(venue, &mut basket.payment, total, problem)
+            let total = self.total_if_nothing_due(holds.iter().map(|(hold, _secret)| *hold))?;
+            self.admit_if_free(venue, payment, total, problem)
         })
     }
 

@@ -7,7 +7,7 @@ use marquee_ledger::{Command, HoldId, RequestKey};
 
 use super::attendees::validate_names;
 use super::checkout::missing_payment;
-use super::held_checkout::{HeldCheckout, OrderCommand};
+use super::held_checkout::{HeldCheckout, OrderedHolds};
 use super::{OrderInput, hold_secret};
 use crate::selling::baskets::{about_hold, basket_limit};
 use crate::{Problem, RequestContext, kinds};
@@ -69,8 +69,8 @@ pub async fn book_basket(
     if input.method.is_none() && input.gift_cards.is_empty() {
         return Err(missing_payment());
     }
-    let basket = input.validate_for_hold(context, holds[0].hold).await?.into_basket(holds);
-    HeldCheckout::new(context, key, OrderCommand::Basket).place(basket).await
+    let input = input.validate_for_hold(context, holds[0].hold).await?;
+    HeldCheckout { context, key, holds: OrderedHolds::Basket(holds), input }.place().await
 }
 
 /// Returns at least one hold, each with the secret for the ledger to check.

@@ -13,7 +13,7 @@ use marquee_ledger::placement::{OrderPlacement, OrderSeats};
 use marquee_ledger::{HoldId, OrderId, PerformanceId, RequestKey};
 
 use super::attendees::validate_names;
-use super::held_checkout::{HeldCheckout, OrderCommand};
+use super::held_checkout::{HeldCheckout, OrderedHolds};
 use super::{BasketItem, Contact, admit_hold, book_basket, hold_secret, place_hold, seat_problem};
 use crate::quotas::Quotas;
 use crate::selling::SalesError;
@@ -135,8 +135,8 @@ impl OrderInput {
 
 /// An [`OrderInput`] in the ledger's types. It lacks only the seats.
 pub(super) struct ValidatedInput {
-    buyer: Buyer,
-    payment: PaymentChoice,
+    pub(super) buyer: Buyer,
+    pub(super) payment: PaymentChoice,
     campaign: Option<Box<Campaign>>,
     extension: OrderExtension,
     names: Vec<String>,
@@ -145,6 +145,11 @@ pub(super) struct ValidatedInput {
 }
 
 impl ValidatedInput {
+    /// Returns whether gift cards must pay for everything. The ledger enforces the expected rest.
+    pub(super) fn is_prepaid(&self) -> bool {
+        !self.cards.is_empty() && self.expected_rest == Some(0)
+    }
+
     pub(super) fn into_basket(self, mut holds: Vec<BasketHold>) -> BasketOrder {
         let Self { buyer, payment, campaign, extension, names, cards, expected_rest } = self;
         if let [only] = holds.as_mut_slice()
@@ -161,7 +166,7 @@ impl ValidatedInput {
     }
 
     /// The input must have no cards, because only a basket can carry them.
-    fn into_placement(self, seats: OrderSeats) -> OrderPlacement {
+    pub(super) fn into_placement(self, seats: OrderSeats) -> OrderPlacement {
         let Self { buyer, payment, campaign, extension, names, cards: _, expected_rest: _ } = self;
         let mut placement = OrderPlacement::new(seats, buyer, payment);
         placement.campaign = campaign;
@@ -195,8 +200,8 @@ pub async fn book_hold(
     }
     // Invalid input is reported before a missing token.
     let input = input.validate_for_hold(context, hold).await?;
-    let basket = input.into_basket(vec![BasketHold::new(hold, hold_secret(context, hold, token)?)]);
-    Ok(HeldCheckout::new(context, key, OrderCommand::Single).place(basket).await?.first_order)
+    let holds = OrderedHolds::Single(hold, hold_secret(context, hold, token)?);
+    Ok(HeldCheckout { context, key, holds, input }.place().await?.first_order)
 }
 
 /// Holds seats and places the order in one step.

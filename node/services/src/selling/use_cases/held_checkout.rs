@@ -1,83 +1,80 @@
-//! The one checkout for held seats. A single hold is a basket of one.
+//! The checks that a single hold and a basket share at checkout.
 //!
 //! Payments count toward the limit on declines. Free holds have their own quotas, because they are booked at once and so
 //! escape the unpaid-seat limit.
 
-use marquee_ledger::basket::{BasketOrder, PlacedBasket};
+use marquee_ledger::basket::{BasketHold, PlacedBasket};
+use marquee_ledger::command::Secret;
+use marquee_ledger::placement::OrderSeats;
 use marquee_ledger::{Hold, HoldId, RequestKey};
-use marquee_state::accounts::Claims;
 
+use super::checkout::ValidatedInput;
 use crate::office::read_ledger;
 use crate::quotas::Quotas;
-use crate::selling::baskets::basket_limit;
 use crate::selling::decline_limit::PaymentPermit;
 use crate::selling::unpaid_limit::ClientNetwork;
-use crate::{NodeServices, Problem, RequestContext};
+use crate::{Problem, RequestContext};
 
-/// The ledger command that places the orders.
-#[derive(Clone, Copy)]
-pub(super) enum OrderCommand {
-    /// Takes one hold and no cards, at every feature level.
-    Single,
+/// The holds to order, which decide the ledger's command.
+pub(super) enum OrderedHolds {
+    /// Takes no gift cards.
+    Single(HoldId, Secret),
     /// Its rejections name the hold that caused them.
-    Basket,
+    Basket(Vec<BasketHold>),
 }
 
 /// A request to order holds.
 pub(super) struct HeldCheckout<'a> {
-    pub(super) node: &'a dyn NodeServices,
-    /// `None` for exempt clients.
-    pub(super) network: Option<ClientNetwork>,
-    pub(super) claims: Option<&'a Claims>,
+    pub(super) context: &'a RequestContext,
     pub(super) key: Option<RequestKey>,
-    pub(super) command: OrderCommand,
+    pub(super) holds: OrderedHolds,
+    pub(super) input: ValidatedInput,
 }
 
-/// The holds of a basket that count toward the quotas for free bookings.
+/// The holds that count toward the quotas for free bookings.
 #[derive(Default)]
 struct FreeHolds {
     holds: Vec<(HoldId, Hold)>,
-    /// Whether the ledger accepts the basket only if it costs nothing.
-    is_whole_basket: bool,
+    /// Whether the ledger accepts the purchase only if it costs nothing.
+    is_whole_purchase: bool,
 }
 
-impl<'a> HeldCheckout<'a> {
-    pub(super) fn new(context: &'a RequestContext, key: Option<RequestKey>, command: OrderCommand) -> Self {
-        let claims = context.claims.as_ref();
-        Self { node: context.node(), network: context.buyer_network(), claims, key, command }
-    }
-
+impl HeldCheckout<'_> {
     /// Places an order for every hold, or for none. The one payment is in progress when this returns.
-    pub(super) async fn place(&self, mut basket: BasketOrder) -> Result<PlacedBasket, Problem> {
-        let selling = self.node.selling();
-        let free = self.find_free_holds(&mut basket)?;
-        let permit = if free.is_whole_basket {
+    pub(super) async fn place(mut self) -> Result<PlacedBasket, Problem> {
+        let selling = self.context.selling();
+        let network = self.context.buyer_network();
+        let secrets = match &self.holds {
+            OrderedHolds::Single(hold, secret) => vec![(*hold, *secret)],
+            OrderedHolds::Basket(items) => items.iter().map(|item| (item.hold, item.secret)).collect(),
+        };
+        let free = if network.is_some() { self.find_free_holds(&secrets)? } else { FreeHolds::default() };
+        let permit = if free.is_whole_purchase || self.input.is_prepaid() {
             PaymentPermit::Exempt
         } else {
-            selling.admit_basket_payment(self.network, self.key, &mut basket).await?
+            let ValidatedInput { buyer, payment, .. } = &mut self.input;
+            selling.admit_held_payment(network, self.key, &secrets, buyer, payment).await?
         };
-        let placed = self.submit_within_quotas(basket, free.holds).await;
+        let placed = self.submit_within_quotas(network, free.holds).await;
         selling.finish_payment(permit, placed.as_ref().map(|placed| placed.first_order))?;
         placed.map_err(|problem| selling.explain_missing_gateway(problem))
     }
 
     /// Also ties the order to the total that is read here, so that a concurrent change cannot make it free.
-    fn find_free_holds(&self, basket: &mut BasketOrder) -> Result<FreeHolds, Problem> {
-        if self.network.is_none() {
-            return Ok(FreeHolds::default());
-        }
-        let (ids, holds) = read_ledger(self.node.replica(), |ledger| {
+    fn find_free_holds(&mut self, secrets: &[(HoldId, Secret)]) -> Result<FreeHolds, Problem> {
+        let replica = self.context.replica();
+        let (ids, holds) = read_ledger(replica, |ledger| {
             let mut ids = Vec::new();
             let mut holds = Vec::new();
-            for item in &basket.holds {
+            for &(id, secret) in secrets {
                 // The ledger handles a missing hold: it replays a retry and rejects anything else.
-                if let Some(hold) = ledger.hold(item.hold)?.filter(|hold| hold.secret == item.secret) {
-                    ids.push(item.hold);
+                if let Some(hold) = ledger.hold(id)?.filter(|hold| hold.secret == secret) {
+                    ids.push(id);
                     holds.push(hold);
                 }
             }
             if holds.len() > 1 {
-                ledger.price_basket_at_level(self.node.replica().feature_level(), &mut holds)?;
+                ledger.price_basket_at_level(replica.feature_level(), &mut holds)?;
             }
             Ok((ids, holds))
         })?;
@@ -85,43 +82,45 @@ impl<'a> HeldCheckout<'a> {
             return Ok(FreeHolds::default());
         }
         let total: i64 = holds.iter().map(Hold::total).sum();
-        let total = *basket.payment.checkout.get_or_insert_default().expected_total.get_or_insert(total);
+        let total = *self.input.payment.checkout.get_or_insert_default().expected_total.get_or_insert(total);
         let is_free = |hold: &Hold| hold.exchange.is_none() && (total == 0 || hold.total() == 0);
         let holds: Vec<_> = ids.into_iter().zip(holds).filter(|(_id, hold)| is_free(hold)).collect();
-        Ok(FreeHolds { is_whole_basket: total == 0 && !holds.is_empty(), holds })
+        Ok(FreeHolds { is_whole_purchase: total == 0 && !holds.is_empty(), holds })
     }
 
     async fn submit_within_quotas(
-        &self,
-        basket: BasketOrder,
+        self,
+        network: Option<ClientNetwork>,
         free: Vec<(HoldId, Hold)>,
     ) -> Result<PlacedBasket, Problem> {
-        let selling = self.node.selling();
-        let mut quotas = Quotas::for_payment(self.node, &basket.payment, &basket.buyer);
+        let node = self.context.node();
+        let buyer = &self.input.buyer;
+        let mut quotas = Quotas::for_payment(node, &self.input.payment, buyer);
         // A free hold has the same total at any size, so it must not grow after it has been counted.
         let ids: Vec<HoldId> = free.iter().map(|(id, _hold)| *id).collect();
-        let _guards = selling.lock_sizes(&ids).await;
-        if let Some(network) = self.network {
+        let _guards = node.selling().lock_sizes(&ids).await;
+        if let Some(network) = network {
             for (id, hold) in free {
-                let Hold { performance, places, .. } = selling.find_hold(id)?.unwrap_or(hold);
+                let Hold { performance, places, .. } = node.selling().find_hold(id)?.unwrap_or(hold);
                 let seats = u32::try_from(places.len()).unwrap_or(u32::MAX);
                 // Boxed, so that paid orders do not carry this large future.
-                let booking =
-                    Box::pin(Quotas::for_free_booking(self.node, network, performance, seats, &basket.buyer));
-                quotas.merge(booking.await.exempt_team(self.claims, performance));
+                let booking = Box::pin(Quotas::for_free_booking(node, network, performance, seats, buyer));
+                quotas.merge(booking.await.exempt_team(self.context.claims.as_ref(), performance));
             }
         }
-        quotas.enforce(self.key, Box::pin(self.submit(basket))).await
+        quotas.enforce(self.key, Box::pin(self.submit())).await
     }
 
-    async fn submit(&self, basket: BasketOrder) -> Result<PlacedBasket, Problem> {
-        let selling = self.node.selling();
-        match self.command {
-            OrderCommand::Single => {
-                let placement = basket.into_placement().ok_or_else(basket_limit)?;
-                Ok(selling.submit_placement(None, self.key, placement).await?)
+    async fn submit(self) -> Result<PlacedBasket, Problem> {
+        let Self { context, key, holds, input } = self;
+        match holds {
+            OrderedHolds::Single(hold, secret) => {
+                let placement = input.into_placement(OrderSeats::Held { hold, secret });
+                Ok(context.selling().submit_placement(None, key, placement).await?)
             }
-            OrderCommand::Basket => Box::pin(selling.submit_basket(self.key, basket)).await,
+            OrderedHolds::Basket(holds) => {
+                Box::pin(context.selling().submit_basket(key, input.into_basket(holds))).await
+            }
         }
     }
 }
