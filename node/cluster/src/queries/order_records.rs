@@ -4,6 +4,7 @@ use marquee_ledger::answers::AnswerChange;
 use marquee_ledger::attendees::Attendees;
 use marquee_ledger::commerce::{PurchaseCancellation, PurchaseState, PurchaseView};
 use marquee_ledger::office::door::TicketAttendance;
+use marquee_ledger::order_extension::OrderExtension;
 use marquee_ledger::packages::PackageSale;
 use marquee_ledger::purchase::{PurchasePayment, PurchaseRecord};
 use marquee_ledger::read::Reader;
@@ -65,21 +66,22 @@ pub struct OrderRecords {
     /// The latest cancellation of all remaining dates, if the purchase has several orders.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancellation: Option<PurchaseCancellation>,
-    /// The set of a season ticket.
-    #[serde(default)]
-    pub package: Option<PackageSale>,
-    /// The buyer's message on the gift cards or passes that the order sold.
-    #[serde(default)]
-    pub card_message: String,
     /// The due date on the order's invoice, if that is issued and unpaid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invoice_due_at_ms: Option<u64>,
-    /// The names on the tickets.
-    #[serde(default, skip_serializing_if = "Attendees::is_empty")]
-    pub attendees: Attendees,
     /// For the first order of a series, the names in its later orders. Its wallet pass shows the next of those.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub later_attendees: Vec<(OrderId, Attendees)>,
+    #[serde(default)]
+    extension: Option<OrderExtension>,
+    // Nodes of the previous release send and read these three fields instead of `extension`. Delete them once a release
+    // has `extension`, and add no others.
+    #[serde(default)]
+    package: Option<PackageSale>,
+    #[serde(default)]
+    card_message: String,
+    #[serde(default, skip_serializing_if = "Attendees::is_empty")]
+    attendees: Attendees,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -116,9 +118,10 @@ impl OrderRecords {
             is_blocked_by_staff: ledger.door_note(order)?.is_blocked,
             attendances: read_attendances(ledger, order)?,
             answer_changes: ledger.answer_changes(order.id)?,
-            package: extension.package,
-            card_message: extension.card_message,
-            attendees: extension.attendees,
+            package: extension.package.clone(),
+            card_message: extension.card_message.clone(),
+            attendees: extension.attendees.clone(),
+            extension: Some(extension),
             later_attendees,
             invoice_due_at_ms: invoice.and_then(|invoice| invoice.payment.due_at_ms),
             state: PurchaseView::new(order, level, || ledger.purchase_state(order.id))?.state().cloned(),
@@ -127,6 +130,18 @@ impl OrderRecords {
                 orders,
                 payments: payments.into_iter().map(encode).collect(),
             }),
+        })
+    }
+
+    /// Returns the order's further fields. Those that the answering node does not send have their defaults.
+    #[must_use]
+    pub fn extension(&self) -> OrderExtension {
+        self.extension.clone().unwrap_or_else(|| {
+            let mut extension = OrderExtension::default();
+            extension.package.clone_from(&self.package);
+            extension.card_message.clone_from(&self.card_message);
+            extension.attendees.clone_from(&self.attendees);
+            extension
         })
     }
 
@@ -160,4 +175,33 @@ pub fn read_attendances(
         attendances.push((id, ledger.attendance(order.performance, id)?));
     }
     Ok(attendances)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rpc::{decode_message, encode_message};
+
+    /// Some of the fields that a node without `OrderRecords::extension` sends and reads.
+    #[derive(Default, Serialize, Deserialize)]
+    struct PreviousRecords {
+        used: Vec<usize>,
+        is_blocked_by_staff: bool,
+        attendances: Vec<(TicketId, TicketAttendance)>,
+        card_message: String,
+    }
+
+    #[test]
+    fn order_fields_reach_and_come_from_the_previous_release() {
+        let previous = PreviousRecords { card_message: "Enjoy".to_owned(), ..PreviousRecords::default() };
+        let mut records: OrderRecords = decode_message(&encode_message(&previous)).unwrap();
+        let mut extension = records.extension();
+        assert_eq!(extension.card_message, "Enjoy");
+
+        extension.taken_by = Some("Ada".to_owned());
+        records.extension = Some(extension.clone());
+        let message = encode_message(&records);
+        assert_eq!(decode_message::<OrderRecords>(&message).unwrap().extension(), extension);
+        assert_eq!(decode_message::<PreviousRecords>(&message).unwrap().card_message, "Enjoy");
+    }
 }

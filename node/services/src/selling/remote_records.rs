@@ -10,6 +10,7 @@ use marquee_ledger::answers::AnswerChange;
 use marquee_ledger::attendees::Attendees;
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::office::door::TicketAttendance;
+use marquee_ledger::order_extension::OrderExtension;
 use marquee_ledger::packages::PackageSale;
 use marquee_ledger::purchase::PurchaseRecord;
 use marquee_ledger::{Order, OrderId, TicketId};
@@ -132,21 +133,21 @@ impl RemoteRecords {
         order: &Order,
     ) -> Result<Option<PackageSale>, Failure> {
         match self.0.get(&order.id) {
-            Some(records) => Ok(records.package.clone()),
+            Some(records) => Ok(records.extension().package),
             None => selling.read_purchase(order, |ledger| Ok(ledger.order_extension(order.id)?.package)),
         }
     }
 
-    /// Returns the buyer's message on the cards that an order sold. It may be empty.
+    /// Returns an order's further fields, or their defaults.
     ///
     /// # Errors
     /// If storage fails.
-    pub fn card_message(&self, selling: &SalesService, order: &Order) -> Result<String, Failure> {
+    pub fn extension(&self, selling: &SalesService, order: &Order) -> Result<OrderExtension, Failure> {
         if let Some(records) = self.0.get(&order.id) {
-            return Ok(records.card_message.clone());
+            return Ok(records.extension());
         }
-        let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(String::new()) };
-        Ok(snapshot.ledger()?.order_extension(order.id)?.card_message)
+        let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(OrderExtension::default()) };
+        Ok(snapshot.ledger()?.order_extension(order.id)?)
     }
 
     /// Returns the names on an order's tickets.
@@ -155,7 +156,7 @@ impl RemoteRecords {
     /// If storage fails.
     pub fn attendees(&self, selling: &SalesService, order: &Order) -> Result<Attendees, Failure> {
         if let Some(records) = self.0.get(&order.id) {
-            return Ok(records.attendees.clone());
+            return Ok(records.extension().attendees);
         }
         let mut later = self.0.values().flat_map(|records| &records.later_attendees);
         if let Some((_id, attendees)) = later.find(|(id, _attendees)| *id == order.id) {
