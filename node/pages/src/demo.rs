@@ -11,11 +11,11 @@ use std::sync::OnceLock;
 use askama::Template;
 use axum::http::header;
 use axum::response::Response;
-use marquee_cluster::reports::revenue::for_each_order;
 use marquee_http::extract::Query;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::{OfficeId, OrganizationId, PackageId, PerformanceId, VenueId};
 use marquee_services::organizations::storefronts::{event_path, storefront_path};
+use marquee_services::selling::door_status::find_unused_tickets;
 use marquee_services::selling::packages::public_packages;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Venue;
@@ -236,21 +236,10 @@ fn unused_ticket_code(page_context: &PageContext, cinema: VenueId) -> Option<Str
         catalog.venue_schedule(cinema, starts).cloned().collect()
     };
     screenings.retain(|screening| now_ms < screening.schedule.default_closing_ms(replica.group().level()));
-    let snapshot = replica.snapshot().ok()?;
-    let ledger = snapshot.ledger().ok()?;
     screenings.iter().rev().find_map(|screening| {
-        let mut orders = Vec::new();
-        for_each_order(&ledger, screening.id, |order| {
-            orders.extend((order.buyer.name == TICKET_HOLDER).then(|| order.clone()))
-        })
-        .ok()?;
-        let order = orders.pop()?;
+        let (order, unused) = find_unused_tickets(&replica, screening.id, TICKET_HOLDER).ok()??;
         let mut credentials = page_context.credentials();
         credentials.token = Some(order.secret);
-        (0..u8::try_from(order.tickets.len()).ok()?)
-            .filter(|index| {
-                ledger.attendance(screening.id, order.id.ticket(*index)).is_ok_and(|scans| !scans.is_used())
-            })
-            .find_map(|index| app.selling.ticket_code(&order, index, screening, &credentials))
+        unused.into_iter().find_map(|index| app.selling.ticket_code(&order, index, screening, &credentials))
     })
 }

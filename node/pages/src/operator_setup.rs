@@ -3,12 +3,12 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::payment_mode::PaymentMode;
-use marquee_cluster::replica::Failure;
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::GatewayKind;
 use marquee_http::monitor::last_backup_time;
 use marquee_http::{App, Problem, routes};
 use marquee_services::branding::Branding;
+use marquee_services::cluster::has_orders;
 use marquee_state::accounts::{Role, Roles};
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 
@@ -107,7 +107,7 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
     if !is_live {
         steps.push(SetupStep {
             link: has_performance.then_some(("/", "events")),
-            ..step("launch-purchase", "launch-purchase-text", has_orders(app)?, "")
+            ..step("launch-purchase", "launch-purchase-text", has_orders(&app.replica)?, "")
         });
     }
     let command =
@@ -120,14 +120,4 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
         step("launch-live", "launch-live-permanent-text", is_live, "")
     });
     Ok(steps)
-}
-
-/// Returns whether a group on this node has an order.
-fn has_orders(app: &App) -> Result<bool, Failure> {
-    for replica in app.replica.context().replicas() {
-        if replica.snapshot()?.ledger()?.counts()?.orders > 0 {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }

@@ -37,6 +37,7 @@ pub mod quotas;
 pub mod report_params;
 pub mod search;
 mod seller_host;
+pub mod seller_records;
 pub mod selling;
 pub mod settlement;
 pub mod statements;

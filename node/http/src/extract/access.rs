@@ -99,8 +99,7 @@ fn resource_in_path(app: &App, permission: Permission, id: &str) -> Option<Resou
         return Some(Resource::Venue(venue.id));
     }
     if let Ok(id) = id.parse::<PackageId>() {
-        let package =
-            marquee_services::office::read_ledger(&app.replica, |ledger| ledger.package(id)).ok()??;
+        let package = app.selling.stored_package(id).ok()??;
         return package.definition.performances.last().copied().map(Resource::Performance);
     }
     match id.parse::<OrderId>() {

@@ -10,6 +10,7 @@ use marquee_cluster::workers::WorkerStatus;
 use marquee_ledger::rows_read::{self, RowCounter};
 use marquee_replication::membership::Liveness;
 use marquee_replication::{DivergenceStatus, GroupId, NodeId};
+use marquee_services::cluster::{oldest_task_age_ms, record_counts};
 use marquee_services::organizations::payment_blocks::blocked_sellers;
 
 use super::exposition::{Exposition, label};
@@ -128,15 +129,14 @@ fn write_group_metrics(app: &App, text: &mut Exposition) {
         let metrics = metrics(replica);
         Some(metrics.last_index.saturating_sub(metrics.applied_index))
     });
-    let counts = |replica: &Replica| replica.snapshot().ok()?.ledger().ok()?.counts().ok();
+    let counts = |replica: &Replica| record_counts(replica).ok();
     put("group_holds", "gauge", "Open holds.", &|replica| Some(counts(replica)?.holds));
     put("group_orders", "gauge", "Orders ever placed.", &|replica| Some(counts(replica)?.orders));
     put("group_tasks", "gauge", "Pending outbox tasks: payments, refunds and notifications.", &|replica| {
         Some(counts(replica)?.tasks)
     });
     put("group_task_oldest_seconds", "gauge", "Age of the oldest pending outbox task.", &|replica| {
-        let since_ms = replica.snapshot().ok()?.ledger().ok()?.oldest_task_time_ms().ok()?;
-        Some(since_ms.map_or(0, |since_ms| replica.now_ms().saturating_sub(since_ms) / 1_000))
+        Some(oldest_task_age_ms(replica).ok()? / 1_000)
     });
     put(
         "group_refunds_failed",

@@ -44,7 +44,7 @@ pub(crate) async fn require_own(
     }
     let resource = if let Ok(hold) = id.parse::<HoldId>() {
         // The handler explains that an unknown hold has expired.
-        let Some(resource) = find_hold(app, hold)? else { return Ok(()) };
+        let Some(resource) = app.selling.hold_resource(hold)? else { return Ok(()) };
         Some(resource)
     } else if let Some(order) = id.parse::<OrderId>().ok().or_else(|| id.parse().ok().map(TicketId::order)) {
         Box::pin(find_order(app, route, order)).await?
@@ -70,16 +70,6 @@ fn is_own(app: &App, host: &SellerHost, resource: Resource) -> bool {
         return true;
     }
     owner == host.organization
-}
-
-fn find_hold(app: &App, id: HoldId) -> Result<Option<Resource>, Failure> {
-    let snapshot = app.replica.snapshot()?;
-    let ledger = snapshot.ledger()?;
-    if let Some(hold) = ledger.hold(id)? {
-        return Ok(Some(Resource::Performance(hold.performance)));
-    }
-    let order = snapshot.sales_index()?.order_of_hold(&ledger, id)?;
-    Ok(order.as_ref().map(Resource::sale))
 }
 
 async fn find_order(app: &App, route: &Route, id: OrderId) -> Result<Option<Resource>, Failure> {

@@ -1,8 +1,6 @@
 //! Kills: taking seats off sale and putting them back on sale.
 
-use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_cluster::replica::Failure;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::layout::SeatIndex;
 use marquee_services::RequestContext;
@@ -69,13 +67,10 @@ pub(crate) struct KilledSeats {
     responses((status = 200, description = "All seats that are off sale", body = PagedList<KilledSeats>)),
 )]
 async fn list_killed_seats(
-    State(app): State<App>,
     Id(id): Id<PerformanceId>,
     context: RequestContext,
 ) -> Result<axum::Json<PagedList<KilledSeats>>, Problem> {
-    let tag = authorize_performance(&context, Permission::View, id)?;
-    let snapshot = app.replica.snapshot()?;
-    let killed = snapshot.ledger()?.killed_seats(id).map_err(Failure::from)?;
+    let (tag, killed) = use_cases::list_killed_seats(&context, id)?;
     let items = killed.into_iter().map(|killed| KilledSeats {
         seats: killed.seats.iter().map(|seat| tag.seat_id(*seat).to_string()).collect(),
         reason: killed.reason,

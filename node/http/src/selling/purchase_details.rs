@@ -4,7 +4,6 @@
 
 use std::borrow::Cow;
 
-use marquee_cluster::queries::ReadQuery as _;
 use marquee_cluster::queries::packages::SeriesBarcodesQuery;
 use marquee_compile_once::compile_once;
 use marquee_ledger::attendees::Attendees;
@@ -225,7 +224,7 @@ impl PurchaseDetails {
         credentials: &dyn Fn(&Order) -> CallerCredentials,
     ) -> Result<Vec<PurchaseTicket>, Problem> {
         let series = match self.series_query() {
-            Some(query) => query.read(&app.replica, &app.replica.snapshot()?)?,
+            Some(query) => app.selling.series_barcodes(query)?,
             None => Vec::new(),
         };
         Ok(self.tickets_with(app, credentials, &series))

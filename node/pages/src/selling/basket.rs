@@ -1,13 +1,11 @@
 //! The holds of one checkout: the hold in its URL, and the browser's other holds that can be paid with it.
 
 use axum::http::HeaderValue;
-use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_ledger::basket::MAX_HOLDS;
 use marquee_ledger::command::Holder;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Hold, HoldId, OrderId, OrderKind, PerformanceId};
-use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::BasketItem;
 
@@ -114,7 +112,7 @@ impl Basket {
         };
         match hold {
             Some(hold) => {
-                for (other, held) in other_link_holds(page_context, id, &hold)? {
+                for (other, held) in page_context.app.selling.other_link_holds(id, &hold)? {
                     let details =
                         public_details(page_context, held.performance).ok_or_else(Problem::hold_expired)?;
                     basket.lines.push(BasketLine::new(other, held, details, format!("{other}.")));
@@ -173,7 +171,9 @@ impl Basket {
             Some(hold) if hold.expires_at_ms > now_ms => {
                 self.lines.push(BasketLine::new(id, hold, details, format!("{id}.")));
             }
-            _ if recent.is_some() && !was_ordered(page_context, id)? => self.lost.push((id, details)),
+            _ if recent.is_some() && page_context.app.selling.order_of_hold(id)?.is_none() => {
+                self.lost.push((id, details))
+            }
             Some(_) | None => {}
         }
         Ok(())
@@ -221,11 +221,7 @@ impl Basket {
     /// Returns the holds as they would be ordered, with the order fees of a basket.
     pub(super) fn priced_holds(&self, page_context: &PageContext) -> Result<Vec<Hold>, Problem> {
         let mut holds: Vec<Hold> = self.lines.iter().map(|line| line.hold.clone()).collect();
-        if holds.len() > 1 {
-            let replica = &page_context.app.replica;
-            let level = office_level(replica, holds[0].performance.office());
-            read_ledger(replica, |ledger| ledger.price_basket_at_level(level, &mut holds))?;
-        }
+        page_context.app.selling.price_as_basket(&mut holds)?;
         Ok(holds)
     }
 
@@ -281,25 +277,6 @@ impl BasketLine {
     }
 }
 
-/// Returns the other open holds that the payment link of `hold` covers.
-pub(super) fn other_link_holds(
-    page_context: &PageContext,
-    id: HoldId,
-    hold: &Hold,
-) -> Result<Vec<(HoldId, Hold)>, Problem> {
-    if !hold.is_reservation() {
-        return Ok(Vec::new());
-    }
-    Ok(read_ledger(&page_context.app.replica, |ledger| {
-        let listed = ledger.payment_link(hold.performance, id)?.map(|link| link.holds).unwrap_or_default();
-        let mut holds = Vec::new();
-        for other in listed.into_iter().filter(|other| *other != id) {
-            holds.extend(ledger.hold(other)?.map(|held| (other, held)));
-        }
-        Ok(holds)
-    })?)
-}
-
 /// Returns whether the visitor placed the hold in the shop.
 fn can_join(page_context: &PageContext, hold: &Hold) -> bool {
     let is_own = match hold.holder {
@@ -307,10 +284,4 @@ fn can_join(page_context: &PageContext, hold: &Hold) -> bool {
         Holder::Guest(guest) => page_context.visitor.is_some_and(|visitor| visitor.0 == guest),
     };
     is_own && hold.exchange.is_none()
-}
-
-fn was_ordered(page_context: &PageContext, id: HoldId) -> Result<bool, Failure> {
-    let snapshot = page_context.app.replica.snapshot()?;
-    let order = snapshot.sales_index()?.order_of_hold(&snapshot.ledger()?, id)?;
-    Ok(order.is_some())
 }

@@ -12,11 +12,10 @@ use marquee_http::{Problem, kinds};
 use marquee_ledger::office::phone_orders::link_token;
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::{HoldId, OrderId};
-use marquee_services::office::read_ledger;
 use marquee_services::selling::use_cases::{self, BasketItem, Contact, OrderInput};
 use serde::Deserialize;
 
-use super::basket::{Basket, BasketLookup, checkout_path, other_link_holds, parse_holds, selection_path};
+use super::basket::{Basket, BasketLookup, checkout_path, parse_holds, selection_path};
 use super::basket_cookie::BasketCookie;
 use super::checkout_access::{checkout_proof_cookie, grant_booking, previous_attempt, redirect_to_booking};
 use super::checkout_attendees::submitted_names;
@@ -76,7 +75,7 @@ pub(crate) async fn show_checkout(
         if let Some(hold) =
             page_context.app.selling.find_hold(id)?.filter(|hold| link_token(hold.secret) == secret)
         {
-            for (other, _hold) in other_link_holds(&page_context, id, &hold)? {
+            for (other, _hold) in page_context.app.selling.other_link_holds(id, &hold)? {
                 let cookie = page_context.exchange_cookie(other, secret);
                 response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
             }
@@ -105,13 +104,13 @@ pub(crate) async fn show_checkout(
     let cards = remembered_cards(&headers, &basket).unwrap_or_default().to_owned();
     let mut form = CheckoutForm { cards, ..CheckoutForm::default() };
     if hold.is_reservation()
-        && let Some(order) = read_ledger(&page_context.app.replica, |ledger| ledger.phone_order(id))?
+        && let Some(order) = page_context.app.selling.phone_order(id)?
     {
         form.email = order.link.email;
         form.name = order.reservation.name;
     }
     if hold.is_package()
-        && let Some(buyer) = super::packages::renewal::subscriber_of(&page_context.app, id, hold)?
+        && let Some(buyer) = page_context.app.selling.renewing_subscriber(id, hold)?
     {
         form.email = buyer.email;
         form.name = buyer.name;
@@ -337,11 +336,9 @@ pub(crate) async fn release_hold(
     } else if let Some(replacement) = &line.hold.exchange {
         format!("/bookings/{}/exchange", replacement.order)
     } else if line.kind.is_in_package()
-        && let Some(held) = read_ledger(&page_context.app.replica, |ledger| {
-            ledger.package_hold(line.hold.performance, line.id)
-        })?
+        && let Some(package) = page_context.app.selling.package_of_hold(line.id, &line.hold)?
     {
-        format!("/packages/{}", held.package)
+        format!("/packages/{package}")
     } else {
         selection_path(&line.details)
     };

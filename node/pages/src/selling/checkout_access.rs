@@ -6,14 +6,13 @@
 
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
-use marquee_cluster::replica::Failure;
 use marquee_http::selling::guest_tokens;
 use marquee_http::web::cookies;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{Holder, Secret};
 use marquee_ledger::order::PaymentStatus;
-use marquee_ledger::read::Reader;
 use marquee_ledger::{Hold, HoldId, Order, OrderId, PerformanceId};
+use marquee_services::selling::holds::HoldTrace;
 
 use super::confirmation::mark_buying_browser;
 use super::exchange_review::may_check_out;
@@ -33,45 +32,28 @@ pub(super) enum HoldLookup {
 
 /// Looks up a hold that belongs to this account or browser.
 pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<HoldLookup, Problem> {
-    let snapshot = page_context.app.replica.snapshot()?;
-    let ledger = snapshot.ledger()?;
-    let hold = ledger.hold(id).map_err(Failure::from)?.filter(|hold| may_check_out(page_context, hold));
-    match hold {
-        Some(Hold { order: Some(order), .. }) => Ok(HoldLookup::Ordered(order)),
-        Some(hold) if hold.expires_at_ms > page_context.app.now_ms() => Ok(HoldLookup::Open(hold)),
-        Some(hold) => Ok(HoldLookup::Lapsed(hold.performance)),
-        None => {
-            let paid =
-                page_context.paid.map_or(Ok(None), |order| ledger.order(order)).map_err(Failure::from)?;
-            let order = match paid.filter(|order| order.hold == id && order.claims_hold()) {
-                Some(order) => Some(order),
-                None => match snapshot.sales_index()?.order_of_hold(&ledger, id).map_err(Failure::from)? {
-                    Some(order)
-                        if is_signed_in_buyer(page_context, &order)
-                            || has_missed_order(page_context, &order) =>
-                    {
-                        Some(order)
-                    }
-                    // A used payment link must not look expired, or its customer might buy again.
-                    Some(order) if has_used_link(page_context, &ledger, &order)? => {
-                        return Err(Problem::new(kinds::HOLD_ORDERED));
-                    }
-                    Some(_) | None => None,
-                },
-            };
-            order
-                .map(|order| HoldLookup::Ordered(order.id))
-                .or(page_context.held.map(HoldLookup::Lapsed))
-                .ok_or_else(Problem::hold_expired)
+    let may_open = |hold: &Hold| may_check_out(page_context, hold);
+    match page_context.app.selling.trace_hold(id, &may_open, page_context.paid)? {
+        HoldTrace::Held(hold) => Ok(match hold.order {
+            Some(order) => HoldLookup::Ordered(order),
+            None if hold.expires_at_ms > page_context.app.now_ms() => HoldLookup::Open(*hold),
+            None => HoldLookup::Lapsed(hold.performance),
+        }),
+        HoldTrace::Expected(order) => Ok(HoldLookup::Ordered(order)),
+        HoldTrace::Ordered { order, .. }
+            if is_signed_in_buyer(page_context, &order) || has_missed_order(page_context, &order) =>
+        {
+            Ok(HoldLookup::Ordered(order.id))
+        }
+        // A used payment link must not look expired, or its customer might buy again. The order has a new secret, so
+        // any token passes, and this must grant no access.
+        HoldTrace::Ordered { is_from_clerk: true, .. } if page_context.credentials().token.is_some() => {
+            Err(Problem::new(kinds::HOLD_ORDERED))
+        }
+        HoldTrace::Ordered { .. } | HoldTrace::Unknown => {
+            page_context.held.map(HoldLookup::Lapsed).ok_or_else(Problem::hold_expired)
         }
     }
-}
-
-/// Returns whether the visitor opened the payment link of the reservation that became `order`. The order has a new
-/// secret, so any token passes. The result must therefore grant no access.
-fn has_used_link(page_context: &PageContext, ledger: &Reader<'_>, order: &Order) -> Result<bool, Failure> {
-    Ok(page_context.credentials().token.is_some()
-        && (order.sold_by().is_some() || ledger.order_extension(order.id)?.taken_by.is_some()))
 }
 
 /// Builds the cookie that proves that this browser placed a guest's hold, for use after the ledger has deleted it.
@@ -99,8 +81,7 @@ pub(super) fn previous_attempt(
 ) -> Result<Option<Order>, Problem> {
     let is_holder = page_context.visitor.is_some_and(|visitor| hold.holder == Holder::Guest(visitor.0));
     let Some(order) = page_context.paid.filter(|_order| is_holder) else { return Ok(None) };
-    let snapshot = page_context.app.replica.snapshot()?;
-    let order = snapshot.ledger()?.order(order).map_err(Failure::from)?;
+    let order = page_context.app.selling.find_order(order)?;
     Ok(order.filter(|order| order.hold == id && order.buyer.account.is_none()))
 }
 

@@ -1,7 +1,6 @@
 //! The checkout's fields for the name on each ticket. A package has one set of fields for all its performances.
 
 use marquee_http::Problem;
-use marquee_services::office::read_ledger;
 use marquee_services::selling::remote_records::RemoteRecords;
 
 use super::attendees::{NameField, NameGroup, describe_name_rules, is_blank, missing_name, ticket_label};
@@ -83,7 +82,7 @@ fn declined_names(page_context: &PageContext, line: &BasketLine) -> Result<Vec<S
     let Some(paid) = page_context.paid.filter(|_order| !line.hold.is_reservation()) else {
         return Ok(Vec::new());
     };
-    let Some(paid) = read_ledger(&app.replica, |ledger| ledger.order(paid))? else { return Ok(Vec::new()) };
+    let Some(paid) = app.selling.find_order(paid)? else { return Ok(Vec::new()) };
     let orders = app.selling.purchase_orders(&paid, RemoteRecords::none())?;
     let Some(order) = orders.iter().find(|order| order.hold == line.id) else { return Ok(Vec::new()) };
     let attendees = RemoteRecords::none().attendees(&app.selling, order)?;

@@ -2,7 +2,6 @@
 
 use marquee_http::{Problem, kinds};
 use marquee_ledger::HoldId;
-use marquee_services::office::read_ledger;
 use marquee_state::sanitize::{normalize_promo_code, parse_promo_code};
 
 use super::basket::Basket;
@@ -72,9 +71,7 @@ pub(super) fn holds_for_code(
     let Some(code) = parse_promo_code(entered) else { return Ok(holds) };
     let app = &page_context.app;
     for line in basket.lines.iter().filter(|line| !line.has_fixed_price()) {
-        let found = read_ledger(&app.replica, |ledger| {
-            ledger.valid_code(line.hold.performance, &code, app.now_ms())
-        })?;
+        let found = app.selling.valid_promo_code(line.hold.performance, &code, app.now_ms())?;
         holds.extend(found.map(|_code| line.id));
     }
     Ok(holds)

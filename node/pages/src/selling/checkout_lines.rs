@@ -1,6 +1,5 @@
 //! The view of a basket's lines and donation at checkout.
 
-use marquee_cluster::replica::Failure;
 use marquee_formats::amount::format_decimal;
 use marquee_http::api::display_text::{
     distinct_hall_name, format_line_item, format_seat_with_kind, format_venue, title_with_formats,
@@ -10,7 +9,6 @@ use marquee_http::{Problem, kinds};
 use marquee_ledger::command::PricedSeat;
 use marquee_ledger::pricing::{LineKind, OrderLine, QuantityLimits};
 use marquee_ledger::{Hold, HoldId};
-use marquee_services::office::read_ledger;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::sanitize::normalize_promo_code;
 use marquee_texts::currency::decimal_places;
@@ -131,7 +129,12 @@ impl LineView {
         let first_day = set.iter().min_by_key(|date| date.details.performance.schedule.starts_at_ms);
         let add_ons = match first_day.filter(|_day| is_pass) {
             Some(day) => {
-                AddOnRow::list(page_context, day, feedback, available_per_ticket(page_context, day)?.first())
+                let available = page_context.app.selling.available_per_ticket(
+                    day.id,
+                    &day.hold,
+                    &day.details.performance,
+                )?;
+                AddOnRow::list(page_context, day, feedback, available.first())
             }
             None => Vec::new(),
         };
@@ -192,7 +195,8 @@ impl LineView {
         let at_ms =
             hold.pricing.as_ref().map_or_else(|| page_context.app.now_ms(), |pricing| pricing.priced_at_ms);
         let unlimited_table = performance.price_table(at_ms, &unlocked);
-        let available = available_per_ticket(page_context, line)?;
+        let available =
+            page_context.app.selling.available_per_ticket(line.id, &line.hold, &line.details.performance)?;
 
         let ticket = |(index, seat): (usize, &PricedSeat)| {
             // The tickets of one hold can be in different tiers.
@@ -316,18 +320,6 @@ impl DonationView {
     }
 }
 
-/// Returns the quantities that each ticket of a line can choose from. It is empty if nothing is limited.
-fn available_per_ticket(
-    page_context: &PageContext,
-    line: &BasketLine,
-) -> Result<Vec<QuantityLimits>, Problem> {
-    let rules = line.details.performance.rules();
-    if rules.tiers.is_empty() && rules.add_ons.is_empty() {
-        return Ok(Vec::new());
-    }
-    Ok(read_ledger(&page_context.app.replica, |ledger| ledger.available_per_ticket(line.id, &line.hold))?)
-}
-
 /// Counts a line's tickets by type, as in `2 × Adult · 1 × Child`.
 fn count_types(texts: Texts, line: &BasketLine) -> String {
     let types = (0..=u8::MAX).zip(&line.details.performance.sale.concessions).filter_map(|(index, key)| {
@@ -346,11 +338,8 @@ fn listed_concessions(
     if code.is_empty() {
         return Ok(Vec::new());
     }
-    let snapshot = page_context.app.replica.snapshot()?;
-    let ledger = snapshot.ledger()?;
-    let found = ledger
-        .valid_code(performance.id, &normalize_promo_code(code), page_context.app.now_ms())
-        .map_err(Failure::from)?;
+    let app = &page_context.app;
+    let found = app.selling.valid_promo_code(performance.id, &normalize_promo_code(code), app.now_ms())?;
     let keys = found.map(|found| found.concessions).unwrap_or_default();
     let all = (0..=u8::MAX).zip(&performance.sale.concessions);
     Ok(all.filter(|(_index, key)| keys.contains(*key)).map(|(index, _key)| index).collect())

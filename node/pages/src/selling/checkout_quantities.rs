@@ -88,17 +88,10 @@ pub(super) fn quantity_rows(
     if counts.is_empty() {
         return Ok(Vec::new());
     }
-    let snapshot = app.replica.snapshot()?;
-    let ledger = snapshot.ledger()?;
-    let cannot_grow = ledger.is_open_offer(hold.performance, line.id)?
-        || (!performance.rules().tiers.is_empty()
-            && ledger
-                .performance(hold.performance)?
-                .is_some_and(|sale| hold.has_outlasted_tier(&sale.terms, app.now_ms())));
-    let addable = if cannot_grow {
-        0
-    } else {
+    let addable = if app.selling.can_grow(line.id, hold, performance)? {
         tickets_per_hold(app, performance).saturating_sub(hold.places.len() as u32)
+    } else {
+        0
     };
     let rows = counts.iter().map(|&(index, quantity)| {
         let (area, quantity) = (format_seat(texts, hall, SeatOrArea::Area(index)), quantity as u32);

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_http::Problem;
 use marquee_ledger::{Hold, OrderKind, PackageId};
-use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::packages::listed_packages;
 
 use super::basket::Basket;
@@ -35,12 +34,9 @@ pub(super) async fn find_saving(
             offers.insert(offer.package.id, offer);
         }
     }
-    let level = office_level(&app.replica, office);
     let mut savings = Vec::new();
     for offer in offers.values().filter(|offer| sale_notice(page_context, offer).is_none()) {
-        let saving = read_ledger(&app.replica, |ledger| {
-            ledger.package_saving(level, &offer.package, &holds, app.now_ms())
-        })?;
+        let saving = app.selling.package_saving(&offer.package, &holds)?;
         savings.extend(saving.map(|amount| (amount, &offer.package)));
     }
     let texts = page_context.texts();

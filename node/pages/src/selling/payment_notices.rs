@@ -12,7 +12,6 @@ use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, Refu
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::rules::DisputeState;
 use marquee_ledger::{Currency, Order};
-use marquee_services::office::read_ledger;
 use marquee_services::selling::permissions::OrderRole;
 use marquee_texts::Texts;
 
@@ -171,7 +170,7 @@ pub(super) fn build_credit_notices(
     let is_buyer = app.selling.order_role(order, &caller) == Some(OrderRole::Buyer)
         && caller.token.is_none_or(|token| !app.selling.is_member_link(order, token));
     let mut notices = Vec::new();
-    for state in read_ledger(&app.replica, |ledger| ledger.cards_of_purchase(order, app.now_ms()))? {
+    for state in app.selling.purchase_gift_cards(order, app.now_ms())? {
         let card = &state.card;
         let is_own = view
             .orders()

@@ -32,7 +32,7 @@ use crate::selling::packages::seats::PackageSeats;
 use crate::selling::party_form::{PartyForm, party_size_max};
 use crate::selling::payment_options::{describe_surcharge, payment_notice};
 use crate::selling::ticket_form::{
-    TicketForm, area_counts, code_query, concession_index, parse_quantity, parse_tickets, tickets_per_hold,
+    TicketForm, code_query, concession_index, parse_quantity, parse_tickets, tickets_per_hold,
 };
 use crate::selling::waiting_room::redirect_to_queue;
 use crate::web::error_pages::ProblemView;
@@ -607,7 +607,7 @@ fn unseated_party(
     let quantity = parse_quantity(find_field(fields, "quantity").unwrap_or_default())?;
     let selection = parse_selection(fields, quantity, &performance)?;
     let hall = app.selling.seat_map(&performance)?;
-    Ok(PartyForm::for_unseated(&selection, &hall.map, &area_counts(app, &performance)?))
+    Ok(PartyForm::for_unseated(&selection, &hall.map, &app.selling.area_availability(performance.id)?))
 }
 
 async fn place_hold(

@@ -1,14 +1,11 @@
 //! The form of a performance without seats: one quantity per area and ticket type.
 
-use marquee_cluster::replica::Failure;
 use marquee_http::{App, Problem, kinds};
 use marquee_ledger::command::{AreaRequest, Selection};
-use marquee_ledger::read::AreaCounts;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
-use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
 use super::exchange::find_field;
@@ -71,7 +68,8 @@ impl TicketForm {
     ) -> Result<Self, Problem> {
         let (texts, performance) = (page_context.texts(), &*details.performance);
         let limit = tickets_per_hold(&page_context.app, performance);
-        let (counts, mut areas) = (area_counts(&page_context.app, performance)?, Vec::new());
+        let counts = page_context.app.selling.area_availability(performance.id)?;
+        let mut areas = Vec::new();
         for (index, area) in hall.map.areas.iter().enumerate() {
             let free = counts.get(index).map_or(u32::MAX, |counts| counts.free);
             let max = limit.min(free);
@@ -208,13 +206,4 @@ pub(super) fn concession_index(performance: &Performance, key: &str) -> Result<u
     let found =
         (0..=u8::MAX).zip(&performance.sale.concessions).find(|(_index, known)| known.as_str() == key);
     found.map(|(index, _key)| index).ok_or_else(|| Problem::new(kinds::UNKNOWN_PRICE))
-}
-
-/// Returns no counts on a node that has no replica of the venue.
-pub(super) fn area_counts(app: &App, performance: &Performance) -> Result<Vec<AreaCounts>, Failure> {
-    let Some(replica) = app.replica.replica_for(Partition::Venue(performance.id.partition())) else {
-        return Ok(Vec::new());
-    };
-    let stored = replica.snapshot()?.ledger()?.performance(performance.id)?;
-    Ok(stored.map(|stored| stored.areas).unwrap_or_default())
 }

@@ -1,5 +1,6 @@
 //! Orders that are paid by bank transfer.
 
+use marquee_cluster::replica::Failure;
 use marquee_ledger::bank_transfer::{BankTransferRefusal, TransferDeadlines};
 use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::documents::BankDetails;
@@ -25,6 +26,11 @@ impl SalesService {
         let seller =
             OrganizationId::from_owner(self.performance_details_or_draft(performance)?.event.stamp.owner);
         self.0.replica.catalog_cache().read().organizations().extension(seller).invoicing.bank.clone()
+    }
+
+    /// Counts the baskets that await a bank transfer for both `performance` and another one.
+    pub fn count_unpaid_baskets(&self, performance: PerformanceId) -> Result<usize, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.count_unpaid_baskets(performance)?)
     }
 
     /// Takes a payment away from the gateway, after the seller was chosen. An unpaid order blocks seats for days, so its

@@ -2,11 +2,12 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::basket::{BasketOrder, BasketRefusal, MAX_HOLDS, MAX_TICKETS};
-use marquee_ledger::{HoldId, Order, OrderId};
+use marquee_ledger::{Hold, HoldId, Order, OrderId};
 
 use super::SalesService;
 use super::orders::OrderWithReceipt;
 use super::permissions::CallerCredentials;
+use crate::office::office_level;
 use crate::organizations::payment_blocks::seller_id;
 use crate::{Problem, kinds};
 
@@ -63,6 +64,21 @@ impl SalesService {
             }
         }
         Ok(())
+    }
+
+    /// Gives several holds the order fees that they would have as one basket.
+    pub fn price_as_basket(&self, holds: &mut [Hold]) -> Result<(), Failure> {
+        let [first, _second, ..] = holds else { return Ok(()) };
+        let level = office_level(&self.0.replica, first.performance.office());
+        Ok(self.0.replica.snapshot()?.ledger()?.price_basket_at_level(level, holds)?)
+    }
+
+    /// Returns the orders that were placed together with `order`, starting with the one that carries the payment.
+    pub fn checkout_orders(&self, order: &Order) -> Result<Vec<Order>, Failure> {
+        if !order.may_be_in_basket() {
+            return Ok(vec![order.clone()]);
+        }
+        Ok(self.0.replica.snapshot()?.ledger()?.checkout_orders(order)?)
     }
 }
 

@@ -93,6 +93,17 @@ impl SalesService {
         Ok(access.map_err(Refusal::Promo)?)
     }
 
+    /// Finds a normalized code that is valid for a performance at `now_ms`. This lookup is not rate-limited, so a response
+    /// must not reveal its result unless the code is known to exist.
+    pub fn valid_promo_code(
+        &self,
+        performance: PerformanceId,
+        code: &str,
+        now_ms: u64,
+    ) -> Result<Option<PromoCode>, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.valid_code(performance, code, now_ms)?)
+    }
+
     /// Counts the code of a new hold. The ledger rejects a wrong one itself, because the request may be a retry.
     pub(super) fn check_hold_guess(
         &self,
@@ -134,13 +145,7 @@ impl SalesService {
     ) -> Result<Option<PromoCode>, SalesError> {
         let now_ms = self.0.replica.now_ms();
         let code = parse_promo_code(entered).unwrap_or_default();
-        let found = self
-            .0
-            .replica
-            .snapshot()?
-            .ledger()?
-            .valid_code(performance, &code, now_ms)
-            .map_err(Failure::from)?;
+        let found = self.valid_promo_code(performance, &code, now_ms)?;
         // Truncating the key keeps 64 bits of a hash.
         let wrong = found.is_none().then(|| code_key(&code) as u64);
         self.0.guesses.admit(client, performance, wrong, now_ms).map_err(Refusal::Promo)?;

@@ -5,10 +5,13 @@
 //! so they use [`remote_records`](super::remote_records).
 
 use marquee_cluster::queries::order_records::read_attendances;
-use marquee_cluster::replica::{Failure, Snapshot};
-use marquee_ledger::office::door::TicketAttendance;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
+use marquee_cluster::reports::revenue::for_each_order;
+use marquee_ledger::answers::AnswerChange;
+use marquee_ledger::office::door::{TicketAttendance, Visitors};
+use marquee_ledger::office::till::DoorNote;
 use marquee_ledger::rules::{Action, Party, Prohibition};
-use marquee_ledger::{Order, TicketId};
+use marquee_ledger::{Order, PerformanceId, TicketId};
 use marquee_state::partition::Partition;
 
 use super::SalesService;
@@ -20,6 +23,16 @@ pub struct DoorStatus {
     pub used: Vec<usize>,
     /// Whether staff denied entry to the order's tickets with a door note.
     pub is_blocked_by_staff: bool,
+}
+
+/// The records of an order that only staff see.
+pub struct StaffRecords {
+    /// The note that the door shows for the order's tickets.
+    pub door_note: DoorNote,
+    /// The entries and exits, with one item per ticket.
+    pub attendance: Vec<TicketAttendance>,
+    /// The corrections of the answers, oldest first.
+    pub answer_changes: Vec<AnswerChange>,
 }
 
 impl DoorStatus {
@@ -62,6 +75,22 @@ impl SalesService {
         read_attendances(&ledger, order)
     }
 
+    /// Reads an order's records from one snapshot of this group. The caller checks permissions.
+    pub fn staff_records(&self, order: &Order) -> Result<StaffRecords, Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        Ok(StaffRecords {
+            attendance: read_attendances(&ledger, order)?.into_iter().map(|(_ticket, scans)| scans).collect(),
+            door_note: ledger.door_note(order)?,
+            answer_changes: ledger.answer_changes(order.id)?,
+        })
+    }
+
+    /// Returns a performance's admission counts from this group.
+    pub fn visitors(&self, id: PerformanceId) -> Result<Visitors, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.visitors(id)?)
+    }
+
     pub(super) fn door_snapshot(&self, order: &Order) -> Result<Option<Snapshot>, Failure> {
         let own = &self.0.replica;
         let Some(replica) = own.replica_for(Partition::Venue(order.id.partition())) else { return Ok(None) };
@@ -71,4 +100,25 @@ impl SalesService {
         // Another group's replica may be starting or stopping, which must not fail the request.
         Ok(replica.snapshot().ok())
     }
+}
+
+/// Returns a buyer's newest order for a performance, with the indices of its unused tickets. It reads all orders of the
+/// performance, so it suits only the demo.
+pub fn find_unused_tickets(
+    replica: &Replica,
+    performance: PerformanceId,
+    buyer_name: &str,
+) -> Result<Option<(Order, Vec<u8>)>, Failure> {
+    let snapshot = replica.snapshot()?;
+    let ledger = snapshot.ledger()?;
+    let mut newest = None;
+    for_each_order(&ledger, performance, |order| {
+        if order.buyer.name == buyer_name {
+            newest = Some(order.clone());
+        }
+    })?;
+    let Some(order) = newest else { return Ok(None) };
+    let attendances = read_attendances(&ledger, &order)?;
+    let unused = attendances.iter().filter(|(_ticket, scans)| !scans.is_used());
+    Ok(Some((order, unused.filter_map(|(ticket, _scans)| ticket.index()).collect())))
 }

@@ -4,6 +4,7 @@ use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::HoldResize;
 use marquee_ledger::{Command, Hold, HoldId};
+use marquee_state::catalog::entity::Performance;
 use tokio::sync::{RwLock, RwLockReadGuard};
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
@@ -94,5 +95,19 @@ impl SalesService {
             until_ms: hold.expires_at_ms,
         };
         self.acquire_unpaid_seats(request, None)
+    }
+
+    /// Returns whether tickets can be added to a hold. A waitlist offer and a price tier that has ended prevent that.
+    pub fn can_grow(&self, id: HoldId, hold: &Hold, performance: &Performance) -> Result<bool, Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        if ledger.is_open_offer(hold.performance, id)? {
+            return Ok(false);
+        }
+        let now_ms = self.0.replica.clock_ms();
+        Ok(performance.rules().tiers.is_empty()
+            || ledger
+                .performance(hold.performance)?
+                .is_none_or(|sale| !hold.has_outlasted_tier(&sale.terms, now_ms)))
     }
 }

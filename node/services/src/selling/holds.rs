@@ -2,13 +2,34 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::{HoldRequest, Holder, PlacedHold, Secret, Selection};
 use marquee_ledger::waiting_room::RoomPass;
-use marquee_ledger::{AccountId, Command, Hold, HoldId, Order, Outcome, PerformanceId, Refusal, RequestKey};
+use marquee_ledger::{
+    AccountId, Command, Hold, HoldId, Order, OrderId, Outcome, PerformanceId, Refusal, RequestKey,
+};
+use marquee_state::organizations::Resource;
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
 use super::{SalesError, SalesService, unexpected_outcome};
 use crate::organizations::suspension;
+
+/// The result of [`SalesService::trace_hold`].
+pub enum HoldTrace {
+    /// The ledger still has the hold, which may have expired.
+    Held(Box<Hold>),
+    /// The hold became the order that the caller expected.
+    Expected(OrderId),
+    /// The hold became another order, which the caller may not be entitled to see.
+    Ordered {
+        /// The order that has the hold's seats.
+        order: Box<Order>,
+        /// Whether a clerk sold the order or sent its payment link.
+        is_from_clerk: bool,
+    },
+    /// There is neither a hold that the caller may open nor an order.
+    Unknown,
+}
 
 impl SalesService {
     /// Places a hold. The seats count toward the unpaid-seat limit of the client's network; `from` is `None`
@@ -185,6 +206,57 @@ impl SalesService {
         Ok(self.0.replica.snapshot()?.ledger()?.hold(id)?)
     }
 
+    /// Returns the order that a hold became, without checking the caller's access.
+    pub fn order_of_hold(&self, id: HoldId) -> Result<Option<Order>, Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        Ok(snapshot.sales_index()?.order_of_hold(&snapshot.ledger()?, id)?)
+    }
+
+    /// Finds a hold for which `may_open` is true, or else the order that it became. The `expected` order is tried before
+    /// the index.
+    pub fn trace_hold(
+        &self,
+        id: HoldId,
+        may_open: &dyn Fn(&Hold) -> bool,
+        expected: Option<OrderId>,
+    ) -> Result<HoldTrace, Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        if let Some(hold) = ledger.hold(id)?.filter(may_open) {
+            return Ok(HoldTrace::Held(Box::new(hold)));
+        }
+        let expected = expected.map_or(Ok(None), |order| ledger.order(order))?;
+        if let Some(order) = expected.filter(|order| order.hold == id && order.claims_hold()) {
+            return Ok(HoldTrace::Expected(order.id));
+        }
+        let Some(order) = snapshot.sales_index()?.order_of_hold(&ledger, id)? else {
+            return Ok(HoldTrace::Unknown);
+        };
+        let is_from_clerk = order.sold_by().is_some() || ledger.order_extension(order.id)?.taken_by.is_some();
+        Ok(HoldTrace::Ordered { order: Box::new(order), is_from_clerk })
+    }
+
+    /// Returns the resource that decides the seller of a hold, or of the order that it became.
+    pub fn hold_resource(&self, id: HoldId) -> Result<Option<Resource>, Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        if let Some(hold) = ledger.hold(id)? {
+            return Ok(Some(Resource::Performance(hold.performance)));
+        }
+        Ok(snapshot.sales_index()?.order_of_hold(&ledger, id)?.as_ref().map(Resource::sale))
+    }
+
+    /// Returns whether a selection names a seat that is not free.
+    pub fn has_taken_seat(&self, performance: PerformanceId, selection: &Selection) -> Result<bool, Failure> {
+        let Selection::Seats(seats) = selection else { return Ok(false) };
+        let Some(now) = self.0.replica.snapshot()?.ledger()?.availability(performance)? else {
+            return Ok(false);
+        };
+        Ok(seats
+            .iter()
+            .any(|(seat, _concession)| now.statuses.get(*seat as usize) != Some(&SeatStatus::Free)))
+    }
+
     /// Submits a command whose seats were counted toward the network's unpaid-seat limit. If the outcome is
     /// unknown, the seats still count toward the limit, so disconnecting early does not bypass it.
     pub(super) async fn submit_counted(
@@ -255,8 +327,7 @@ impl SalesService {
         secret: Option<Secret>,
         account: Option<AccountId>,
     ) -> Result<Refusal, Failure> {
-        let snapshot = self.0.replica.snapshot()?;
-        let order = snapshot.sales_index()?.order_of_hold(&snapshot.ledger()?, id)?;
+        let order = self.order_of_hold(id)?;
         let may = |order: &Order| {
             secret == Some(order.secret)
                 || account.is_some_and(|account| order.buyer.account == Some(account))

@@ -62,6 +62,8 @@ pub mod renewal_notices;
 mod replay;
 pub mod reports;
 mod repricing;
+pub mod rescheduling_impact;
+mod reservation_lookup;
 pub mod retention;
 pub mod room_settings;
 pub mod sales_totals;

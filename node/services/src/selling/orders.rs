@@ -6,6 +6,7 @@ use marquee_cluster::queries::orders::OrderByNumberQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty};
+use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::order::{Buyer, OrderStatus, PaymentStatus};
 use marquee_ledger::{AccountId, BookingNumber, Command, Order, OrderId, Outcome, RequestKey, TicketId};
@@ -69,6 +70,16 @@ impl SalesService {
     /// If storage fails.
     pub fn order_with_receipt(&self, id: OrderId) -> Result<Option<OrderWithReceipt>, Failure> {
         Ok(self.read_order(id, |_order| true)?.map(|(proved, _proof)| proved))
+    }
+
+    /// Returns this group's copy of an order, even if its venue has moved, and without checking the caller's access.
+    pub fn find_order(&self, id: OrderId) -> Result<Option<Order>, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.order(id)?)
+    }
+
+    /// Returns the recorded gateway calls of an order. They may contain details that organizers must not see.
+    pub fn gateway_calls(&self, id: OrderId) -> Result<Vec<GatewayCall>, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.gateway_calls(id)?)
     }
 
     /// Reads an order, and its receipt if `wants` returns true for the order. The returned flag is the result

@@ -2,7 +2,7 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::cards::CreditSource;
-use marquee_ledger::commerce::{PurchaseView, RefundCommand};
+use marquee_ledger::commerce::{PurchaseView, RefundCommand, RemainingRefund};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{Command, FatalError, Level, Order, RequestKey};
@@ -19,6 +19,16 @@ impl SalesService {
     pub fn purchase_view<'o>(&self, order: &'o Order) -> Result<PurchaseView<'o>, Failure> {
         let read = || self.read_purchase(order, |ledger| ledger.purchase_state(order.id));
         PurchaseView::new(order, self.order_level(order), read)
+    }
+
+    /// Previews [`RefundCommand::Remaining`] for an order's purchase. Returns `None` if no date remains at `now_ms`.
+    pub fn preview_remaining_refund(
+        &self,
+        order: &Order,
+        now_ms: u64,
+    ) -> Result<Option<RemainingRefund>, Failure> {
+        let level = self.order_level(order);
+        Ok(self.0.replica.snapshot()?.ledger()?.preview_remaining_refund(order.id, level, now_ms)?)
     }
 
     /// See [`Reader::inherited_extras`].

@@ -6,8 +6,10 @@ use std::sync::Arc;
 use marquee_cluster::queries::sales::StockQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::PerformanceId;
+use marquee_ledger::pricing::QuantityLimits;
+use marquee_ledger::read::AreaCounts;
 use marquee_ledger::stock::Stock;
+use marquee_ledger::{Hold, HoldId, PerformanceId};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::partition::Partition;
 
@@ -43,5 +45,27 @@ impl SalesService {
     #[must_use]
     pub fn sold_out_tiers(&self, id: PerformanceId) -> Vec<String> {
         self.0.replica.catalog_cache().read().performance_extension(id).sold_out_tiers.clone()
+    }
+
+    /// Returns the quantities that each ticket of a hold can choose from. It is empty if nothing is limited.
+    pub fn available_per_ticket(
+        &self,
+        id: HoldId,
+        hold: &Hold,
+        performance: &Performance,
+    ) -> Result<Vec<QuantityLimits>, Failure> {
+        let rules = performance.rules();
+        if rules.tiers.is_empty() && rules.add_ons.is_empty() {
+            return Ok(Vec::new());
+        }
+        Ok(self.0.replica.snapshot()?.ledger()?.available_per_ticket(id, hold)?)
+    }
+
+    /// Returns the counts of a performance's areas, or none on a node that has no replica of the venue.
+    pub fn area_availability(&self, id: PerformanceId) -> Result<Vec<AreaCounts>, Failure> {
+        let Some(replica) = self.0.replica.replica_for(Partition::Venue(id.partition())) else {
+            return Ok(Vec::new());
+        };
+        Ok(replica.snapshot()?.ledger()?.performance(id)?.map(|stored| stored.areas).unwrap_or_default())
     }
 }

@@ -14,8 +14,8 @@ use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::waitlist::{
-    CLOSED_PARTIES_MAX, EntryStatus, EntryToken, OpenOffer, Party, PartyEntry, Waitlist, WaitlistCommand,
-    WaitlistRefusal, offers_end_ms,
+    CLOSED_PARTIES_MAX, EntryStatus, EntryToken, ListedParty, OpenOffer, Party, PartyCursor, PartyEntry,
+    Waitlist, WaitlistCommand, WaitlistRefusal, offers_end_ms,
 };
 use marquee_ledger::{AccountId, Command, HoldId, PerformanceId, Refusal, Request};
 use marquee_state::accounts::{EmailAddress, shard_of};
@@ -135,6 +135,25 @@ impl SalesService {
         let Some(entry) = read_entry(&self.0.replica, performance, key)? else { return Ok(None) };
         let Some(hold) = entry.offer else { return Ok(Some(entry)) };
         Ok(self.find_hold(hold)?.map(|_hold| entry))
+    }
+
+    /// Counts the parties on a performance's waitlist that have no offer.
+    pub fn count_waiting_parties(&self, id: PerformanceId) -> Result<u32, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.waitlist(id)?.waiting)
+    }
+
+    /// Returns [that count](Self::count_waiting_parties), and up to `limit` parties after the cursor. The caller checks
+    /// permissions.
+    pub fn list_parties(
+        &self,
+        id: PerformanceId,
+        after: Option<PartyCursor>,
+        limit: usize,
+        now_ms: u64,
+    ) -> Result<(u32, Vec<ListedParty>), Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        Ok((ledger.waitlist(id)?.waiting, ledger.listed_parties(id, after, limit, now_ms)?))
     }
 }
 

@@ -484,12 +484,10 @@ impl<'a> OrderRenderer<'a> {
         let derived = view.ticket(index.into(), performance, &self.map, Some(door));
         let role = self.app.selling.ticket_role(order, index, credentials);
         let code = self.app.selling.ticket_code(order, index, performance, credentials);
-        let series_barcode = code.as_ref().filter(|_code| order.is_package()).and_then(|_code| {
-            marquee_services::office::read_ledger(&self.app.replica, |ledger| {
-                ledger.series_barcode(order, index)
-            })
-            .ok()?
-        });
+        let series_barcode = code
+            .as_ref()
+            .filter(|_code| order.is_package())
+            .and_then(|_code| self.app.selling.series_barcode(order, index).ok()?);
         TicketBody {
             id: order.id.ticket(index),
             // The API reports an exchanged ticket as canceled.

@@ -14,7 +14,6 @@ use marquee_ledger::packages::RenewalStatus;
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{Order, OrderId};
 use marquee_services::catalog::derive_idempotency_key;
-use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::use_cases::{self, BuyerEdit};
@@ -214,8 +213,7 @@ fn build_review(
         affected.push(format!("{} · {quantity} · {}", item.label(), item.state_text(localizer.texts())));
         affected.extend(describe_cards(organizer, &item.order, buyer)?);
         if item.kind.is_in_package() && item.order.replacement().is_none() {
-            for (series, renewal) in read_ledger(&app.replica, |ledger| ledger.next_renewals(item.order.id))?
-            {
+            for (series, renewal) in app.selling.next_renewals(item.order.id)? {
                 let line = localizer.with("org-buyer-renewal", "name", &series.definition.name);
                 if renewal.status == RenewalStatus::Open && !renewals.contains(&line) {
                     renewals.push(line);
@@ -243,20 +241,17 @@ fn describe_cards(
     order: &Order,
     buyer: &Buyer,
 ) -> Result<Vec<String>, Problem> {
-    let replica = &organizer.app.replica;
+    let selling = &organizer.app.selling;
     let localizer = &organizer.localizer;
-    let level = office_level(replica, order.performance.office());
     let mut lines = Vec::new();
-    for state in read_ledger(replica, |ledger| ledger.cards_of_purchase(order, localizer.now_ms()))? {
+    for state in selling.purchase_gift_cards(order, localizer.now_ms())? {
         let card = &state.card;
         if card.order != Some(order.id) || state.status == CardStatus::Canceled {
             continue;
         }
         let key = if order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
             "org-buyer-card-unchanged"
-        } else if card.is_replaced
-            || read_ledger(replica, |ledger| ledger.card_stays_with_holder(card, level))?
-        {
+        } else if card.is_replaced || selling.gift_card_stays_with_holder(order, card)? {
             "org-buyer-card-hidden"
         } else if order.is_paid_at_counter() {
             "org-buyer-card-unchanged"

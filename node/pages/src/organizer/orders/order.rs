@@ -4,14 +4,12 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_cluster::replica::{Failure, Replica};
 use marquee_http::extract::{CanonicalUrl, Id};
 use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::selling::purchase_summary::outline;
 use marquee_http::{Problem, selling::guest_tokens};
 use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::contact_records::CustomerRecord;
-use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, TicketId};
 use marquee_services::office::door;
@@ -205,7 +203,7 @@ fn history_rows(
     for (item, section) in items {
         // Gateway calls may contain details that organizers must not see.
         let calls = if organizer.is_support_agent() {
-            load_gateway_calls(&organizer.app.replica, section.id)?
+            organizer.app.selling.gateway_calls(section.id)?
         } else {
             Vec::new()
         };
@@ -253,8 +251,4 @@ fn booking_url(organizer: &OrganizerContext, order: &Order, storefront: &Canonic
         Some(token) => format!("{here}?key={}", guest_tokens::encode(token)),
         None => here,
     }
-}
-
-fn load_gateway_calls(replica: &Replica, order: OrderId) -> Result<Vec<GatewayCall>, Failure> {
-    Ok(replica.snapshot()?.ledger()?.gateway_calls(order)?)
 }

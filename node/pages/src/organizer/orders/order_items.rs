@@ -4,14 +4,14 @@ use marquee_http::Problem;
 use marquee_http::api::display_text::{distinct_hall_name, format_seat_with_kind, format_venue};
 use marquee_http::selling::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
 use marquee_ledger::answers::AnswerChange;
-use marquee_ledger::ids::CardId;
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{BookingNumber, Order, OrderId};
-use marquee_services::office::read_ledger;
+use marquee_services::selling::door_status::StaffRecords;
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::permissions::{OrderRole, TicketRole};
+use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::use_cases;
 use marquee_state::organizations::Permission;
 use marquee_texts::FormattedTime;
@@ -112,13 +112,8 @@ impl ItemSection {
         let order = &item.order;
         let details = &item.performance;
         let money = |amount| localizer.format_money(amount, order.currency);
-        let (note, attendance, answer_changes) = read_ledger(&page_context.app.replica, |ledger| {
-            let mut attendance = Vec::with_capacity(order.tickets.len());
-            for (index, _ticket) in (0..).zip(&order.tickets) {
-                attendance.push(ledger.attendance(order.performance, order.id.ticket(index))?);
-            }
-            Ok((ledger.door_note(order)?, attendance, ledger.answer_changes(order.id)?))
-        })?;
+        let StaffRecords { door_note, attendance, answer_changes } =
+            page_context.app.selling.staff_records(order)?;
         let view = page_context.app.selling.purchase_view(order)?;
         let tickets = ticket_rows(organizer, item, &attendance)?;
         let valid = tickets.iter().filter(|ticket| ticket.status.key == "valid");
@@ -150,7 +145,7 @@ impl ItemSection {
             exchanges: ExchangeLink::list(page_context, order, |other| {
                 purchase.item(other).map(|_item| format!("#item-{other}"))
             }),
-            door_note: note.text,
+            door_note: door_note.text,
             cancel_until: can_buyer_cancel
                 .then(|| localizer.format_time(order.cancel_until_ms, &details.zone)),
             breakdown: OrderLinesView::new(localizer, &view, &seats),
@@ -199,16 +194,13 @@ fn ticket_rows(
     let hall = selling.seat_map(performance)?;
     let door = selling.door_status(order)?;
     let view = OrderView::new(order);
-    let attendees = read_ledger(&organizer.app.replica, |ledger| ledger.attendees(order.id))?;
+    let attendees = RemoteRecords::none().attendees(selling, order)?;
     let has_cards =
         !item.kind.is_admission() && matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled);
     let rows = (0..=u8::MAX).zip(&order.tickets).zip(attendance).map(|((index, ticket), scans)| {
         let words = localizer.format_ticket_line(&hall, &performance.sale, &ticket.place);
         let status = view.ticket(usize::from(index), performance, &hall, Some(&door)).status;
-        let app = &organizer.app;
-        let id = CardId::sold_as(order.id.ticket(index));
-        let state =
-            if has_cards { read_ledger(&app.replica, |ledger| ledger.card(id, app.now_ms()))? } else { None };
+        let state = if has_cards { selling.sold_gift_card(order.id.ticket(index))? } else { None };
         let card = state.as_ref().map(|state| CardView::new(&organizer.page_context, state));
         let mut status = ticket_badge(localizer, status, scans.is_used());
         if let Some(card) = card.as_ref().filter(|card| !card.is_active && status.key == "valid") {

@@ -6,7 +6,7 @@ use marquee_http::selling::purchase_details::{PurchaseDetails, PurchaseItem};
 use marquee_ledger::commerce::{PurchaseView, RemainingDate};
 use marquee_ledger::packages::RenewalStatus;
 use marquee_ledger::quote::Payout;
-use marquee_services::office::read_ledger;
+use marquee_services::selling::remote_records::RemoteRecords;
 
 use super::order_history::has_seat_tickets;
 use super::refunds::{ItemCheckbox, RefundSelection, ticket_id};
@@ -92,15 +92,15 @@ impl RefundReview {
     ) -> Result<(), Problem> {
         let Some(name) = item.order.package_name() else { return Ok(()) };
         let localizer = &organizer.localizer;
-        let replica = &organizer.app.replica;
-        let sale = read_ledger(replica, |ledger| ledger.order_extension(item.order.id))?.package;
+        let selling = &organizer.app.selling;
+        let sale = RemoteRecords::none().extension(selling, &item.order)?.package;
         if sale.is_some_and(|sale| sale.is_series) && item.performance.has_seats() {
             self.add_note(localizer.with("org-refund-ends-subscription", "name", name));
         }
         for (_order, date) in added_date_bookings(&organizer.page_context, &item.order)? {
             self.add_note(localizer.with("season-added-stays", "item", &date));
         }
-        for (series, renewal) in read_ledger(replica, |ledger| ledger.next_renewals(item.order.id))? {
+        for (series, renewal) in selling.next_renewals(item.order.id)? {
             let name = &series.definition.name;
             if renewal.status == RenewalStatus::Open {
                 self.add_note(localizer.with("org-refund-renewal-released", "name", name));

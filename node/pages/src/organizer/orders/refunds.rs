@@ -13,7 +13,6 @@ use marquee_ledger::command::CancellingParty;
 use marquee_ledger::commerce::{OrderAccount, PurchaseView, RefundPreview, RemainingDate, RemainingRefund};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{Order, OrderId, Refusal, TicketId};
-use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::gift_cards::credit_restriction;
 use marquee_services::selling::use_cases::{self, ActingAs, RefundInput, RefundScope};
@@ -187,7 +186,8 @@ fn parse_refund_form(
         _ = faulty.add_from_problem(problem, first_pointer_segment);
     }
     let selection = if fields.get("what") == "remaining" {
-        let remaining = preview_remaining_dates(organizer, purchase.order())?;
+        let remaining =
+            organizer.app.selling.preview_remaining_refund(purchase.order(), organizer.localizer.now_ms())?;
         let selection = remaining.map(|RemainingRefund { dates, total, .. }| RefundSelection {
             cancels: true,
             tickets: Vec::new(),
@@ -208,17 +208,6 @@ fn parse_refund_form(
             None
         }
     })
-}
-
-/// Returns `None` if no date remains, or if the venue's group cannot refund them in one step yet.
-fn preview_remaining_dates(
-    organizer: &OrganizerContext,
-    order: &Order,
-) -> Result<Option<RemainingRefund>, Problem> {
-    let replica = &organizer.app.replica;
-    let level = office_level(replica, order.performance.office());
-    let now_ms = organizer.localizer.now_ms();
-    Ok(read_ledger(replica, |ledger| ledger.preview_remaining_refund(order.id, level, now_ms))?)
 }
 
 /// Returns the selection, or the name of the invalid field with its error message.
@@ -305,7 +294,7 @@ fn build_page(
     let localizer = &organizer.localizer;
     let hall = organizer.app.selling.seat_map(&details.performance)?;
     let order = purchase.order();
-    let used = read_ledger(&organizer.app.replica, |ledger| ledger.used_tickets(order))?;
+    let used = organizer.app.selling.door_status(order)?.used;
     let view = PurchaseDetails::new(&organizer.app, localizer.texts(), purchase.orders().to_vec())?;
     let item = view.item(order.id).ok_or_else(|| Problem::not_found("order"))?;
     let is_card_sale = !item.kind.is_admission();
@@ -360,7 +349,8 @@ fn build_page(
         review.add_remaining_dates(organizer, &view, &selection.dates)?;
     }
     // For a single date, the choice would only repeat the one for this date, unless a link has preselected it.
-    let remaining = preview_remaining_dates(organizer, order)?.filter(|remaining| {
+    let remaining = organizer.app.selling.preview_remaining_refund(order, localizer.now_ms())?;
+    let remaining = remaining.filter(|remaining| {
         fields.get("what") == "remaining"
             || item.kind.is_in_package()
             || remaining.dates.iter().any(|date| date.order != order.id)

@@ -12,7 +12,6 @@ use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{SeatOrArea, Selection};
 use marquee_ledger::packages::MovableSeries;
 use marquee_ledger::{OrderId, PerformanceId};
-use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{self, ActingAs, EXCHANGE_PERMISSIONS};
 
@@ -103,8 +102,8 @@ pub(in crate::organizer) fn seat_move_href(
         return Ok(None);
     };
     let order = &item.order;
-    let is_movable = !organizer.is_support_agent()
-        && read_ledger(&app.replica, |ledger| ledger.movable_series(order.id, app.now_ms()))?.is_some();
+    let is_movable =
+        !organizer.is_support_agent() && app.selling.movable_series(order.id, app.now_ms())?.is_some();
     Ok(is_movable.then(|| format!("{}/seats", organizer.order_path(order.id))))
 }
 
@@ -113,8 +112,7 @@ impl<'o> SeatMove<'o> {
         let app = &organizer.app;
         organizer.load_order(id)?;
         use_cases::authorize_order(&organizer.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
-        let Some(series) = read_ledger(&app.replica, |ledger| ledger.movable_series(id, app.now_ms()))?
-        else {
+        let Some(series) = app.selling.movable_series(id, app.now_ms())? else {
             return Ok(None);
         };
         let dates =

@@ -11,7 +11,6 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::history::OrderAction;
 use marquee_ledger::rules::{Action, Party, Prohibition};
 use marquee_ledger::{Order, OrderId, TicketId};
-use marquee_services::office::read_ledger;
 use marquee_services::selling::permissions::transfer_token;
 use marquee_services::selling::use_cases::{self, Contact, NAME_CHARS_MAX};
 
@@ -131,7 +130,7 @@ impl TransferPage {
         state: &FormState,
     ) -> Result<(), Problem> {
         let localizer = &organizer.localizer;
-        let used = read_ledger(&organizer.app.replica, |ledger| ledger.used_tickets(order))?;
+        let used = organizer.app.selling.door_status(order)?.used;
         let mut options = Vec::new();
         for ((index, ticket), seat) in order.valid_tickets().zip(seats) {
             // The cast is safe: an order has at most 200 tickets.

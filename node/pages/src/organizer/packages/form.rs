@@ -19,8 +19,7 @@ use marquee_ledger::packages::{
 };
 use marquee_ledger::pricing::{PriceList, SaleKind, SalesRules};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, OfficeId, OrganizationId, PackageId, PerformanceId, VenueId};
-use marquee_services::office::{office_level, read_ledger};
+use marquee_ledger::{EventId, OrganizationId, PackageId, PerformanceId, VenueId};
 use marquee_services::selling::{PerformanceDetails, packages};
 use marquee_state::catalog::entity::{PriceCategory, Venue};
 
@@ -334,11 +333,11 @@ impl PackageForm {
         let Some(package) = changed else { return Ok(Vec::new()) };
         let gains_date = !dates(definition).is_subset(&dates(&package.definition));
         let localizer = &self.organizer.localizer;
-        let replica = &self.organizer.app.replica;
-        let level = office_level(replica, OfficeId::for_venue(package.id.partition()));
-        let offer = read_ledger(replica, |ledger| {
-            ledger.changed_package_offer(level, package, definition.clone(), localizer.now_ms())
-        })?;
+        let offer = self.organizer.app.selling.changed_package_offer(
+            package,
+            definition.clone(),
+            localizer.now_ms(),
+        )?;
         let Some(offer) = offer else { return Ok(Vec::new()) };
         let money = |amount| localizer.format_money(amount, offer.package.currency);
         let mut messages = Vec::new();

@@ -8,7 +8,6 @@ use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::catalog::REASON_CHARS_MAX;
-use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::reports::queries::SeatStatusCounts;
 use marquee_state::catalog::command::Action;
@@ -107,8 +106,7 @@ async fn build_page(
         .ledger_performance(performance.id)?
         .map(|sold| SeatStatusCounts::from_performance(&sold));
     let held = counts.map_or(0, |counts| counts.held);
-    let unpaid_baskets =
-        read_ledger(&organizer.app.replica, |ledger| ledger.count_unpaid_baskets(performance.id))?;
+    let unpaid_baskets = organizer.app.selling.count_unpaid_baskets(performance.id)?;
     let here = format!("/organizer/performances/{}", performance.id);
     let when = localizer.format_time(performance.schedule.starts_at_ms, &details.zone);
     let reason = Field::with_kind("textarea", "reason", localizer.t("org-reason"))

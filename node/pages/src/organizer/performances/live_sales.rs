@@ -124,7 +124,7 @@ pub(in crate::organizer) async fn show_live_sales(
     // Reading a stadium's seats takes milliseconds, so use a blocking thread.
     let read = move || -> Result<_, Failure> {
         let seats = app.selling.current_seats(id)?;
-        let visitors = app.replica.snapshot()?.ledger()?.visitors(id)?;
+        let visitors = app.selling.visitors(id)?;
         Ok((seats, visitors))
     };
     let read = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?;
@@ -135,12 +135,9 @@ pub(in crate::organizer) async fn show_live_sales(
     let reservations = reservation_rows(&organizer, &details)?;
     let cancelled = RefundProgressView::load(&organizer, &details, takings.as_deref()).await?;
     let page = build_page(&organizer, &details, &seats, visitors, takings.as_deref(), reservations, &done);
-    let waitlist = organizer.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
-    let waiting_parties = details
-        .event
-        .facts
-        .waitlist_offers
-        .then(|| organizer.localizer.format_number(waitlist.waiting.into()));
+    let waiting = organizer.app.selling.count_waiting_parties(id)?;
+    let waiting_parties =
+        details.event.facts.waitlist_offers.then(|| organizer.localizer.format_number(waiting.into()));
     let earlier_scans = EarlierScans::after_rescheduling(&organizer, id).await?;
     let areas = organizer.app.selling.area_counts(id)?;
     let counts = SeatStatusCounts::from_performance(&seats.performance).with_withheld(&areas);

@@ -1,25 +1,18 @@
 //! `/organizer/performances/{id}/reschedule`: changes the start, after showing the effect on ticket holders.
 
-use std::collections::BTreeSet;
-
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::reports::revenue::for_each_order;
 use marquee_formats::forms::TimesForm;
 use marquee_formats::forms::series::format_local_minute;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::command::CancellingParty;
-use marquee_ledger::commerce::PurchaseView;
-use marquee_ledger::order::OrderStatus;
-use marquee_ledger::rules::{self, Party};
-use marquee_ledger::{PerformanceId, TicketId};
+use marquee_ledger::PerformanceId;
 use marquee_services::catalog::strict_times;
 use marquee_services::catalog::terms::TermsRequest;
 use marquee_services::office::{door, scan_reset};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::rescheduling_impact::ReschedulingImpact;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::validation::FieldFaults;
@@ -64,17 +57,6 @@ struct ReschedulePreview {
     at_most_without_scans: String,
     /// Hidden fields of the confirmation form.
     schedule: Vec<(&'static str, String)>,
-}
-
-/// Totals of the orders affected by a rescheduling.
-#[derive(Default)]
-struct AffectedOrders {
-    orders: u64,
-    tickets: u64,
-    /// Number of orders whose buyers can then cancel for a refund.
-    may_cancel: u64,
-    /// Total refund if all of them cancel, in minor units of the orders' currency.
-    at_most: i64,
 }
 
 /// Shows the rescheduling form, or the review step if the query has `review`.
@@ -192,29 +174,9 @@ async fn build_preview(
 ) -> Result<ReschedulePreview, Problem> {
     let localizer = &organizer.localizer;
     let performance = &details.performance;
-    let (app, id) = (organizer.app.clone(), performance.id);
-    let read = move || -> Result<[AffectedOrders; 2], Failure> {
-        let mut affected = AffectedOrders::default();
-        let mut without_scans = AffectedOrders::default();
-        let snapshot = app.replica.snapshot()?;
-        let ledger = snapshot.ledger()?;
-        let used: BTreeSet<TicketId> =
-            ledger.attendances(id)?.into_iter().map(|(ticket, _scans)| ticket).collect();
-        let (level, mut result) = (app.replica.feature_level(), Ok(()));
-        for_each_order(&ledger, id, |order| {
-            match PurchaseView::new(order, level, || ledger.purchase_state(order.id)) {
-                Ok(purchase) => {
-                    affected.add_order(&purchase, &used);
-                    without_scans.add_order(&purchase, &BTreeSet::new());
-                }
-                Err(error) => result = Err(error),
-            }
-        })?;
-        result?;
-        Ok([affected, without_scans])
-    };
-    let [affected, without_scans] =
-        tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
+    let id = performance.id;
+    let ReschedulingImpact { affected, without_scans } =
+        organizer.app.selling.rescheduling_impact(id).await?;
     let scans = EarlierScans::load(organizer, id, organizer.app.replica.now_ms() + 1).await?;
     let at = |at_ms: u64| localizer.format_time(at_ms, &details.zone);
     let (from_ms, lasts_ms) = (schedule.starts_at_ms, details.event.facts.length_ms());
@@ -242,31 +204,6 @@ async fn build_preview(
             ("version", performance.stamp.version.to_string()),
         ],
     })
-}
-
-impl AffectedOrders {
-    /// Counts an order. After a rescheduling, the tickets that a buyer may cancel are refunded in full for a
-    /// limited time.
-    fn add_order(&mut self, purchase: &PurchaseView<'_>, used: &BTreeSet<TicketId>) {
-        let order = purchase.order();
-        if order.status != OrderStatus::Booked {
-            return;
-        }
-        let mut tickets = order.valid_ticket_indices();
-        self.orders += 1;
-        self.tickets += tickets.len() as u64;
-        tickets.retain(|index| {
-            // An order has at most 200 tickets, so the index fits in a `u8`.
-            let is_used = used.contains(&order.id.ticket(*index as u8));
-            order.permits(rules::Action::Cancel, Party::Buyer, *index, is_used).is_ok()
-        });
-        // The seller's quote is the full refund, and does not depend on the time.
-        let back = purchase.cancellation_refund(&tickets, CancellingParty::Seller, 0);
-        if back > 0 {
-            self.may_cancel += 1;
-            self.at_most += back;
-        }
-    }
 }
 
 fn build_page(

@@ -1,7 +1,6 @@
 //! The list of reservations on a performance's page.
 
 use marquee_http::Problem;
-use marquee_services::office::read_ledger;
 use marquee_services::office::reservations::CallReason;
 use marquee_services::selling::PerformanceDetails;
 
@@ -20,7 +19,7 @@ pub(in crate::organizer) fn reservation_rows(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
 ) -> Result<Vec<ReservationRow>, Problem> {
-    let open = read_ledger(&organizer.app.replica, |ledger| ledger.reservations(details.performance.id))?;
+    let open = organizer.app.selling.open_reservations(details.performance.id)?;
     let rows = open.into_iter().map(|(id, reservation, hold)| ReservationRow {
         name: reservation.name,
         phone: reservation.phone,

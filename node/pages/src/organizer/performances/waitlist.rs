@@ -10,7 +10,6 @@ use marquee_http::Problem;
 use marquee_http::extract::{Id, Pagination, encode_cursor};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::waitlist::{ListedParty, PartyCursor};
-use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::messages::WaitlistMember;
 use marquee_state::messages::waitlist::waitlist_shard;
@@ -66,9 +65,7 @@ pub(in crate::organizer) async fn show_waitlist(
     let (after, after_position) = pagination.decode_cursor::<Cursor>()?.unwrap_or_default();
     let lookup = Box::pin(load_notification_list(&organizer, &details, after_position));
     let notified = tokio::time::timeout(LOOKUP_TIMEOUT, lookup).await.ok().flatten();
-    let (list, mut parties) = read_ledger(&app.replica, |ledger| {
-        Ok((ledger.waitlist(id)?, ledger.listed_parties(id, after, PAGE_SIZE + 1, localizer.now_ms())?))
-    })?;
+    let (waiting, mut parties) = app.selling.list_parties(id, after, PAGE_SIZE + 1, localizer.now_ms())?;
     let next = if parties.len() > PAGE_SIZE {
         page_path(id, (Some(parties[PAGE_SIZE - 1].cursor), 0))
     } else {
@@ -99,7 +96,7 @@ pub(in crate::organizer) async fn show_waitlist(
         frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, &details, &start),
         heading: localizer.t("org-waitlist"),
-        waiting: localizer.format_number(list.waiting.into()),
+        waiting: localizer.format_number(waiting.into()),
         makes_offers: details.event.facts.waitlist_offers,
         rows: parties.into_iter().map(row).collect(),
         next,

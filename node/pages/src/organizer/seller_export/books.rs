@@ -1,6 +1,7 @@
 //! The journal, the donations and the documents, as in the back office's downloads.
 
 use marquee_cluster::payment_mode::PaymentMode;
+use marquee_cluster::replica::Failure;
 use marquee_http::selling::document_pdf::{document_file_name, render_with_details};
 use marquee_services::accounting_items::Donations;
 use marquee_state::directory::DIRECTORY_GROUP;
@@ -53,16 +54,7 @@ pub(super) async fn write_donations(export: &SellerExport<'_>) -> Result<(), Exp
     let list = Donations::of_seller(export.selling.replica(), export.seller);
     let mut cursor = None;
     while let Some(mut page) = list.page(cursor, BATCH_SIZE).await? {
-        let state = export.owner_of(page.venue.id.partition())?.snapshot()?;
-        let ledger = state.ledger()?;
-        for entry in &mut page.entries {
-            if let Some(order) = ledger.order(entry.order)?
-                && ledger.is_erasure_requested(&order)?
-            {
-                entry.donor.clear();
-                entry.donor_email.clear();
-            }
-        }
+        export.open_venue(page.venue.id.partition())?.erase_donors(&mut page.entries)?;
         cursor = page.next;
         table.write(&donations::page_rows(page))?;
         if cursor.is_none() {
@@ -76,17 +68,14 @@ pub(super) async fn write_documents(export: &SellerExport<'_>) -> Result<(), Exp
     let mut table = export.folder.table("documents.csv", documents::TABLE.columns)?;
     let is_test = is_test_mode(export)?;
     for venue in export.selection().venues {
-        let state = export.owner_of(venue)?.snapshot()?;
-        let ledger = state.ledger()?;
-        let mut batch = ledger.venue_documents(venue, export.seller, None, None, BATCH_SIZE)?;
-        while let Some(last) = batch.last().map(|document| document.number) {
-            for document in &batch {
-                let details = ledger.document_details(document.number)?;
-                let pdf = render_with_details(document, details.as_ref(), is_test).await?;
-                export.folder.write_file(&format!("documents/{}", document_file_name(document)), &pdf)?;
-                table.write(&documents::export_rows(document, &details.unwrap_or_default()))?;
+        let records = export.open_venue(venue)?;
+        let mut after = None;
+        while let Some(batch) = records.next_documents(&mut after)? {
+            for (document, details) in batch {
+                let pdf = render_with_details(&document, details.as_ref(), is_test).await?;
+                export.folder.write_file(&format!("documents/{}", document_file_name(&document)), &pdf)?;
+                table.write(&documents::export_rows(&document, &details.unwrap_or_default()))?;
             }
-            batch = ledger.venue_documents(venue, export.seller, None, Some(last), BATCH_SIZE)?;
         }
     }
     table.finish()
@@ -102,6 +91,7 @@ fn is_test_mode(export: &SellerExport<'_>) -> Result<bool, ExportError> {
     let Some(directory) = export.selling.replica().context().replica(DIRECTORY_GROUP) else {
         return Ok(false);
     };
-    let record = directory.snapshot()?.directory().named_record(PAYMENT_MODE_RECORD)?;
+    let record =
+        directory.snapshot()?.directory().named_record(PAYMENT_MODE_RECORD).map_err(Failure::from)?;
     Ok(PaymentMode::from_record(&record) == PaymentMode::Sandbox)
 }

@@ -4,13 +4,10 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use jiff::tz::TimeZone;
-use marquee_ledger::OrganizationId;
-use marquee_ledger::cards::{Card, CardState, CardStatus};
-use marquee_ledger::read::Reader;
-use marquee_state::organizations::Resource;
+use marquee_ledger::cards::{CardState, CardStatus};
 
 use super::folder::CsvFile;
-use super::{BATCH_SIZE, ExportError, ExportSummary, SellerExport};
+use super::{ExportError, ExportSummary, SellerExport};
 use crate::organizer::gift_cards::gift_card_list::{EXPORT, export_row};
 use crate::organizer::reports::spreadsheet::{Cell, Row};
 
@@ -26,17 +23,12 @@ pub(super) fn write(export: &SellerExport<'_>, summary: &mut ExportSummary) -> R
     let mut others = create("other")?;
     for venue in &export.books.venues {
         let number = venue.id.partition();
-        let owner = export.owner_of(number)?;
-        let state = owner.snapshot()?;
-        let ledger = state.ledger()?;
+        let records = export.open_venue(number)?;
         let mut active = BTreeMap::new();
-        let mut cards = ledger.cards(number, None, BATCH_SIZE)?;
-        while let Some(last) = cards.last().map(|card| card.id) {
-            for card in cards {
-                if seller_of(export, &ledger, &card)? != Some(export.seller) {
-                    continue;
-                }
-                let Some(card_state) = ledger.card(card.id, owner.now_ms())? else { continue };
+        let mut before = None;
+        while let Some(batch) = records.next_gift_cards(&mut before)? {
+            for card_state in batch {
+                let card = &card_state.card;
                 let has_code = card.code().is_some();
                 summary.cards += 1;
                 summary.cards_without_code += u64::from(!has_code);
@@ -52,22 +44,10 @@ pub(super) fn write(export: &SellerExport<'_>, summary: &mut ExportSummary) -> R
                 };
                 table.write(&[card_row(card_state, &venue.name, &venue.zone)])?;
             }
-            cards = ledger.cards(number, Some(last), BATCH_SIZE)?;
         }
         active.into_values().try_for_each(CsvFile::finish)?;
     }
     others.finish()
-}
-
-/// The catalog decides only for a card that stores no seller.
-fn seller_of(
-    export: &SellerExport<'_>,
-    ledger: &Reader<'_>,
-    card: &Card,
-) -> Result<Option<OrganizationId>, ExportError> {
-    let (None, Some(id)) = (card.seller, card.order) else { return Ok(card.seller) };
-    let catalog = export.selling.replica().catalog_cache().read();
-    Ok(ledger.order(id)?.and_then(|order| Resource::sale(&order).organization(&catalog)))
 }
 
 fn card_row(mut state: CardState, venue: &str, zone: &TimeZone) -> Row {

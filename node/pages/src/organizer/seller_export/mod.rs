@@ -11,26 +11,20 @@ mod folder;
 mod orders;
 mod subscribers;
 
-use std::collections::BTreeMap;
 use std::io;
 
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::order::Buyer;
-use marquee_ledger::{FatalError, Order, OrderId, OrganizationId, PerformanceId, VenueId};
+use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
 use marquee_services::accounting::Books;
+use marquee_services::seller_records::{BATCH_SIZE, VenueRecords, list_performances};
 use marquee_services::selling::SalesService;
 use marquee_services::selling::hall::HallMap;
-use marquee_state::organizations::Resource;
-use marquee_state::partition::Partition;
 
 pub use self::folder::{ExportFolder, Progress};
 use super::reports::spreadsheet::Cell;
-
-/// The number of records in memory at a time.
-const BATCH_SIZE: usize = 128;
 
 /// Writes one seller's data.
 pub struct SellerExport<'e> {
@@ -105,64 +99,22 @@ impl<'e> SellerExport<'e> {
         Selection::new(Some(self.seller), self.books.venues.iter().map(|venue| venue.id.partition()))
     }
 
-    /// Returns the group that sells a venue. Other groups may still have old copies of its records.
-    fn owner_of(&self, venue: u32) -> Result<Replica, ExportError> {
-        let replica = self.selling.replica().replica_for(Partition::Venue(venue));
-        replica.ok_or_else(|| ExportError::Read(format!("the group of venue {venue} is not open")))
+    /// Opens the seller's records in the group that sells a venue.
+    fn open_venue(&self, venue: u32) -> Result<VenueRecords, ExportError> {
+        let records = VenueRecords::open(self.selling.replica(), venue, self.seller)?;
+        records.ok_or_else(|| ExportError::Read(format!("the group of venue {venue} is not open")))
     }
 
-    /// Lists the performances that can have the seller's orders. Unlike the catalog's lists, the ledger's includes card
-    /// products, and the deleted performances of undone imports.
     fn performances(&self) -> Result<Vec<PerformanceId>, ExportError> {
-        let mut groups = BTreeMap::new();
-        let mut found = Vec::new();
-        for venue in self.selection().venues {
-            let owner = self.owner_of(venue)?;
-            groups.entry(owner.id()).or_insert_with(|| (owner, Vec::new())).1.push(venue);
-        }
-        for (owner, venues) in groups.into_values() {
-            let all = owner.snapshot()?.ledger()?.performances(None, usize::MAX)?;
-            let catalog = owner.catalog_cache().read();
-            found.extend(all.into_iter().filter(|id| {
-                venues.contains(&id.partition())
-                    && Resource::Performance(*id).organization(&catalog) == Some(self.seller)
-            }));
-        }
-        Ok(found)
-    }
-
-    /// Returns the next orders of a performance, or none at the end, and advances the cursor `after`.
-    ///
-    /// An erasure retains a buyer while their order is unsettled. It may have been settled since the backup, so such a
-    /// buyer is removed here.
-    fn next_orders(
-        &self,
-        performance: PerformanceId,
-        after: &mut Option<OrderId>,
-    ) -> Result<Vec<Order>, ExportError> {
-        let state = self.owner_of(performance.partition())?.snapshot()?;
-        let ledger = state.ledger()?;
-        let mut orders = ledger.performance_orders(performance, *after, BATCH_SIZE)?;
-        *after = orders.last().map(|last| last.id);
-        for order in &mut orders {
-            if ledger.is_erasure_requested(order)? {
-                order.buyer = Buyer::default();
-                order.details = None;
-            }
-        }
-        Ok(orders)
+        let venues: Result<Vec<_>, _> =
+            self.selection().venues.into_iter().map(|venue| self.open_venue(venue)).collect();
+        Ok(list_performances(&venues?)?)
     }
 }
 
 impl From<Failure> for ExportError {
     fn from(failure: Failure) -> Self {
         Self::Read(failure.to_string())
-    }
-}
-
-impl From<FatalError> for ExportError {
-    fn from(error: FatalError) -> Self {
-        Self::Read(error.to_string())
     }
 }
 

@@ -6,8 +6,8 @@ use marquee_cluster::queries::extras::ExtrasQuery;
 use marquee_cluster::queries::order_list::OrderFilter;
 use marquee_ledger::imported_orders::OLD_BARCODE_SERIAL;
 use marquee_ledger::order::{OrderStatus, Ticket, TicketStatus};
-use marquee_ledger::read::Reader;
 use marquee_ledger::{BookingNumber, Order, PerformanceId, TicketId};
+use marquee_services::seller_records::VenueRecords;
 use marquee_services::selling::codes::TicketClaims;
 use marquee_services::selling::order_view::{OrderView, ticket_status_name};
 use marquee_services::selling::{PerformanceDetails, SalesService};
@@ -50,7 +50,7 @@ const TICKET_COLUMNS: &[&str] = &[
 /// The data that the tickets of one performance share.
 struct TicketRows<'t> {
     selling: &'t SalesService,
-    ledger: Reader<'t>,
+    records: &'t VenueRecords,
     details: PerformanceDetails,
     old_barcodes: BTreeMap<TicketId, String>,
 }
@@ -66,14 +66,11 @@ pub(super) async fn write(
     let mut orders = export.folder.table_with_header("orders.csv", table.header_row(more_columns))?;
     let mut tickets = export.folder.table("tickets.csv", TICKET_COLUMNS)?;
     for &performance in performances {
-        let state = export.owner_of(performance.partition())?.snapshot()?;
-        let rows = TicketRows::new(selling, state.ledger()?, performance)?;
+        let records = export.open_venue(performance.partition())?;
+        let rows = TicketRows::new(selling, &records, performance)?;
         let mut after = None;
-        loop {
-            let batch = load_details(selling, export.next_orders(performance, &mut after)?).await?;
-            if batch.is_empty() {
-                break;
-            }
+        while let Some(batch) = records.next_orders(performance, &mut after)? {
+            let batch = load_details(selling, batch).await?;
             orders.write(&build_rows(selling, &batch, RowUnit::Order, &keys)?)?;
             summary.orders += batch.len() as u64;
             for exported in batch.iter().filter(|exported| has_tickets(&exported.order)) {
@@ -103,12 +100,14 @@ fn has_tickets(order: &Order) -> bool {
 }
 
 impl<'t> TicketRows<'t> {
-    fn new(selling: &'t SalesService, ledger: Reader<'t>, id: PerformanceId) -> Result<Self, ExportError> {
+    fn new(
+        selling: &'t SalesService,
+        records: &'t VenueRecords,
+        id: PerformanceId,
+    ) -> Result<Self, ExportError> {
         let details = selling.performance_details_or_draft(id);
         let details = details.ok_or_else(|| ExportError::Read(format!("the event of {id} is missing")))?;
-        let old_barcodes =
-            ledger.old_barcodes(id)?.into_iter().map(|old| (old.ticket, old.barcode)).collect();
-        Ok(Self { selling, ledger, details, old_barcodes })
+        Ok(Self { selling, records, details, old_barcodes: records.old_barcodes(id)? })
     }
 
     fn of_order(&self, exported: &ExportedOrder) -> Result<Vec<Row>, ExportError> {
@@ -171,7 +170,7 @@ impl<'t> TicketRows<'t> {
             serial: ticket.serial,
             starts_at_ms: performance.schedule.starts_at_ms,
         });
-        let series = self.ledger.series_barcode(order, index)?;
+        let series = self.records.series_barcode(order, index)?;
         let old = self.old_barcodes.get(&id).filter(|_barcode| ticket.serial == OLD_BARCODE_SERIAL);
         let mut others = self.selling.possible_ticket_codes(performance, id, ticket.serial);
         others.retain(|code| *code != current);

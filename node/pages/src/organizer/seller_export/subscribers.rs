@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Replica;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{Package, RenewalStatus};
-use marquee_ledger::read::Reader;
 use marquee_ledger::{CustomerId, HallId};
+use marquee_services::seller_records::VenueRecords;
 use marquee_services::selling::contacts::read_local_contacts;
 use marquee_services::selling::hall::HallMap;
 
@@ -50,19 +49,16 @@ struct Subscriber {
 /// Writes the rows of one package.
 struct PackageRows<'p> {
     export: &'p SellerExport<'p>,
-    owner: &'p Replica,
-    ledger: &'p Reader<'p>,
+    records: &'p VenueRecords,
     package: Package,
 }
 
 pub(super) fn write(export: &SellerExport<'_>) -> Result<(), ExportError> {
     let mut table = export.folder.table("subscribers.csv", COLUMNS)?;
     for venue in export.selection().venues {
-        let owner = export.owner_of(venue)?;
-        let state = owner.snapshot()?;
-        let ledger = state.ledger()?;
-        for package in ledger.packages(venue)?.into_iter().filter(|package| package.seller == export.seller) {
-            let rows = PackageRows { export, owner: &owner, ledger: &ledger, package };
+        let records = export.open_venue(venue)?;
+        for package in records.packages()? {
+            let rows = PackageRows { export, records: &records, package };
             rows.write_subscriptions(&mut table)?;
             rows.write_renewals(&mut table)?;
         }
@@ -72,13 +68,9 @@ pub(super) fn write(export: &SellerExport<'_>) -> Result<(), ExportError> {
 
 impl PackageRows<'_> {
     fn write_subscriptions(&self, table: &mut CsvFile<'_>) -> Result<(), ExportError> {
-        for ids in self.ledger.subscription_ids(&self.package)?.chunks(BATCH_SIZE) {
+        for ids in self.records.subscription_ids(&self.package)?.chunks(BATCH_SIZE) {
             let mut batch = Vec::new();
-            for subscription in self.ledger.subscriptions(&self.package, ids, self.owner.now_ms())? {
-                let order = self.ledger.order(subscription.first_order)?;
-                if order.map_or(Ok(false), |order| self.ledger.is_erasure_requested(&order))? {
-                    continue;
-                }
+            for subscription in self.records.subscriptions(&self.package, ids)? {
                 batch.push(Subscriber {
                     record: CustomerRecord::Order(subscription.first_order),
                     customer: subscription.customer,
@@ -95,18 +87,13 @@ impl PackageRows<'_> {
     }
 
     fn write_renewals(&self, table: &mut CsvFile<'_>) -> Result<(), ExportError> {
-        let offer = self.ledger.package_offer_at_level(
-            self.owner.feature_level(),
-            self.package.clone(),
-            self.owner.now_ms(),
-        )?;
+        let offer = self.records.package_offer(self.package.clone())?;
         // Renewals have the seat map of the remaining dates, so those come first.
         let mut dates = offer.dates.iter().chain(&self.package.definition.performances);
         let first = dates.find_map(|id| self.export.selling.performance_or_draft(*id));
         let seat_map = first.map(|date| (date.hall, date.seat_map_version));
-        let mut renewals = self.ledger.renewals(self.package.id, None, BATCH_SIZE)?;
-        while let Some(last) = renewals.last().map(|renewal| renewal.id) {
-            renewals.retain(|renewal| !matches!(renewal.status, RenewalStatus::Renewed(_)));
+        let mut after = None;
+        while let Some(renewals) = self.records.next_outstanding_renewals(self.package.id, &mut after)? {
             let batch = renewals.into_iter().map(|renewal| Subscriber {
                 record: CustomerRecord::Renewal(renewal.package, renewal.id),
                 customer: renewal.customer,
@@ -117,7 +104,6 @@ impl PackageRows<'_> {
                 seat_map,
             });
             table.write(&self.rows(batch.collect())?)?;
-            renewals = self.ledger.renewals(self.package.id, Some(last), BATCH_SIZE)?;
         }
         Ok(())
     }
@@ -125,7 +111,7 @@ impl PackageRows<'_> {
     fn rows(&self, subscribers: Vec<Subscriber>) -> Result<Vec<Row>, ExportError> {
         let records: Vec<CustomerRecord> = subscribers.iter().map(|subscriber| subscriber.record).collect();
         let selection = Selection::new(Some(self.package.seller), [self.package.id.partition()]);
-        let (contacts, gaps) = read_local_contacts(self.owner, &selection, &records)?;
+        let (contacts, gaps) = read_local_contacts(self.records.replica(), &selection, &records)?;
         require_complete(&gaps)?;
         let mut rows: Vec<Row> = Vec::new();
         for (mut subscriber, contact) in subscribers.into_iter().zip(contacts) {

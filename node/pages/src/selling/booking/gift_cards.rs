@@ -1,7 +1,5 @@
 //! The gift cards and passes of one item on the booking page.
 
-use marquee_cluster::queries::ReadQuery as _;
-use marquee_cluster::queries::card_sales::CardSalesQuery;
 use marquee_http::Problem;
 use marquee_http::selling::sold_cards::describe_cards;
 use marquee_ledger::Order;
@@ -28,12 +26,9 @@ impl BookingCards {
         order: &Order,
         caller: &CallerCredentials,
     ) -> Result<Self, Problem> {
-        let Some(query) = CardSalesQuery::for_order(order) else {
-            return Ok(Self::default());
-        };
         let app = &page_context.app;
+        let Some(mut sales) = app.selling.gift_card_sales(order)? else { return Ok(Self::default()) };
         let texts = page_context.texts();
-        let mut sales = query.read(&app.replica, &app.replica.snapshot()?)?;
         sales.retain(|sale| sale.order.id == order.id);
         let mut cards = Self::default();
         if let Some(details) = app.selling.performance_details_or_draft(order.performance) {

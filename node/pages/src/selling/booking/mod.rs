@@ -17,7 +17,6 @@ use marquee_http::extract::{Id, Query};
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{Order, OrderId};
-use marquee_services::office::read_ledger;
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::permissions::OrderRole;
 use marquee_services::selling::use_cases;
@@ -109,7 +108,7 @@ pub(crate) async fn show_booking(
             };
         }
     };
-    let together = checkout_orders(&page_context, &stored.order)?;
+    let together = page_context.app.selling.checkout_orders(&stored.order)?;
     if !has_own_page(&stored.order)
         && let Some(path) = together.first().and_then(|first| access::booking_path(&page_context, first))
     {
@@ -175,14 +174,6 @@ pub(crate) fn load_visible_order(
     id: OrderId,
 ) -> Result<(OrderWithReceipt, OrderRole), Problem> {
     use_cases::load_authorized_order(&page_context.app, id, &page_context.credentials())
-}
-
-/// Returns the orders that were placed together with `order`, starting with the one that carries the payment.
-fn checkout_orders(page_context: &PageContext, order: &Order) -> Result<Vec<Order>, Problem> {
-    if !order.may_be_in_basket() {
-        return Ok(vec![order.clone()]);
-    }
-    Ok(read_ledger(&page_context.app.replica, |ledger| ledger.checkout_orders(order))?)
 }
 
 /// Until a basket is booked, only the page of the order that carries the payment can explain its state.

@@ -10,7 +10,6 @@ use marquee_ledger::order::{PaymentStatus, Refund, RefundStatus};
 use marquee_texts::{FormattedTime, Texts};
 
 use super::access::OpenedPurchase;
-use super::checkout_orders;
 use crate::selling::donations::{donation_line, donation_note_lines, open_donation};
 use crate::selling::order_summary::OrderSummary;
 use crate::selling::payment_notices::{RefundView, refund_view};
@@ -39,7 +38,7 @@ impl MoneySection {
         let first = purchase.details.item(purchase.details.id).ok_or_else(|| Problem::not_found("order"))?;
         let order = &first.order;
         let paid = &purchase.paid_orders;
-        let together = checkout_orders(page_context, order)?;
+        let together = page_context.app.selling.checkout_orders(order)?;
         let taxes = app.selling.tax_descriptions(&first.performance);
         let summary = if together.len() > 1 {
             OrderSummary::for_orders(texts, &together, order.currency, &taxes)

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 
 use askama::Template;
-use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::selling::guest_tokens;
 use marquee_http::selling::pass_wording::pass_key;
@@ -18,7 +17,7 @@ use super::items::ItemView;
 use super::money::MoneySection;
 use super::status::{StatusBadge, headline, order_status_badge};
 use super::tickets::TicketView;
-use super::{NavigationSource, checkout_orders, has_own_page};
+use super::{NavigationSource, has_own_page};
 use crate::selling::bank_transfer::BankTransferSection;
 use crate::selling::basket::{checkout_path, format_holds};
 use crate::selling::confirmation::Confirmation;
@@ -100,7 +99,7 @@ impl BookingPage {
         let next = next.map(|next| ItemView { fold: None, ..items.remove(next) });
         let (ended, current) =
             items.into_iter().filter(|item| !item.is_moved_away).partition(|item| item.has_ended);
-        let together = checkout_orders(page_context, order)?;
+        let together = page_context.app.selling.checkout_orders(order)?;
         let retry_path = retry_path(page_context, &together)?;
         let mut notices = build_notices(page_context, &purchase, viewed, retry_path.as_deref(), arrival)?;
         let token = purchase.credentials(order.id).token;
@@ -235,7 +234,7 @@ fn can_retry_payment(page_context: &PageContext, order: &Order) -> Result<bool, 
     if order.status != OrderStatus::Declined {
         return Ok(false);
     }
-    let hold = page_context.app.replica.snapshot()?.ledger()?.hold(order.hold).map_err(Failure::from)?;
+    let hold = page_context.app.selling.find_hold(order.hold)?;
     Ok(hold.is_some_and(|hold| {
         let is_own = hold.exchange.is_some() || hold.is_reservation() || page_context.owns_hold(hold.holder);
         hold.expires_at_ms > page_context.app.now_ms() && is_own && hold.order.is_none()

@@ -12,7 +12,6 @@ use marquee_http::{App, Problem};
 use marquee_ledger::packages::{PackageKind, PackageOffer};
 use marquee_ledger::pricing::{FeeScope, SaleKind};
 use marquee_ledger::{Order, PackageId};
-use marquee_services::office::read_ledger;
 use marquee_services::selling::{PerformanceDetails, packages};
 use marquee_texts::Texts;
 
@@ -68,7 +67,7 @@ pub(crate) fn added_date_bookings(
     if !order.is_package() {
         return Ok(Vec::new());
     }
-    let orders = read_ledger(&app.replica, |ledger| ledger.added_date_orders(order))?;
+    let orders = app.selling.added_date_orders(order)?;
     let described = orders.into_iter().filter_map(|added| {
         let details = app.selling.performance_details_or_draft(added.performance)?;
         Some((added, describe_performance(page_context.texts(), &details, app.now_ms())))

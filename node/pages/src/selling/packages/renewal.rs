@@ -9,10 +9,8 @@ pub(crate) use marquee_http::office::phone_orders::renewal_path;
 use marquee_http::selling::guest_tokens;
 use marquee_http::{App, Problem};
 use marquee_ledger::command::{SeatOrArea, Secret};
-use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{Renewal, RenewalStatus};
-use marquee_ledger::{Hold, HoldId, PackageId, RenewalId, RequestKey};
-use marquee_services::office::read_ledger;
+use marquee_ledger::{PackageId, RenewalId, RequestKey};
 use marquee_services::selling::PaymentOptions;
 use marquee_services::selling::packages::{self, PackageHoldInput};
 use marquee_state::keys::random_bytes;
@@ -88,15 +86,6 @@ pub(crate) fn name_of_status(status: RenewalStatus) -> &'static str {
     } else {
         "renewed"
     }
-}
-
-/// Returns the subscriber whose renewal a hold belongs to.
-pub(crate) fn subscriber_of(app: &App, id: HoldId, hold: &Hold) -> Result<Option<Buyer>, Problem> {
-    let renewal = read_ledger(&app.replica, |ledger| {
-        let Some(set) = ledger.package_hold(hold.performance, id)? else { return Ok(None) };
-        set.renewal.map_or(Ok(None), |renewal| ledger.renewal(set.package, renewal))
-    })?;
-    Ok(renewal.map(|renewal| renewal.buyer))
 }
 
 pub(crate) async fn show_renewal(

@@ -12,13 +12,11 @@ use marquee_http::selling::pass_wording::pass_key;
 use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::basket::MAX_TICKETS;
-use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::Selection;
 use marquee_ledger::packages::{MAX_SERIES_DATES, OfferPrice};
 use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::terms::Price;
 use marquee_ledger::{HoldId, PackageId};
-use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::packages::{self, PackageHoldInput};
 use marquee_state::catalog::prices::PriceTable;
@@ -179,13 +177,7 @@ impl<'p> Progress<'p> {
     /// Returns the first step with a chosen seat that is no longer free.
     fn find_lost_step(&self, page_context: &PageContext) -> Result<Option<usize>, Problem> {
         for (step, (date, selection)) in self.steps.iter().zip(&self.selections).enumerate() {
-            if let Selection::Seats(seats) = selection
-                && let Some(now) =
-                    read_ledger(&page_context.app.replica, |ledger| ledger.availability(date.performance.id))?
-                && seats
-                    .iter()
-                    .any(|(seat, _concession)| now.statuses.get(*seat as usize) != Some(&SeatStatus::Free))
-            {
+            if page_context.app.selling.has_taken_seat(date.performance.id, selection)? {
                 return Ok(Some(step));
             }
         }

@@ -6,6 +6,7 @@ mod changes;
 mod clerks;
 mod entry;
 mod import;
+mod lookup;
 mod management;
 mod own_cards;
 mod refunds;

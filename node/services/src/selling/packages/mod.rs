@@ -1,6 +1,7 @@
 //! The use cases of [season tickets](marquee_ledger::packages). Each also fails if the venue's group does not respond.
 
 mod holds;
+mod lookup;
 mod personal_data;
 mod renewals;
 mod subscribers;

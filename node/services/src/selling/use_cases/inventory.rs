@@ -4,12 +4,15 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::command::{Secret, Selection};
 use marquee_ledger::comps::CompRequest;
 use marquee_ledger::layout::SeatIndex;
+use marquee_ledger::read::KilledSeats;
 use marquee_ledger::{Command, OrderId, PerformanceId, Request, RequestKey};
 use marquee_state::organizations::Permission;
 
 use super::{Contact, authorize_performance, seat_problem, validate_required_reason};
 use crate::catalog::REASON_CHARS_MAX;
+use crate::office::read_ledger;
 use crate::quotas::Quotas;
+use crate::selling::hall::SeatIdPrefix;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// Books complimentary tickets and e-mails them in the caller's language. `secret` becomes the order's token.
@@ -44,6 +47,18 @@ pub async fn submit_comps(
     let quotas = Quotas::for_comps(node, request.by, &request.recipient).await;
     let to_problem = |error| seat_problem(selling, performance, error);
     quotas.enforce(key, async { selling.issue_comps(key, request).await.map_err(to_problem) }).await
+}
+
+/// Returns the seats that are off sale, and the prefix of their ids.
+///
+/// # Errors
+/// If the caller is not authorized.
+pub fn list_killed_seats(
+    context: &RequestContext,
+    performance: PerformanceId,
+) -> Result<(SeatIdPrefix, Vec<KilledSeats>), Problem> {
+    let prefix = authorize_performance(context, Permission::View, performance)?;
+    Ok((prefix, read_ledger(context.replica(), |ledger| ledger.killed_seats(performance))?))
 }
 
 /// Takes seats off sale, on any node.

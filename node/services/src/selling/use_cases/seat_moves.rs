@@ -7,7 +7,6 @@ use marquee_ledger::packages::{SeatMoveRefusal, SeatMoveRequest};
 use marquee_ledger::{Command, OrderId, Refusal, RequestKey};
 
 use super::{ActingAs, EXCHANGE_PERMISSIONS, authorize_order};
-use crate::office::read_ledger;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Like [`move_subscriber_as`], for a member of the seller or for support.
@@ -45,7 +44,7 @@ pub async fn move_subscriber_as(
 ) -> Result<Result<(), SeatMoveRefusal>, Problem> {
     let selling = node.selling();
     let order = selling.order_with_receipt(id)?.ok_or_else(|| Problem::not_found("order"))?.order;
-    let series = read_ledger(node.replica(), |ledger| ledger.movable_series(id, node.replica().now_ms()))?;
+    let series = selling.movable_series(id, node.replica().now_ms())?;
     // Without a date to move, the ledger still has the outcome of a retried request.
     let date = series.map_or(order.performance, |series| series.dates[0].performance);
     let performance = selling.performance_or_draft(date).ok_or_else(|| Problem::not_found("performance"))?;
