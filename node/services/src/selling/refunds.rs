@@ -1,7 +1,8 @@
 //! Reading an order's purchase for quotes, and submitting the refunds that staff choose.
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::commerce::{PurchaseView, RefundCommand};
+use marquee_ledger::cards::CreditSource;
+use marquee_ledger::commerce::{PurchaseView, RefundCommand, RemainingRefund};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{Command, FatalError, Level, Order, RequestKey};
@@ -18,6 +19,16 @@ impl SalesService {
     pub fn purchase_view<'o>(&self, order: &'o Order) -> Result<PurchaseView<'o>, Failure> {
         let read = || self.read_purchase(order, |ledger| ledger.purchase_state(order.id));
         PurchaseView::new(order, self.order_level(order), read)
+    }
+
+    /// Previews [`RefundCommand::Remaining`] for an order's purchase. Returns `None` if no date remains at `now_ms`.
+    pub fn preview_remaining_refund(
+        &self,
+        order: &Order,
+        now_ms: u64,
+    ) -> Result<Option<RemainingRefund>, Failure> {
+        let level = self.order_level(order);
+        Ok(self.0.replica.snapshot()?.ledger()?.preview_remaining_refund(order.id, level, now_ms)?)
     }
 
     /// See [`Reader::inherited_extras`].
@@ -61,15 +72,27 @@ impl SalesService {
         Ok(read(&ledger)?)
     }
 
-    pub(super) async fn submit_refund(
+    /// Submits an authorized refund that returns money.
+    pub(super) async fn refund_as_money(
         &self,
         key: Option<RequestKey>,
-        command: RefundCommand,
+        refund: CreditSource,
     ) -> Result<(), SalesError> {
-        let order = command.order();
-        self.0.replica.context().traces.record(order);
-        tracing::info!(%order, "canceling or refunding an order on the buyer's behalf");
-        self.0.replica.submit(key, Command::Refund(Box::new(command))).await?.result?;
-        Ok(())
+        match refund {
+            CreditSource::Cancellation(cancellation) => self.submit_cancellation(key, cancellation).await,
+            // The ledger has a separate command for a whole order.
+            CreditSource::Refund(RefundCommand::Reduce { order, tickets, amount, reason, by })
+                if tickets.is_empty() =>
+            {
+                self.refund_whole_order(key, order, amount, reason, by).await
+            }
+            CreditSource::Refund(command) => {
+                let order = command.order();
+                self.0.replica.context().traces.record(order);
+                tracing::info!(%order, "canceling or refunding an order on the buyer's behalf");
+                self.0.replica.submit(key, Command::Refund(Box::new(command))).await?.result?;
+                Ok(())
+            }
+        }
     }
 }
