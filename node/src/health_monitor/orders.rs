@@ -1,5 +1,6 @@
 //! Finds a group's stuck payments, failed refunds and open disputes.
 
+use marquee_cluster::queries::debts::failed_refunds;
 use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::queries::payments::PendingPaymentsQuery;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
@@ -40,7 +41,7 @@ impl OrderSurvey {
         for payment in stuck.read(replica, state)? {
             add(ConditionKind::PaymentsStuck, payment.order, payment.since_ms);
         }
-        for debt in replica.failed_refunds()? {
+        for debt in failed_refunds(replica)? {
             add(ConditionKind::RefundsFailed, debt.order, debt.since_ms);
         }
         let mut venues: Vec<u32> =

@@ -80,22 +80,19 @@ impl IndexQuery for AccountDetailsQuery {
     }
 }
 
-impl Replica {
-    /// Returns the details that an account with this name and confirmed e-mail address may export, as `entries`.
-    #[compile_once]
-    pub async fn account_details(
-        &self,
-        selection: &Selection,
-        email: String,
-        name: String,
-    ) -> (CustomerRecords, Gaps) {
-        let mut records = CustomerRecords::default();
-        let (groups, gaps) = self.query_index(selection, AccountDetailsQuery { email, name }).await;
-        for (seller, record, contact) in groups.iter().flat_map(|group| &group.own) {
-            if !groups.iter().any(|group| group.shared_at.contains(seller)) {
-                records.add_entry(*record, contact.clone());
-            }
+/// Returns the details that an account with this name and confirmed e-mail address may export, as `entries`.
+#[compile_once]
+pub async fn account_details(replica: &Replica,
+    selection: &Selection,
+    email: String,
+    name: String,
+) -> (CustomerRecords, Gaps) {
+    let mut records = CustomerRecords::default();
+    let (groups, gaps) = replica.query_index(selection, AccountDetailsQuery { email, name }).await;
+    for (seller, record, contact) in groups.iter().flat_map(|group| &group.own) {
+        if !groups.iter().any(|group| group.shared_at.contains(seller)) {
+            records.add_entry(*record, contact.clone());
         }
-        (records, gaps)
     }
+    (records, gaps)
 }

@@ -221,31 +221,28 @@ impl IndexQuery for ContactsQuery {
     }
 }
 
-impl Replica {
-    /// Returns the records of each e-mail address at all selected venues. They are empty below feature level 21.
-    #[compile_once]
-    pub async fn customer_records(
-        &self,
-        selection: &Selection,
-        query: ContactsQuery,
-    ) -> (Vec<CustomerRecords>, Gaps) {
-        let mut customers = vec![CustomerRecords::default(); query.emails.len()];
-        if customers.is_empty() {
-            return (customers, Gaps::default());
-        }
-        let (groups, gaps) = self.query_index(selection, query).await;
-        for group in groups {
-            customers.iter_mut().zip(group).for_each(|(customer, part)| customer.merge(part));
-        }
-        (customers, gaps)
+/// Returns the records of each e-mail address at all selected venues. They are empty below feature level 21.
+#[compile_once]
+pub async fn customer_records(replica: &Replica,
+    selection: &Selection,
+    query: ContactsQuery,
+) -> (Vec<CustomerRecords>, Gaps) {
+    let mut customers = vec![CustomerRecords::default(); query.emails.len()];
+    if customers.is_empty() {
+        return (customers, Gaps::default());
     }
+    let (groups, gaps) = replica.query_index(selection, query).await;
+    for group in groups {
+        customers.iter_mut().zip(group).for_each(|(customer, part)| customer.merge(part));
+    }
+    (customers, gaps)
+}
 
-    /// Returns the records of one person at all selected venues.
-    #[compile_once]
-    pub async fn person_records(&self, selection: &Selection, query: PersonQuery) -> (CustomerRecords, Gaps) {
-        let (groups, gaps) = self.query_index(selection, query).await;
-        let mut records = CustomerRecords::default();
-        groups.into_iter().for_each(|part| records.merge(part));
-        (records, gaps)
-    }
+/// Returns the records of one person at all selected venues.
+#[compile_once]
+pub async fn person_records(replica: &Replica, selection: &Selection, query: PersonQuery) -> (CustomerRecords, Gaps) {
+    let (groups, gaps) = replica.query_index(selection, query).await;
+    let mut records = CustomerRecords::default();
+    groups.into_iter().for_each(|part| records.merge(part));
+    (records, gaps)
 }

@@ -150,22 +150,20 @@ impl ReadQuery for FindPersonQuery {
     }
 }
 
-impl Replica {
-    /// Asks the venue's leader. If that is offline or of an earlier release, reads this node's replica, which may lag.
-    ///
-    /// # Errors
-    /// If the leader does not respond, and this node has no replica of the venue.
-    #[compile_once]
-    pub async fn find_person(&self, query: FindPersonQuery) -> Result<PersonLookup, Failure> {
-        let partition = Partition::Venue(query.venue());
-        let request = self.context().query_owner(self.id(), partition, query);
-        if self.replica_for(partition).is_none() {
-            return request.await;
-        }
-        match tokio::time::timeout(LEADER_TIMEOUT, request).await {
-            Ok(Ok(lookup)) => Ok(lookup),
-            Ok(Err(_)) | Err(_) => self.query_nearest(partition, query).await,
-        }
+/// Asks the venue's leader. If that is offline or of an earlier release, reads this node's replica, which may lag.
+///
+/// # Errors
+/// If the leader does not respond, and this node has no replica of the venue.
+#[compile_once]
+pub async fn find_person(replica: &Replica, query: FindPersonQuery) -> Result<PersonLookup, Failure> {
+    let partition = Partition::Venue(query.venue());
+    let request = replica.context().query_owner(replica.id(), partition, query);
+    if replica.replica_for(partition).is_none() {
+        return request.await;
+    }
+    match tokio::time::timeout(LEADER_TIMEOUT, request).await {
+        Ok(Ok(lookup)) => Ok(lookup),
+        Ok(Err(_)) | Err(_) => replica.query_nearest(partition, query).await,
     }
 }
 

@@ -125,60 +125,56 @@ impl CustomerOrdersQuery {
     }
 }
 
-impl Replica {
-    /// Returns the totals of each distinct e-mail address, which must be in lowercase. The totals end with the last
-    /// purchase as of `as_of_ms`.
-    #[compile_once]
-    pub async fn customer_totals(
-        &self,
-        selection: &Selection,
-        emails: Vec<String>,
-        as_of_ms: u64,
-    ) -> (Vec<Customer>, Gaps) {
-        let mut customers = BTreeMap::<String, Customer>::new();
-        for email in emails {
-            customers.insert(email.clone(), Customer { email, ..Customer::default() });
-        }
-        if customers.is_empty() {
-            return (Vec::new(), Gaps::default());
-        }
-        let query = CustomerTotalsQuery { emails: customers.keys().cloned().collect(), as_of_ms };
-        let (groups, gaps) = self.query_index(selection, query).await;
-        for part in groups.into_iter().flatten() {
-            if let Some(customer) = customers.get_mut(&part.email) {
-                customer.merge(part);
-            }
-        }
-        (customers.into_values().collect(), gaps)
+/// Returns the totals of each distinct e-mail address, which must be in lowercase. The totals end with the last
+/// purchase as of `as_of_ms`.
+#[compile_once]
+pub async fn customer_totals(replica: &Replica,
+    selection: &Selection,
+    emails: Vec<String>,
+    as_of_ms: u64,
+) -> (Vec<Customer>, Gaps) {
+    let mut customers = BTreeMap::<String, Customer>::new();
+    for email in emails {
+        customers.insert(email.clone(), Customer { email, ..Customer::default() });
     }
+    if customers.is_empty() {
+        return (Vec::new(), Gaps::default());
+    }
+    let query = CustomerTotalsQuery { emails: customers.keys().cloned().collect(), as_of_ms };
+    let (groups, gaps) = replica.query_index(selection, query).await;
+    for part in groups.into_iter().flatten() {
+        if let Some(customer) = customers.get_mut(&part.email) {
+            customer.merge(part);
+        }
+    }
+    (customers.into_values().collect(), gaps)
+}
 
-    /// Returns a page of a customer's orders from all selected venues.
-    #[compile_once]
-    pub async fn customer_orders(
-        &self,
-        selection: &Selection,
-        query: CustomerOrdersQuery,
-    ) -> (CustomerOrders, Gaps) {
-        let (limit, mut page) = (query.limit, CustomerOrders::default());
-        let is_per_purchase = query.is_per_purchase;
-        let (groups, gaps) = self.query_index(selection, query).await;
-        let position = |order: &Order| (order.placed_at_ms, order.id);
-        for group in groups {
-            page.used_tickets.extend(group.used_tickets);
-            for order in group.orders {
-                let index = page.orders.partition_point(|other| position(other) > position(&order));
-                page.orders.insert(index, order);
-            }
+/// Returns a page of a customer's orders from all selected venues.
+#[compile_once]
+pub async fn customer_orders(replica: &Replica,
+    selection: &Selection,
+    query: CustomerOrdersQuery,
+) -> (CustomerOrders, Gaps) {
+    let (limit, mut page) = (query.limit, CustomerOrders::default());
+    let is_per_purchase = query.is_per_purchase;
+    let (groups, gaps) = replica.query_index(selection, query).await;
+    let position = |order: &Order| (order.placed_at_ms, order.id);
+    for group in groups {
+        page.used_tickets.extend(group.used_tickets);
+        for order in group.orders {
+            let index = page.orders.partition_point(|other| position(other) > position(&order));
+            page.orders.insert(index, order);
         }
-        if page.orders.len() > limit {
-            page.orders.truncate(limit);
-            page.next = page.orders.last().map(position);
-            page.used_tickets.retain(|ticket| {
-                is_per_purchase || page.orders.iter().any(|order| order.id == ticket.order())
-            });
-        }
-        (page, gaps)
     }
+    if page.orders.len() > limit {
+        page.orders.truncate(limit);
+        page.next = page.orders.last().map(position);
+        page.used_tickets.retain(|ticket| {
+            is_per_purchase || page.orders.iter().any(|order| order.id == ticket.order())
+        });
+    }
+    (page, gaps)
 }
 
 remote_query!(CustomerTotals(Indexed<CustomerTotalsQuery>));

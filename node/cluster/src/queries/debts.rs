@@ -210,36 +210,35 @@ impl ReadQuery for LegacyFaultsQuery {
     }
 }
 
-/// The last result of [`Replica::failed_refunds`], with the versions of the ledger, directory and catalog that it read.
+/// The last result of [`failed_refunds`], with the versions of the ledger, directory and catalog that it read.
 #[derive(Default)]
-pub(crate) struct FailedRefundCache(Mutex<([u64; 3], Vec<OpenDebt>)>);
+struct FailedRefundCache(Mutex<([u64; 3], Vec<OpenDebt>)>);
 
-impl Replica {
-    /// Returns the number of failed refunds that this group's venues still owe.
-    ///
-    /// # Errors
-    /// If reading the state fails.
-    pub fn count_failed_refunds(&self) -> Result<u64, Failure> {
-        Ok(self.failed_refunds()?.len() as u64)
-    }
+/// Returns the number of failed refunds that this group's venues still owe.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn count_failed_refunds(replica: &Replica) -> Result<u64, Failure> {
+    Ok(failed_refunds(replica)?.len() as u64)
+}
 
-    /// Returns all failed refunds that this group's venues still owe. Reads the open balances only after a change.
-    ///
-    /// # Errors
-    /// If reading the state fails.
-    pub fn failed_refunds(&self) -> Result<Vec<OpenDebt>, Failure> {
-        let directory_version = *self.context().views.subscribe().borrow();
-        let catalog_version = self.catalog_cache().read().generation();
-        let mut cache = self.failed_refund_cache().0.lock();
-        let state = self.snapshot()?;
-        let head = state.ledger()?.chain_head()?;
-        let versions = [head.map_or(0, |head| head.index), directory_version, catalog_version];
-        if cache.0 != versions {
-            *cache =
-                (versions, DebtsQuery { order: None, before_ms: 0, limit: usize::MAX }.read(self, &state)?);
-        }
-        Ok(cache.1.clone())
+/// Returns all failed refunds that this group's venues still owe. Reads the open balances only after a change.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn failed_refunds(replica: &Replica) -> Result<Vec<OpenDebt>, Failure> {
+    let directory_version = *replica.context().views.subscribe().borrow();
+    let catalog_version = replica.catalog_cache().read().generation();
+    let cache = replica.cache::<FailedRefundCache>();
+    let mut cache = cache.0.lock();
+    let state = replica.snapshot()?;
+    let head = state.ledger()?.chain_head()?;
+    let versions = [head.map_or(0, |head| head.index), directory_version, catalog_version];
+    if cache.0 != versions {
+        *cache =
+            (versions, DebtsQuery { order: None, before_ms: 0, limit: usize::MAX }.read(replica, &state)?);
     }
+    Ok(cache.1.clone())
 }
 
 /// Calls `visit` for each order with a debt or receivable at the venues that the group owns.

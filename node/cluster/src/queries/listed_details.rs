@@ -101,41 +101,38 @@ impl IndexQuery for ListedDetailsQuery {
     }
 }
 
-impl Replica {
-    /// Returns the details of each customer, in the same sequence.
-    #[compile_once]
-    pub(crate) async fn listed_details(
-        &self,
-        selection: &Selection,
-        customers: &[Customer],
-    ) -> (Vec<ListedDetails>, Gaps) {
-        let emails: Vec<String> = customers.iter().map(|customer| customer.email.clone()).collect();
-        if emails.is_empty() {
-            return (Vec::new(), Gaps::default());
-        }
-        let orders: Vec<Option<OrderId>> =
-            customers.iter().map(|customer| Some(customer.last_purchase?.1)).collect();
-        let (groups, mut gaps) = self.query_index(selection, BuyersQuery(orders)).await;
-        let mut rows: Vec<(String, Option<PersonQuery>)> =
-            emails.into_iter().map(|email| (email, None)).collect();
-        for group in groups {
-            for ((_email, person), found) in rows.iter_mut().zip(group) {
-                *person = person.take().or(found);
-            }
-        }
-        let mut reachable = selection.clone();
-        reachable.venues.retain(|venue| !gaps.unreachable.contains(venue));
-        let (groups, more_gaps) = self.query_index(&reachable, ListedDetailsQuery(rows)).await;
-        gaps.merge(more_gaps);
-        let mut all = vec![ListedDetails::default(); customers.len()];
-        for group in groups {
-            for (details, part) in all.iter_mut().zip(group) {
-                details.contact.merge(&part.contact);
-                details.grant = details.grant.take().max(part.grant);
-            }
-        }
-        (all, gaps)
+/// Returns the details of each customer, in the same sequence.
+#[compile_once]
+pub(crate) async fn listed_details(replica: &Replica,
+    selection: &Selection,
+    customers: &[Customer],
+) -> (Vec<ListedDetails>, Gaps) {
+    let emails: Vec<String> = customers.iter().map(|customer| customer.email.clone()).collect();
+    if emails.is_empty() {
+        return (Vec::new(), Gaps::default());
     }
+    let orders: Vec<Option<OrderId>> =
+        customers.iter().map(|customer| Some(customer.last_purchase?.1)).collect();
+    let (groups, mut gaps) = replica.query_index(selection, BuyersQuery(orders)).await;
+    let mut rows: Vec<(String, Option<PersonQuery>)> =
+        emails.into_iter().map(|email| (email, None)).collect();
+    for group in groups {
+        for ((_email, person), found) in rows.iter_mut().zip(group) {
+            *person = person.take().or(found);
+        }
+    }
+    let mut reachable = selection.clone();
+    reachable.venues.retain(|venue| !gaps.unreachable.contains(venue));
+    let (groups, more_gaps) = replica.query_index(&reachable, ListedDetailsQuery(rows)).await;
+    gaps.merge(more_gaps);
+    let mut all = vec![ListedDetails::default(); customers.len()];
+    for group in groups {
+        for (details, part) in all.iter_mut().zip(group) {
+            details.contact.merge(&part.contact);
+            details.grant = details.grant.take().max(part.grant);
+        }
+    }
+    (all, gaps)
 }
 
 /// If several customers share the e-mail address, a buyer with another name is none of them.

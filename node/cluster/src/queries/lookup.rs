@@ -304,21 +304,19 @@ fn keep_best<T>(results: &mut Vec<(Rank, T)>, best_cost: u32, limit: usize) -> b
     has_more
 }
 
-impl Replica {
-    /// Runs the queries on the leaders of their venues, and merges the results. It leaves out unreachable venues, because
-    /// the exact search reports them. The caller checks the permission.
-    #[compile_once]
-    pub async fn look_up(&self, queries: Vec<LookupQuery>) -> Lookup {
-        let mut requests = Vec::new();
-        for query in queries.iter().filter(|query| !query.filter.words.trim().is_empty()) {
-            for selection in self.split_by_group(&query.selection) {
-                requests.push(LookupQuery { selection, ..query.clone() });
-            }
+/// Runs the queries on the leaders of their venues, and merges the results. It leaves out unreachable venues, because
+/// the exact search reports them. The caller checks the permission.
+#[compile_once]
+pub async fn look_up(replica: &Replica, queries: Vec<LookupQuery>) -> Lookup {
+    let mut requests = Vec::new();
+    for query in queries.iter().filter(|query| !query.filter.words.trim().is_empty()) {
+        for selection in replica.split_by_group(&query.selection) {
+            requests.push(LookupQuery { selection, ..query.clone() });
         }
-        let mut parts = Vec::new();
-        for (venues, part) in self.query_leaders(requests).await {
-            parts.extend(part.filter(|part| part.is_within(&venues)));
-        }
-        Lookup::merge(parts)
     }
+    let mut parts = Vec::new();
+    for (venues, part) in replica.query_leaders(requests).await {
+        parts.extend(part.filter(|part| part.is_within(&venues)));
+    }
+    Lookup::merge(parts)
 }

@@ -111,19 +111,16 @@ impl ReadQuery for PaymentPageQuery {
     }
 }
 
-impl Replica {
-    /// Returns a group's page.
-    ///
-    /// # Errors
-    /// If the group's leader does not respond.
-    #[compile_once]
-    pub async fn fetch_payment_page(
-        &self,
-        group: GroupId,
-        query: &PaymentPageQuery,
-    ) -> Result<PaymentPage, Failure> {
-        self.context().query(group, query.clone()).await
-    }
+/// Returns a group's page.
+///
+/// # Errors
+/// If the group's leader does not respond.
+#[compile_once]
+pub async fn fetch_payment_page(replica: &Replica,
+    group: GroupId,
+    query: &PaymentPageQuery,
+) -> Result<PaymentPage, Failure> {
+    replica.context().query(group, query.clone()).await
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Lists the marketing consents that have ended, oldest first, so that a mailing tool can remove them.
 
+use super::customers::customer_totals;
 use crate::remote_query;
 use std::collections::BTreeSet;
 
@@ -111,41 +112,38 @@ impl IndexQuery for WithdrawalsQuery {
     }
 }
 
-impl Replica {
-    /// Returns the withdrawals at about `limit` positions behind `after`, except those of e-mail addresses that have
-    /// consent now. Requires feature level 22.
-    #[compile_once]
-    pub async fn withdrawals(
-        &self,
-        selection: &Selection,
-        after: WithdrawalCursor,
-        limit: usize,
-    ) -> WithdrawalPage {
-        let (groups, mut gaps) =
-            self.query_index(selection, WithdrawalsQuery { after, limit: limit + 1 }).await;
-        let mut withdrawals: Vec<Withdrawal> = groups.into_iter().flatten().collect();
-        withdrawals.sort_by_key(Withdrawal::position);
-        let last = withdrawals.get(limit.saturating_sub(1)).filter(|_last| withdrawals.len() > limit);
-        let next = last.map(Withdrawal::position);
-        withdrawals.retain(|withdrawal| next.is_none_or(|last| withdrawal.position() <= last));
-        let mut emails: Vec<String> = withdrawals.iter().map(|withdrawal| withdrawal.email.clone()).collect();
-        emails.retain(|email| !email.is_empty());
-        let mut reachable = selection.clone();
-        reachable.venues.retain(|venue| !gaps.unreachable.contains(venue));
-        let (customers, more_gaps) = self.customer_totals(&reachable, emails, u64::MAX).await;
-        gaps.merge(more_gaps);
-        let mut listed = BTreeSet::new();
-        withdrawals.retain(|withdrawal| {
-            let Ok(index) = customers.binary_search_by(|customer| customer.email.cmp(&withdrawal.email))
-            else {
-                return true;
-            };
-            // A withdrawal is copied to several orders, and its last copy stands for all.
-            let is_overridden = customers[index]
-                .marketing
-                .is_some_and(|latest| latest.is_granted || latest.at_ms > withdrawal.at_ms);
-            !is_overridden && listed.insert(index)
-        });
-        WithdrawalPage { withdrawals, next, gaps }
-    }
+/// Returns the withdrawals at about `limit` positions behind `after`, except those of e-mail addresses that have
+/// consent now. Requires feature level 22.
+#[compile_once]
+pub async fn withdrawals(replica: &Replica,
+    selection: &Selection,
+    after: WithdrawalCursor,
+    limit: usize,
+) -> WithdrawalPage {
+    let (groups, mut gaps) =
+        replica.query_index(selection, WithdrawalsQuery { after, limit: limit + 1 }).await;
+    let mut withdrawals: Vec<Withdrawal> = groups.into_iter().flatten().collect();
+    withdrawals.sort_by_key(Withdrawal::position);
+    let last = withdrawals.get(limit.saturating_sub(1)).filter(|_last| withdrawals.len() > limit);
+    let next = last.map(Withdrawal::position);
+    withdrawals.retain(|withdrawal| next.is_none_or(|last| withdrawal.position() <= last));
+    let mut emails: Vec<String> = withdrawals.iter().map(|withdrawal| withdrawal.email.clone()).collect();
+    emails.retain(|email| !email.is_empty());
+    let mut reachable = selection.clone();
+    reachable.venues.retain(|venue| !gaps.unreachable.contains(venue));
+    let (customers, more_gaps) = customer_totals(replica, &reachable, emails, u64::MAX).await;
+    gaps.merge(more_gaps);
+    let mut listed = BTreeSet::new();
+    withdrawals.retain(|withdrawal| {
+        let Ok(index) = customers.binary_search_by(|customer| customer.email.cmp(&withdrawal.email))
+        else {
+            return true;
+        };
+        // A withdrawal is copied to several orders, and its last copy stands for all.
+        let is_overridden = customers[index]
+            .marketing
+            .is_some_and(|latest| latest.is_granted || latest.at_ms > withdrawal.at_ms);
+        !is_overridden && listed.insert(index)
+    });
+    WithdrawalPage { withdrawals, next, gaps }
 }

@@ -14,6 +14,8 @@ mod seat_reports;
 mod snapshot;
 mod unindexed_orders;
 
+use std::any::{Any, TypeId};
+use std::collections::HashMap;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -53,7 +55,6 @@ use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
 use crate::opaque_arc::OpaqueArc;
 use crate::pacing::Lane;
 use crate::public_cache::PublicState;
-use crate::queries::debts::FailedRefundCache;
 use crate::read_witness;
 use crate::rpc::GroupStatus;
 use crate::workers::Worker;
@@ -87,7 +88,8 @@ struct ReplicaInner {
     raising: tokio::sync::Mutex<()>,
     /// The leader's last reported feature level and limits, if this replica was ever replaced.
     leader_rules: RwLock<(Level, Option<Limits>)>,
-    failed_refunds: FailedRefundCache,
+    /// The values of [`Replica::cache`].
+    caches: Mutex<HashMap<TypeId, Arc<dyn Any + Send + Sync>>>,
     operators: Mutex<accounts::OperatorCache>,
     pending_keys: pending_keys::PendingKeys,
     key_lookups: pending_keys::KeyLookups,
@@ -157,7 +159,7 @@ impl Replica {
             level_max,
             raising: tokio::sync::Mutex::default(),
             leader_rules: RwLock::new((Level::FIRST, None)),
-            failed_refunds: FailedRefundCache::default(),
+            caches: Mutex::default(),
             operators: Mutex::default(),
             pending_keys: pending_keys::PendingKeys::default(),
             key_lookups: Mutex::default(),
@@ -185,8 +187,16 @@ impl Replica {
         &self.0.context
     }
 
-    pub(crate) fn failed_refund_cache(&self) -> &FailedRefundCache {
-        &self.0.failed_refunds
+    /// Returns this replica's one value of type `T`, in which a service caches what it has read.
+    ///
+    /// # Panics
+    /// Never: each value is stored under the id of its type.
+    #[must_use]
+    #[expect(clippy::expect_used, reason = "see the doc comment")]
+    pub fn cache<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
+        let mut caches = self.0.caches.lock();
+        let cache = caches.entry(TypeId::of::<T>()).or_insert_with(|| Arc::new(T::default()));
+        Arc::clone(cache).downcast().expect("the key is the id of the value's type")
     }
 
     /// Returns the operators whose accounts are in this group. Blocks, because it may scan all accounts.

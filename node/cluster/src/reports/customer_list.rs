@@ -4,6 +4,8 @@
 //! the next purchases that are their buyers' latest in that group. Then all groups return these buyers' sums. A customer
 //! is listed in the batch that spans their latest purchase of all.
 
+use crate::queries::listed_details::listed_details;
+use crate::queries::customers::customer_totals;
 use crate::remote_query;
 use std::collections::BTreeSet;
 
@@ -158,7 +160,7 @@ impl CustomerScan {
     /// Returns the details of each customer's last buyer.
     #[compile_once]
     pub async fn details(&mut self, customers: &[Customer]) -> Vec<ListedDetails> {
-        let (found, gaps) = self.replica.listed_details(&self.selection, customers).await;
+        let (found, gaps) = listed_details(&self.replica, &self.selection, customers).await;
         self.add_gaps(gaps);
         found
     }
@@ -179,7 +181,7 @@ impl CustomerScan {
         let (emails, stopped_at) = self.next_emails(count).await;
         let candidate_count = emails.len();
         let emails = self.with_tickets(emails).await;
-        let (totals, gaps) = self.replica.customer_totals(&self.selection, emails, self.query.as_of_ms).await;
+        let (totals, gaps) = customer_totals(&self.replica, &self.selection, emails, self.query.as_of_ms).await;
         self.add_gaps(gaps);
         let (search, mut customers) = (Search::new(&self.query), Vec::<Customer>::new());
         for customer in totals {

@@ -16,8 +16,3 @@ mod references;
 pub mod revenue;
 pub mod sales;
 pub(crate) mod similar_names;
-
-/// Maximum number of orders that one request scans.
-pub(crate) const MAX_SCANNED_ORDERS: usize = 20_000;
-/// Number of orders read at a time.
-const SCAN_BATCH_SIZE: usize = 500;

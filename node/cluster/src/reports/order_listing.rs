@@ -13,7 +13,7 @@ use super::keywords::names_seat;
 use super::name_search::{NameMatch, NameSearch};
 use super::order_search::{Keywords, SeatLabelCache, needs_scan, orders_of_caller, referenced_orders};
 use super::purchase_rows::PurchaseRows;
-use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
+use super::order_search::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::queries::indexed::Selection;
 use crate::queries::order_list::{GroupOrders, OrderFilter, OrderListCursor, OrderListQuery};
 use crate::replica::Failure;

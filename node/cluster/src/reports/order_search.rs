@@ -18,8 +18,12 @@ use super::keywords::names_seat;
 use super::name_search::NameSearch;
 use super::purchase_rows::PurchaseRows;
 pub use super::references::{orders_of_caller, referenced_orders};
-use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::replica::Failure;
+
+/// Maximum number of orders that one request scans.
+pub(crate) const MAX_SCANNED_ORDERS: usize = 20_000;
+/// Number of orders read at a time.
+pub(super) const SCAN_BATCH_SIZE: usize = 500;
 
 /// The most orders of one performance that a search for a name scans.
 const SCANNED_PERFORMANCE_ORDERS_MAX: usize = 1_000;

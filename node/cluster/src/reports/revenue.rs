@@ -7,7 +7,7 @@ use marquee_ledger::sales_totals::{CurrencySales, UtcOffsets};
 use marquee_ledger::{Currency, FatalError, Order, OrderId, PerformanceId, SalesTotals};
 use serde::{Deserialize, Serialize};
 
-use super::SCAN_BATCH_SIZE;
+use super::order_search::SCAN_BATCH_SIZE;
 use crate::replica::Failure;
 
 /// Revenue and order totals of one or more performances.

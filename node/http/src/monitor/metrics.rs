@@ -1,5 +1,6 @@
 //! Collects the metrics of a full node for one scrape.
 
+use marquee_cluster::queries::debts::count_failed_refunds;
 use std::sync::atomic::Ordering;
 use std::time::SystemTime;
 
@@ -142,7 +143,7 @@ fn write_group_metrics(app: &App, text: &mut Exposition) {
         "group_refunds_failed",
         "gauge",
         "Leader only: refunds that failed and are still owed.",
-        &|replica| metrics(replica).is_home.then(|| replica.count_failed_refunds().ok()).flatten(),
+        &|replica| metrics(replica).is_home.then(|| count_failed_refunds(replica).ok()).flatten(),
     );
     put("group_emails_queued", "gauge", "Outgoing messages waiting to be sent.", &|replica| {
         replica.snapshot().ok()?.messages().pending_count().ok()

@@ -1,6 +1,7 @@
 //! Operator routes for payments: pending payments, reconciliation with the gateway, and wallet domain
 //! registration.
 
+use marquee_cluster::queries::payment_list::fetch_payment_page;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
@@ -190,7 +191,7 @@ async fn list_pending_payments(
     let (replica, order_id) = (&app.replica, query.order_id);
     let page_query = &PaymentPageQuery::new(order_id, before_ms, after.unwrap_or_default(), listed_max);
     let requests = groups.into_iter().map(|group| async move {
-        let page = replica.fetch_payment_page(group, page_query).await;
+        let page = fetch_payment_page(replica, group, page_query).await;
         let orders = match (order_id, &page) {
             (Some(order), _) => vec![order],
             (None, Ok(page)) => page.pending.iter().map(|payment| payment.order).collect(),

@@ -1,6 +1,7 @@
 //! `/support`: open conversations, longest waiting first, and answered or closed ones. A search also finds
 //! matching purchases.
 
+use marquee_cluster::queries::lookup::look_up;
 use std::time::Duration;
 
 use askama::Template;
@@ -166,7 +167,7 @@ pub(super) async fn show_queue(
     let listed = listed?;
     let queries = Vec::from_iter((!sought.orders).then(|| LookupQuery::beside(&found, selection, filter)));
     let lookup =
-        LookupHits::load(&page_context, page_context.app.replica.look_up(queries).await, root).await?;
+        LookupHits::load(&page_context, look_up(&page_context.app.replica, queries).await, root).await?;
     let account = match EmailAddress::lookup_forms(sought.q.trim()) {
         Ok(forms) if reach == AgentScope::All => {
             ok_within_timeout(page_context.app.accounts().find_by_email(&by, &forms)).await.flatten()

@@ -1,5 +1,6 @@
 //! Reads the caller's personal data for an export. Long histories are read in batches.
 
+use marquee_cluster::queries::account_details::account_details;
 use marquee_cluster::queries::contacts::CustomerRecords;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::replica::Failure;
@@ -82,7 +83,7 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
     let (customer, customer_gaps) = if account.address.is_proved {
         let selection = context.selling().seller_selection(None);
         subscriber = SubscriberData::find(replica, &selection, &account.email).await;
-        replica.account_details(&selection, account.email.to_string(), account.name.as_str().to_owned()).await
+        account_details(replica, &selection, account.email.to_string(), account.name.as_str().to_owned()).await
     } else {
         Default::default()
     };

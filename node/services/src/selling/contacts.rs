@@ -2,6 +2,8 @@
 //!
 //! A customer is named by one of their orders or renewals, and any full node can load them.
 
+use marquee_cluster::queries::customer_lookup::find_person;
+use marquee_cluster::queries::contacts::person_records;
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
@@ -179,7 +181,7 @@ impl NamedCustomer {
             let seller = authorize_package(context, permission, package).await?.package.seller;
             resource = Some(Resource::AnyVenueOf(seller));
         }
-        let lookup = context.replica().find_person(FindPersonQuery::of_record(record)).await?;
+        let lookup = find_person(context.replica(), FindPersonQuery::of_record(record)).await?;
         let sale = lookup.event.map(|event| Resource::Sale { event, venue: record.partition() });
         // An order of another seller does not exist for the caller.
         let sale = sale.filter(|sale| context.is_allowed(Permission::ViewOrders, *sale));
@@ -208,7 +210,7 @@ impl NamedCustomer {
         let selection =
             Selection::new(Some(grant.organization), others.into_iter().chain([record.partition()]));
         let Buyer { name, email, .. } = query.buyer().clone();
-        let (records, gaps) = context.replica().person_records(&selection, query).await;
+        let (records, gaps) = person_records(context.replica(), &selection, query).await;
         Ok(CustomerProfile { buyer, grant, records, gaps, record, name, email, is_linked })
     }
 }

@@ -1,5 +1,6 @@
 //! The customer list and marketing consent.
 
+use marquee_cluster::queries::customers::customer_orders;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -220,7 +221,7 @@ async fn customers_of_several_groups_are_listed_once_with_all_their_orders() {
     let mut after = None;
     for expected in [3_usize, 2, 0] {
         let query = CustomerOrdersQuery::purchases("Ada@example.com", after, 1);
-        let (page, _gaps) = replica.customer_orders(&all, query).await;
+        let (page, _gaps) = customer_orders(replica, &all, query).await;
         assert_eq!((page.orders.len(), &json!(page.orders[0].id)), (1, &orders[expected]["id"]));
         after = page.next;
     }

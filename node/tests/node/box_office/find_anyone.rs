@@ -1,5 +1,6 @@
 //! Staff find a caller by a misheard name, a phone number or a card's code, also before the first order.
 
+use marquee_cluster::queries::lookup::look_up;
 use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::queries::lookup::LookupQuery;
 use marquee_cluster::queries::order_list::OrderFilter;
@@ -33,7 +34,7 @@ async fn is_found_by_stranger(show: &SalesFixture, words: &str) -> bool {
         Selection::new(Some(OrganizationId::from_owner(STRANGER)), [show.performance.partition()]);
     let filter = OrderFilter::matching(words);
     let exact = show.house.app.selling.list_orders(&selection, &filter, None, 10).await;
-    let found = show.house.app.replica.look_up(vec![LookupQuery::beside(&exact, selection, filter)]).await;
+    let found = look_up(&show.house.app.replica, vec![LookupQuery::beside(&exact, selection, filter)]).await;
     exact.orders.len() + found.orders.len() + found.reservations.len() + found.subscribers.len() > 0
 }
 

@@ -1,5 +1,6 @@
 //! An offline box office that has lost `feed.redb`.
 
+use marquee_cluster::queries::lookup::look_up;
 use std::fs;
 
 use marquee_cluster::queries::indexed::Selection;
@@ -98,7 +99,7 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     trio.move_venue(&on_sale, 3).await;
     let query =
         LookupQuery::new(Selection::new(None, [venue]), OrderFilter::matching("Jon Smyth"), Some(Vec::new()));
-    assert_eq!(trio.town.app(1).replica.look_up(vec![query]).await.reservations.len(), 1);
+    assert_eq!(look_up(&trio.town.app(1).replica, vec![query]).await.reservations.len(), 1);
 
     restart_offline(&mut trio, None).await;
     let is_routed = |app: &App| app.replica.context().views.current().group_of_venue(venue) == GroupId(3);

@@ -1,5 +1,6 @@
 //! Staff find a purchase as one row, and open it as a whole.
 
+use marquee_cluster::queries::customers::customer_orders;
 use marquee_cluster::queries::customers::CustomerOrdersQuery;
 use marquee_cluster::queries::order_list::OrderFilter;
 use marquee_config::Settings;
@@ -76,7 +77,7 @@ async fn each_purchase_is_on_one_page_of_every_search() {
     let mut after = None;
     for expected in both {
         let query = CustomerOrdersQuery::purchases("ada@example.com", after, 1).per_purchase();
-        let (page, _gaps) = show.house.app.replica.customer_orders(&selection, query).await;
+        let (page, _gaps) = customer_orders(&show.house.app.replica, &selection, query).await;
         assert_eq!(page.orders[0].id, expected);
         after = page.next;
     }

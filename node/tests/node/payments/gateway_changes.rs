@@ -1,5 +1,6 @@
 //! Changes that originate at the payment gateway, and reconciliation after lost webhooks.
 
+use marquee_cluster::queries::debts::count_failed_refunds;
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
@@ -206,7 +207,7 @@ async fn failed_refund_is_listed_and_counted_at_once() {
     let debt = &listed["debts"][0];
     assert_eq!((&debt["order_id"], &debt["kind"]), (&order["id"], &json!("failed")));
     assert_eq!(debt["amount"], order["total"]);
-    assert_eq!(show.house.app.replica.count_failed_refunds().unwrap(), 1);
+    assert_eq!(count_failed_refunds(&show.house.app.replica).unwrap(), 1);
     let full_page = show.get("/v1/payments?minutes=60&limit=1", &headers).await.json();
     assert_eq!(full_page["debts"], listed["debts"]);
     assert!(full_page["has_more"].is_null(), "{full_page}");
@@ -217,7 +218,7 @@ async fn failed_refund_is_listed_and_counted_at_once() {
     let path = format!("/v1/bookings/{}/refunds", second["id"].as_str().unwrap());
     show.post(&path, &headers, &json!({"reason": "Bad view"})).await;
     let second_failure = async {
-        while show.house.app.replica.count_failed_refunds().unwrap() < 2 {
+        while count_failed_refunds(&show.house.app.replica).unwrap() < 2 {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };

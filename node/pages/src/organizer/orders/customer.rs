@@ -2,6 +2,8 @@
 //!
 //! The page is addressed by one of their orders or renewals, which keeps e-mail addresses out of URLs and logs.
 
+use marquee_cluster::queries::customers::customer_orders;
+use marquee_cluster::queries::customers::customer_totals;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -309,7 +311,7 @@ async fn read_totals(organizer: &OrganizerContext, customer: &CustomerProfile, g
         let mut selection = organizer.app.selling.customer_selection(&customer.grant);
         selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
         let emails = vec![customer.email.to_lowercase()];
-        let (mut found, missing) = organizer.app.replica.customer_totals(&selection, emails, u64::MAX).await;
+        let (mut found, missing) = customer_totals(&organizer.app.replica, &selection, emails, u64::MAX).await;
         gaps.merge(missing);
         totals.marketing = found.pop().and_then(|found| found.marketing);
     }
@@ -333,7 +335,7 @@ async fn read_consent_name(
     let mut selection = organizer.app.selling.customer_selection(&customer.grant);
     selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
     let query = CustomerOrdersQuery::consents(&customer.email, None, 1);
-    let (mut found, _gaps) = organizer.app.replica.customer_orders(&selection, query).await;
+    let (mut found, _gaps) = customer_orders(&organizer.app.replica, &selection, query).await;
     let name = found.orders.pop()?.buyer.name;
     (!name.is_empty() && !is_same_text(&name, &customer.name)).then_some(name)
 }

@@ -1,5 +1,6 @@
 //! The order lists of an organization (the Orders tab), an event and a performance.
 
+use marquee_cluster::queries::lookup::look_up;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -222,7 +223,7 @@ async fn render_list(
             let reserved = selling.find_reservations(&selection, &filter).await;
             page.reservations = ReservationHit::list(&organizer.page_context, &reserved);
             let queries = vec![LookupQuery::beside(&found, selection, filter)];
-            let similar = organizer.app.replica.look_up(queries).await;
+            let similar = look_up(&organizer.app.replica, queries).await;
             page.lookup = LookupHits::load(&organizer.page_context, similar, ROOT).await?;
         }
         page.next = found.next.and_then(encode_cursor);

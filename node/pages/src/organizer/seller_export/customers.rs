@@ -1,5 +1,6 @@
 //! The customer records, and the buyers and subscribers who have none.
 
+use marquee_cluster::queries::customers::customer_totals;
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::tz::TimeZone;
@@ -97,7 +98,7 @@ async fn write_rows(
     let emails =
         people.iter().map(|person| person.buyer.email.to_lowercase()).filter(|email| !email.is_empty());
     let (totals, gaps) =
-        export.selling.replica().customer_totals(&export.selection(), emails.collect(), u64::MAX).await;
+        customer_totals(export.selling.replica(), &export.selection(), emails.collect(), u64::MAX).await;
     require_complete(&gaps)?;
     let choices: BTreeMap<_, _> = totals.into_iter().map(|totals| (totals.email, totals.marketing)).collect();
     let rows = people.into_iter().map(|Person { customer, buyer, other_emails, contact }| {

@@ -4,6 +4,7 @@
 //! Each venue stores the request with its own orders, so a confirmation changes only what its author could see. Only the
 //! link of the request's venue is sent, so only that venue counts wrong codes.
 
+use marquee_cluster::queries::contacts::person_records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
@@ -254,7 +255,7 @@ pub async fn confirm_email(
         };
         let selection =
             Selection::new(Some(customer.seller), others.into_iter().chain([customer.id.partition()]));
-        let (found, gaps) = replica.person_records(&selection, query).await;
+        let (found, gaps) = person_records(replica, &selection, query).await;
         require_complete(&gaps)?;
         records = found;
     } else if key.is_none() {

@@ -1,5 +1,6 @@
 //! Merging two customers, and moving a record to another customer. Neither sends anything.
 
+use marquee_cluster::queries::customer_lookup::find_person;
 use std::collections::BTreeSet;
 
 use marquee_cluster::audit_notes;
@@ -78,7 +79,7 @@ pub async fn load_other_customer(
     if !context.selling().customer_selection(grant).venues.contains(&query.venue()) {
         return Err(unknown());
     }
-    let person = context.replica().find_person(query).await?.person;
+    let person = find_person(context.replica(), query).await?.person;
     let person = person.filter(|person| {
         person.query.seller() == Some(grant.organization) && person.record.partition() == query.venue()
     });

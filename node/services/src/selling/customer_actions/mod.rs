@@ -9,6 +9,7 @@ mod export;
 mod merging;
 mod search;
 
+use marquee_cluster::queries::customer_lookup::find_person;
 use std::collections::BTreeSet;
 
 use marquee_cluster::audit_notes;
@@ -133,7 +134,7 @@ pub async fn edit_customer(
 /// Loads the person whom a record names, in place of the relative that it is `shown` with.
 async fn load_buyer(context: &RequestContext, shown: CustomerProfile) -> Result<CustomerProfile, Problem> {
     let query = FindPersonQuery::of_pick(CustomerRef::Record(shown.record));
-    let person = context.replica().find_person(query).await?.person.ok_or(CustomerRefusal::Unknown)?;
+    let person = find_person(context.replica(), query).await?.person.ok_or(CustomerRefusal::Unknown)?;
     NamedCustomer::of_person(shown.grant, person).load(context).await
 }
 

@@ -1,5 +1,6 @@
 //! Searching for people with the till's lookup. The customer list has only one row for each buyer's e-mail address.
 
+use marquee_cluster::queries::customer_lookup::find_person;
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
@@ -68,7 +69,7 @@ async fn find_page_record(
         return Some(record);
     }
     let has_page = |record: &CustomerRecord| !matches!(record, CustomerRecord::Reservation(..));
-    let person = context.replica().find_person(FindPersonQuery::of_pick(reference)).await.ok()?.person?;
+    let person = find_person(context.replica(), FindPersonQuery::of_pick(reference)).await.ok()?.person?;
     if has_page(&person.record) {
         return Some(person.record);
     }

@@ -92,7 +92,7 @@ impl SalesService {
     ) -> Result<WithdrawalPage, Problem> {
         let start = (self.parse_since(grant, params)?, OrderId(0));
         let after = after.map_or(start, |after| after.max(start));
-        Ok(self.0.replica.withdrawals(&self.customer_selection(grant), after, limit).await)
+        Ok(marquee_cluster::queries::withdrawals::withdrawals(&self.0.replica, &self.customer_selection(grant), after, limit).await)
     }
 
     fn parse_since(&self, grant: &Grant, params: &WithdrawalParams) -> Result<u64, Problem> {

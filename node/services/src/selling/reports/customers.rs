@@ -3,6 +3,7 @@
 //! A customer is an e-mail address that has bought tickets. The sales index derives their totals from their
 //! orders, so an erasure also removes the customer.
 
+use marquee_cluster::queries::customers::customer_orders;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -116,7 +117,7 @@ impl SalesService {
         let (mut after, mut gaps, mut is_complete) = (None, Gaps::default(), true);
         loop {
             let query = CustomerOrdersQuery::consents(email, after, WITHDRAWAL_BATCH_SIZE);
-            let (page, page_gaps) = replica.customer_orders(&selection, query).await;
+            let (page, page_gaps) = customer_orders(replica, &selection, query).await;
             selection.venues.retain(|venue| !page_gaps.unreachable.contains(venue));
             gaps.merge(page_gaps);
             is_complete &= self.withdraw_on(&page.orders, by).await;

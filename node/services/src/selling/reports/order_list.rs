@@ -1,5 +1,6 @@
 //! A seller's filtered orders, for the Orders tab, its exports and the API.
 
+use marquee_cluster::queries::lookup::look_up;
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
@@ -146,7 +147,7 @@ impl SellerOrders {
         for (selection, filter) in &self.parts {
             queries.push(LookupQuery::beside(first, selection.clone(), filter.clone()));
         }
-        self.context.replica().look_up(queries).await
+        look_up(self.context.replica(), queries).await
     }
 
     /// Returns the page behind `cursor`.
