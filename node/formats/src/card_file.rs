@@ -106,7 +106,7 @@ pub fn read_with_options(
     let has = |field| table.columns.has(field);
     if !has(Field::Code) || !(has(Field::Balance) || has(Field::Visits)) {
         let detail = "choose the columns with the code, and with the balance or the visits left";
-        file.report.add_error(table.header_line, "", detail.to_owned());
+        file.report.add_error(table.header_line(), "", detail.to_owned());
         return Ok(CardFile { cards, lines, file });
     }
     let mut dates = ConventionDetector::default();
@@ -131,7 +131,7 @@ pub fn read_with_options(
         }
     }
     let CardReader { list, mut file, without_pin, .. } = reader;
-    list.finish(&mut file, table.header_line);
+    list.finish(&mut file, table.header_line());
     if let Some(line) = without_pin.first() {
         let detail =
             format!("short codes without a PIN work only at a till ({} affected)", without_pin.len());

@@ -24,8 +24,8 @@
 //! | `on_sale_from` | start of the sale, as local time at the venue, or `planned`; overrides `on_sale_days` | |
 //!
 //! Columns may be in any order. Their names are case-insensitive, and some have aliases ([`COLUMN_ALIASES`]).
-//! Unknown columns are ignored with a note. The delimiter is a comma, or a semicolon, tab or pipe if the
-//! header row has more of those. As in spreadsheet exports, title lines may precede the header and empty
+//! Unknown columns are ignored with a note. The delimiter is a comma, semicolon, tab or pipe, whichever
+//! yields the most known columns. As in spreadsheet exports, title lines may precede the header and empty
 //! lines may appear anywhere.
 //!
 //! Times are parsed leniently ([`datetime`]). The order of day and month in `2/6/2027` is inferred from other
@@ -34,14 +34,13 @@
 //! A row is a patch: values that it does not state are kept or inherited.
 
 pub(crate) mod header;
-pub(crate) mod size;
 pub(crate) mod start_time;
 mod terms;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use csv::{ReaderBuilder, StringRecord, Trim};
+use csv::StringRecord;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::plural::counted;
 use marquee_search::fold::fold;
@@ -52,8 +51,8 @@ use marquee_state::quoted::{MESSAGE_BYTES_MAX, QuotedText, abbreviate};
 
 pub(crate) use self::header::has_header_row;
 use self::header::{
-    DATE_COLUMN, PRICE_LIST_COLUMN, STATUS_COLUMN, TICKET_TYPE_PREFIX, TIME_COLUMN, check_header,
-    find_header_row, map_columns, split_currency,
+    DATE_COLUMN, HEADER_RULE, PRICE_LIST_COLUMN, STATUS_COLUMN, TICKET_TYPE_PREFIX, TIME_COLUMN,
+    check_header, map_columns, split_currency,
 };
 use self::start_time::StartTimeCells;
 use super::amount::{format_decimal, parse_minor_units};
@@ -67,6 +66,7 @@ use crate::import::builder::{
 use crate::import::{CheckedImport, Diagnostic};
 use crate::numbers;
 use crate::sale_status::SkipReason;
+use crate::table::{TableReader, starts_with_totals_word};
 
 /// Column names in export order.
 pub const COLUMNS: [&str; 16] = [
@@ -91,8 +91,6 @@ pub const COLUMNS: [&str; 16] = [
 pub(crate) const DEFAULT_CONCESSION: &str = "adult";
 /// The value of `on_sale_from` for a performance that awaits publication.
 pub(crate) const PLANNED: &str = "planned";
-/// Words that mark a totals row when they are its first non-empty cell, in lowercase and without accents.
-pub(crate) const TOTALS_ROW_WORDS: [&str; 6] = ["total", "totals", "sum", "summe", "gesamt", "suma"];
 
 /// Parses a CSV file of performances.
 ///
@@ -112,26 +110,17 @@ pub(crate) fn read_into(
     given: &ImportParams,
     mut intake: ImportBuilder<'_>,
 ) -> Result<CheckedImport, Vec<Diagnostic>> {
-    let (skipped, separator) = find_header_row(text);
-    let text = &text[text.split_inclusive('\n').take(skipped).map(str::len).sum::<usize>()..];
-    let above = skipped as u64;
-    if let Err((line, detail)) = size::check(text, separator, intake.is_upload()) {
-        intake.add_error(&file_position(above + line, ""), detail);
-        return intake.finish();
-    }
-    let lines = || {
-        let mut lines = ReaderBuilder::new();
-        lines.delimiter(separator).trim(Trim::All).flexible(true).from_reader(text.as_bytes())
-    };
-    let names = match lines().headers() {
-        Ok(names) => names.clone(),
-        Err(error) => {
-            intake.add_error(&file_position(1, ""), format!("invalid CSV: {error}"));
+    let reader = match TableReader::open(text.into(), HEADER_RULE, intake.is_upload()) {
+        Ok(reader) => reader,
+        Err((line, detail)) => {
+            intake.add_error(&file_position(line as u64, ""), detail);
             return intake.finish();
         }
     };
-    let header = map_columns(&names, above, &mut intake);
-    if !check_header(&header, above, given, &mut intake) {
+    let header_line = reader.header_line as u64;
+    let names = trimmed(reader.header.clone());
+    let header = map_columns(&names, header_line, &mut intake);
+    if !check_header(&header, header_line, given, &mut intake) {
         return intake.finish();
     }
     let prices = names
@@ -139,8 +128,6 @@ pub(crate) fn read_into(
         .zip(&header)
         .filter(|(_name, ours)| *ours == "prices" || ours.starts_with(TICKET_TYPE_PREFIX));
     let units = prices.filter_map(|(name, _ours)| split_currency(name)).map(|(_name, unit)| unit).collect();
-    // Long tables repeat the header row on every page.
-    let is_performance = |record: &StringRecord| !record.iter().all(str::is_empty) && *record != names;
     let mut table = CsvParser {
         given,
         header,
@@ -150,35 +137,24 @@ pub(crate) fn read_into(
         told: BTreeSet::new(),
         statuses: BTreeSet::new(),
     };
-    table.prescan_rows(lines().records().filter_map(Result::ok).filter(is_performance));
+    table.prescan_rows(reader.rows().map(|(_line, record)| trimmed(record)));
     let mut is_empty = true;
-    for line in lines().records() {
-        match line {
-            Ok(record) if !is_performance(&record) => continue,
-            Ok(record) => table.read_row(&record, above + record_line_number(&record, text), &mut intake),
-            Err(error) => {
-                let at = error.position().map_or(1, csv::Position::line);
-                intake.add_error(&file_position(above + at, ""), format!("invalid CSV row: {error}"));
-            }
-        }
+    for (line, record) in reader.rows() {
+        table.read_row(&trimmed(record), line as u64, &mut intake);
         is_empty = false;
         if intake.should_stop() {
             break;
         }
     }
     if is_empty {
-        intake.add_note(&file_position(above + 1, ""), "there is no performance below the header row");
+        intake.add_note(&file_position(header_line, ""), "there is no performance below the header row");
     }
     intake.finish()
 }
 
-/// Returns the line on which a record starts. The `csv` crate reports the end of the previous record as the
-/// position, so this adds the empty lines in between.
-pub(crate) fn record_line_number(record: &StringRecord, text: &str) -> u64 {
-    let Some(position) = record.position() else { return 1 };
-    let rest = usize::try_from(position.byte()).ok().and_then(|at| text.get(at..)).unwrap_or_default();
-    let ends = rest.bytes().take_while(|byte| matches!(byte, b'\r' | b'\n'));
-    position.line() + ends.filter(|byte| *byte == b'\n').count() as u64
+fn trimmed(mut record: StringRecord) -> StringRecord {
+    record.trim();
+    record
 }
 
 fn file_position(line: u64, field: &str) -> FilePosition {
@@ -276,8 +252,7 @@ impl CsvParser<'_> {
     }
 
     fn is_totals_row(&self, record: &StringRecord) -> bool {
-        let first = record.iter().find(|field| !field.is_empty()).unwrap_or_default();
-        TOTALS_ROW_WORDS.contains(&fold(first).as_str())
+        starts_with_totals_word(record)
             && datetime::leading_date(&self.start_cells(record).combined_text()).is_none()
     }
 

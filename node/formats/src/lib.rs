@@ -35,6 +35,7 @@ pub mod numbers;
 pub mod order_file;
 pub mod pretix;
 mod sale_status;
+mod table;
 mod time_zones;
 mod workbook;
 pub use marquee_services::datetime;

@@ -1,6 +1,5 @@
-//! Finds the CSV header row, detects its delimiter and maps its column names.
+//! Recognizes and maps the column names of a table of performances.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use csv::StringRecord;
@@ -13,6 +12,7 @@ use crate::file_format::ImportParams;
 use crate::forms::amount::{CURRENCY_SYMBOLS, currency_from_word};
 use crate::import::builder::ImportBuilder;
 use crate::import::patch::common_ticket_type;
+use crate::table::{COLUMNS_MAX, HeaderRule, NAME_BYTES_MAX, header_candidates};
 
 /// Columns accepted in place of `starts_at`.
 pub(super) const DATE_COLUMN: &str = "date";
@@ -67,29 +67,20 @@ const INFORMAL_COLUMN_NAMES: [(&str, &str); 9] = [
 const AMBIGUOUS_START_COLUMN: &str = "termin";
 /// Maximum length of a currency symbol with its country prefix: `CA$`.
 const CURRENCY_SYMBOL_CHARS_MAX: usize = 3;
-/// Number of lines searched for the header row.
-pub(crate) const HEADER_SEARCH_LINES: usize = 30;
-/// Candidate delimiters. In a tie, the last one wins.
-const SEPARATORS: [u8; 4] = *b"|\t;,";
-/// Columns beyond this limit are ignored.
-pub(crate) const COLUMNS_MAX: usize = 1_000;
-/// A longer column name is unknown, and is not normalized.
-pub(crate) const NAME_BYTES_MAX: usize = 1_000;
+/// A table needs only a start column if the import's parameters name the event and the hall.
+pub(super) const HEADER_RULE: HeaderRule = HeaderRule { count_known: count_known_columns, known_min: 1 };
 
 /// Returns whether the text has a recognizable header row.
 pub(crate) fn has_header_row(text: &str) -> bool {
-    text.lines().take(HEADER_SEARCH_LINES).any(|line| count_known_columns(line) >= 2)
-}
-
-/// Returns the index of the line with the most known column names, and its delimiter.
-pub(super) fn find_header_row(text: &str) -> (usize, u8) {
-    let lines = text.lines().take(HEADER_SEARCH_LINES).enumerate();
-    let (nth, line) = lines.min_by_key(|(_nth, line)| Reverse(count_known_columns(line))).unwrap_or_default();
-    (nth, detect_separator(line))
+    header_candidates(text).any(|names| count_known_columns(&names) >= 2)
 }
 
 /// Returns the canonical name of each column, or an empty string for ignored columns.
-pub(super) fn map_columns(header: &StringRecord, above: u64, intake: &mut ImportBuilder<'_>) -> Vec<String> {
+pub(super) fn map_columns(
+    header: &StringRecord,
+    header_line: u64,
+    intake: &mut ImportBuilder<'_>,
+) -> Vec<String> {
     let meant: Vec<_> = header.iter().take(COLUMNS_MAX).map(canonical_column).collect();
     let has_better = |ours: &str, naming: ColumnMatchKind| {
         meant.iter().flatten().any(|(other, its)| *other == ours && *its < naming)
@@ -102,7 +93,7 @@ pub(super) fn map_columns(header: &StringRecord, above: u64, intake: &mut Import
             && let Some(key) = ticket_type_of_column(name)
         {
             let detail = format!("the column {} is read as the prices of a ticket type", QuotedText(name));
-            intake.add_note(&file_position(above + 1, "prices"), detail);
+            intake.add_note(&file_position(header_line, "prices"), detail);
             named.push(format!("{TICKET_TYPE_PREFIX}{key}"));
             continue;
         }
@@ -122,7 +113,7 @@ pub(super) fn map_columns(header: &StringRecord, above: u64, intake: &mut Import
         if !name.is_empty() {
             let name = name.to_lowercase();
             intake.add_note(
-                &file_position(above + 1, &name),
+                &file_position(header_line, &name),
                 format!("the column {} {why} and was ignored", QuotedText(&name)),
             );
         }
@@ -151,7 +142,7 @@ pub(crate) fn split_currency(name: &str) -> Option<(String, String)> {
 /// Checks that the required columns are present and that no column is duplicated.
 pub(super) fn check_header(
     header: &[String],
-    above: u64,
+    header_line: u64,
     given: &ImportParams,
     intake: &mut ImportBuilder<'_>,
 ) -> bool {
@@ -159,7 +150,7 @@ pub(super) fn check_header(
     for (nth, name) in header.iter().enumerate().filter(|(_nth, name)| !name.is_empty()) {
         if header[..nth].contains(name) {
             is_sound = false;
-            intake.add_error(&file_position(above + 1, name), format!("the column {name} occurs twice"));
+            intake.add_error(&file_position(header_line, name), format!("the column {name} occurs twice"));
         }
     }
     let has = |name: &str| header.iter().any(|column| column == name);
@@ -177,7 +168,7 @@ pub(super) fn check_header(
             missing.join(", "),
             COLUMNS.join(", ")
         );
-        intake.add_error(&file_position(above + 1, ""), words);
+        intake.add_error(&file_position(header_line, ""), words);
     }
     is_sound
 }
@@ -224,19 +215,13 @@ fn ticket_type_of_column(name: &str) -> Option<String> {
     common_ticket_type(&words.join(" ")).map(str::to_owned)
 }
 
-fn count_known_columns(line: &str) -> usize {
-    let names = line.split(char::from(detect_separator(line))).take(COLUMNS_MAX);
-    let known = names.map(|name| name.trim().trim_matches('"')).filter_map(|name| {
+fn count_known_columns(names: &StringRecord) -> usize {
+    let known = names.iter().filter_map(|name| {
         canonical_column(name)
             .map(|(ours, _naming)| ours)
             .or_else(|| ticket_type_of_column(name).map(|_key| "prices"))
     });
     known.collect::<BTreeSet<_>>().len()
-}
-
-pub(crate) fn detect_separator(line: &str) -> u8 {
-    let count = |separator: &u8| line.bytes().filter(|byte| byte == separator).count();
-    SEPARATORS.into_iter().max_by_key(count).unwrap_or(b',')
 }
 
 #[cfg(test)]

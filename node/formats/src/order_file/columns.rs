@@ -6,7 +6,8 @@ use csv::StringRecord;
 use marquee_search::fold::fold;
 use marquee_state::quoted::QuotedText;
 
-use crate::csv_table::header::{COLUMNS_MAX, NAME_BYTES_MAX, split_currency};
+use crate::csv_table::header::split_currency;
+use crate::table::{COLUMNS_MAX, NAME_BYTES_MAX};
 
 macro_rules! fields {
     ($visibility:vis, $($field:ident $name:literal $aliases:literal,)*) => {
@@ -115,7 +116,7 @@ pub(crate) trait SheetField: Copy + Ord + 'static {
     const NAMES: &'static [&'static str];
     /// The `ALIASES` that `fields!` declares.
     const ALIASES: &'static [(Self, &'static str)];
-    /// A line with this many known column names is the header row.
+    /// A line needs this many known column names to be recognized as the header row.
     const HEADER_FIELDS_MIN: usize;
     /// One of these fields marks the sheet to read in a workbook.
     const SHEET_MARKERS: &'static [Self];

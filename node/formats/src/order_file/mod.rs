@@ -118,14 +118,14 @@ pub fn read(
     let mut file = OrderFile::new(&table, options);
     file.inspect(&table, FIELD_NAMES, &[Field::Barcode]);
     for (field, detail) in missing_columns(&table.columns, options) {
-        file.report.add_error(table.header_line, field.name(), detail.to_owned());
+        file.report.add_error(table.header_line(), field.name(), detail.to_owned());
     }
     if file.report.error_count > 0 {
         return Ok(file);
     }
     if !table.columns.has(Field::Price) {
         let detail = "without a price column, every ticket costs 0, and refunds and exchanges credit nothing";
-        file.add_note(table.header_line, Field::Price.name(), detail.to_owned());
+        file.add_note(table.header_line(), Field::Price.name(), detail.to_owned());
     }
     let performances = PerformanceFinder::new(replica, grant, &table, options.performance.as_deref())?;
     Ok(OrderBuilder::new(replica, performances, options, file).read(&table))

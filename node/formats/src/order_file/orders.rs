@@ -88,7 +88,7 @@ impl<'a> OrderBuilder<'a> {
         for (detail, line) in self.decider.performances.notes {
             self.file.add_note(line, Field::Performance.name(), detail.to_owned());
         }
-        self.decider.list.finish(&mut self.file, table.header_line);
+        self.decider.list.finish(&mut self.file, table.header_line());
         self.file.orders =
             self.orders.into_iter().map(|(order, lines)| FileOrder::new(order, &lines)).collect();
         self.file

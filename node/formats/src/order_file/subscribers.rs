@@ -131,7 +131,7 @@ pub fn read_with_options(
         }
     }
     let mut file = reader.file;
-    reader.list.finish(&mut file, table.header_line);
+    reader.list.finish(&mut file, table.header_line());
     let valid = reader.subscribers.into_values().filter(|person| person.is_valid);
     let found: Vec<(usize, Subscriber)> =
         valid.map(|person| (person.first_line, person.subscriber)).collect();

@@ -1,20 +1,20 @@
-//! Decodes a spreadsheet and iterates over its rows, without storing them.
+//! Decodes a spreadsheet of tickets, subscribers or cards, and reads its cells by field.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::path::Path;
 
-use csv::{Reader, ReaderBuilder, StringRecord};
+use csv::StringRecord;
 use flate2::bufread::MultiGzDecoder;
-use marquee_search::fold::fold;
 
 use super::columns::{Columns, Field, SheetField};
 use super::mapping::CELL_BYTES_MAX;
 use super::{ROWS_MAX, TEXT_BYTES_MAX};
-use crate::csv_table::header::{COLUMNS_MAX, HEADER_SEARCH_LINES, detect_separator};
-use crate::csv_table::{TOTALS_ROW_WORDS, record_line_number, size};
 use crate::import::source::ZIP_SIGNATURE;
 use crate::import::{Encoding, SourceFile};
+use crate::table::{
+    HeaderRule, TableReader, header_candidates, is_blank, is_totals_word, starts_with_totals_word,
+};
 use crate::workbook::{self, TableKind};
 
 /// The limits fit 100,000 rows of 64 columns. The XML is streamed, so its size only costs time.
@@ -31,11 +31,7 @@ const GZIP_SIGNATURE: &[u8] = b"\x1f\x8b";
 const DITTO_MARKS: [&str; 9] = ["\"", "''", "”", "“", "„", "〃", "-\"-", "ditto", "dito"];
 
 pub(crate) struct Table<F: 'static = Field> {
-    /// The CSV text from the header row on.
-    text: String,
-    separator: u8,
-    header: StringRecord,
-    pub(crate) header_line: usize,
+    reader: TableReader<'static>,
     pub(crate) columns: Columns<F>,
     /// Notes on the decoding, each with its line number.
     pub(crate) notes: Vec<(usize, String)>,
@@ -54,17 +50,18 @@ impl<F: SheetField> Table<F> {
         encoding: Option<Encoding>,
         chosen: &BTreeMap<String, String>,
     ) -> Result<Self, String> {
-        let workbook::Table { csv: mut text, notes } = decode::<F>(bytes, encoding)?;
-        let above = find_header_row::<F>(&text).ok_or("the file is empty")?;
-        let above_bytes: usize = text.split_inclusive('\n').take(above).map(str::len).sum();
-        text.replace_range(..above_bytes, "");
-        let separator = detect_separator(text.lines().next().unwrap_or_default());
-        size::check(&text, separator, false)
-            .map_err(|(line, detail)| format!("line {}: {detail}", line + above as u64))?;
-        let header = reader(&text, separator).headers().map_err(|error| error.to_string())?.clone();
-        let columns = Columns::new(&header, chosen)?;
-        let header_line = above + 1;
-        let mut table = Self { text, separator, header, header_line, columns, notes, has_ditto_marks: false };
+        let workbook::Table { csv, notes } = decode::<F>(bytes, encoding)?;
+        let rule = HeaderRule {
+            count_known: |names| known_fields::<F>(names).len(),
+            known_min: F::HEADER_FIELDS_MIN,
+        };
+        let reader = TableReader::open(csv.into(), rule, false)
+            .map_err(|(line, detail)| format!("line {line}: {detail}"))?;
+        if is_blank(&reader.header) {
+            return Err("the file is empty".to_owned());
+        }
+        let columns = Columns::new(&reader.header, chosen)?;
+        let mut table = Self { reader, columns, notes, has_ditto_marks: false };
         let mut ditto_line = None;
         for (index, row) in table.rows().enumerate() {
             if index == ROWS_MAX {
@@ -81,21 +78,14 @@ impl<F: SheetField> Table<F> {
         Ok(table)
     }
 
+    pub(crate) const fn header_line(&self) -> usize {
+        self.reader.header_line
+    }
+
     /// Leaves out blank rows, repeated header rows and totals, and replaces ditto marks.
     pub(crate) fn rows(&self) -> impl Iterator<Item = Row<'_, F>> {
-        // A flexible reader cannot fail on text in memory.
-        let records = reader(&self.text, self.separator).into_records().map_while(Result::ok);
-        let rows = records.filter_map(move |record| {
-            let first = record.iter().find(|cell| !cell.trim().is_empty())?;
-            let may_be_total = TOTALS_ROW_WORDS.contains(&fold(first).as_str());
-            let line = self.header_line - 1 + record_line_number(&record, &self.text) as usize;
-            let row = Row { line, table: self, record };
-            let is_total = may_be_total
-                && F::NOT_IN_TOTALS.iter().all(|field| {
-                    row.get(*field).is_empty() || TOTALS_ROW_WORDS.contains(&fold(row.get(*field)).as_str())
-                });
-            (!is_total && row.record != self.header).then_some(row)
-        });
+        let rows = self.reader.rows().map(move |(line, record)| Row { line, table: self, record });
+        let rows = rows.filter(|row| !row.is_totals_row());
         let mut above = StringRecord::new();
         rows.map(move |mut row| {
             if self.has_ditto_marks {
@@ -132,12 +122,17 @@ impl<F: SheetField> Row<'_, F> {
 
     /// Reports values beyond the header, as after an unquoted separator, as an error of `field`.
     pub(crate) fn check_length(&self, field: F) -> Result<(), (F, String)> {
-        if self.record.iter().skip(self.table.header.len()).any(|cell| !cell.trim().is_empty()) {
+        if self.record.iter().skip(self.table.reader.header.len()).any(|cell| !cell.trim().is_empty()) {
             let detail =
                 "the row is longer than the header: put quotes around values that contain the separator";
             return Err((field, detail.to_owned()));
         }
         Ok(())
+    }
+
+    fn is_totals_row(&self) -> bool {
+        let mut cells = F::NOT_IN_TOTALS.iter().map(|field| self.get(*field));
+        starts_with_totals_word(&self.record) && cells.all(|cell| cell.is_empty() || is_totals_word(cell))
     }
 }
 
@@ -152,10 +147,6 @@ fn replace_ditto_marks(record: &StringRecord, above: &StringRecord) -> StringRec
         if is_ditto_mark(cell) && upper.len() <= CELL_BYTES_MAX { upper } else { cell }
     });
     cells.collect()
-}
-
-fn reader(text: &str, separator: u8) -> Reader<&[u8]> {
-    ReaderBuilder::new().delimiter(separator).flexible(true).from_reader(text.as_bytes())
 }
 
 fn decode<F: SheetField>(bytes: &[u8], encoding: Option<Encoding>) -> Result<workbook::Table, String> {
@@ -183,26 +174,12 @@ fn decode<F: SheetField>(bytes: &[u8], encoding: Option<Encoding>) -> Result<wor
     Ok(workbook::Table { csv: source.text, notes: note.into_iter().collect() })
 }
 
-/// Returns the index of the header row. Without known column names, it is the first line that is too wide for a title.
-fn find_header_row<F: SheetField>(text: &str) -> Option<usize> {
-    let lines = || text.lines().take(HEADER_SEARCH_LINES);
-    let width_max = lines().map(|line| cells(line).count()).max()?;
-    lines()
-        .position(|line| known_fields::<F>(line).len() >= F::HEADER_FIELDS_MIN)
-        .or_else(|| lines().position(|line| 2 * cells(line).count() > width_max))
-}
-
 fn is_wanted_sheet<F: SheetField>(text: &str) -> bool {
-    text.lines().take(HEADER_SEARCH_LINES).map(known_fields::<F>).any(|fields| {
+    header_candidates(text).map(|names| known_fields::<F>(&names)).any(|fields| {
         fields.len() >= F::HEADER_FIELDS_MIN && F::SHEET_MARKERS.iter().any(|field| fields.contains(field))
     })
 }
 
-fn known_fields<F: SheetField>(line: &str) -> BTreeSet<F> {
-    cells(line).filter_map(F::from_column).collect()
-}
-
-fn cells(line: &str) -> impl Iterator<Item = &str> {
-    let cells = line.split(char::from(detect_separator(line))).take(COLUMNS_MAX);
-    cells.map(|cell| cell.trim().trim_matches('"')).filter(|cell| !cell.is_empty())
+fn known_fields<F: SheetField>(names: &StringRecord) -> BTreeSet<F> {
+    names.iter().filter(|name| !name.is_empty()).filter_map(F::from_column).collect()
 }

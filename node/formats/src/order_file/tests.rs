@@ -45,6 +45,10 @@ fn ordinary_variants_give_the_same_rows() {
         plain.replace('\n', "\r"),
         plain.replace(',', ";").replace('.', ","),
         plain.replace(',', "\t"),
+        plain
+            .replace(',', ";")
+            .replace("barcode", "barcode;\"Remarks (cast, crew, doors, bar, ushers, parking, other)\""),
+        format!("sep=;\n{}", plain.replace(',', ";")),
         plain.replace('\n', "\n\n,,,,\n"),
         plain.replace("007", "=\"007\""),
         format!("Tickets, spring\n\n{plain}Total,,12.50,,\n"),

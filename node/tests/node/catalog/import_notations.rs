@@ -75,6 +75,12 @@ async fn tables() {
         ),
         ("Date\tShowtime\tCost\n2/6/2198\t7:30pm\t45.5", EXPECTED_PERFORMANCE, "Tuesday, 6 February 2198"),
         ("sep=;\nDatum;Beginn;Preis (€)\nDi, 06.02.2198;19.30 Uhr;45,50", &euros, ""),
+        (
+            "event;hall;starts_at;currency;prices;\"Notes (cast, crew, doors, bar, ushers, parking, other)\"\n\
+             ;;2198-02-06T19:30;USD;45.50;",
+            EXPECTED_PERFORMANCE,
+            "is unknown and was ignored",
+        ),
         ("Fecha|Hora|Moneda|Precio\n6 de febrero de 2198|19:30 h|eur|45,50 €", &euros, ""),
         ("start,price\n２１９８/２/６ １９：３０,４５．５０", EXPECTED_PERFORMANCE, ""),
         ("Start,Time,Price\n2198-02-06 00:00:00,19:30:00,45.50", EXPECTED_PERFORMANCE, ""),

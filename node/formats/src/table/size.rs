@@ -10,8 +10,8 @@ const COLUMNS_MAX: usize = 16_384;
 const UPLOAD_ROWS_MAX: usize = 250_000;
 
 /// Returns the line number and a message for the first row that exceeds a limit.
-pub(crate) fn check(text: &str, separator: u8, is_upload: bool) -> Result<(), (u64, String)> {
-    let mut reader = ReaderBuilder::new().delimiter(separator).build();
+pub(super) fn check(text: &str, delimiter: u8, is_upload: bool) -> Result<(), (u64, String)> {
+    let mut reader = ReaderBuilder::new().delimiter(delimiter).build();
     let (mut rest, mut cell) = (text.as_bytes(), vec![0; VALUE_BYTES_MAX + 1]);
     let (mut rows, mut columns, mut has_values) = (0, 0, false);
     loop {
