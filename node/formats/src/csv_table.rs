@@ -56,6 +56,7 @@ use self::header::{
 };
 use self::start_time::StartTimeCells;
 use super::amount::{format_decimal, parse_minor_units};
+use crate::csv_writer::CsvDialect;
 use crate::datetime::{self, ConventionDetector, DateTimeConventions};
 use crate::file_format::ImportParams;
 use crate::forms::TermsForm;
@@ -620,27 +621,14 @@ pub fn write(catalog: &CatalogIndex, performances: &[Arc<Performance>]) -> Strin
 /// Returns the header row.
 #[must_use]
 pub fn format_header_row() -> String {
-    serialize_records([COLUMNS.map(str::to_owned)])
+    CsvDialect::COMMA.format_row(COLUMNS)
 }
 
 /// Returns one row per performance.
 #[must_use]
 pub fn format_rows(catalog: &CatalogIndex, performances: &[Arc<Performance>]) -> String {
-    serialize_records(performances.iter().filter_map(|performance| performance_record(catalog, performance)))
-}
-
-/// Serializes records as CSV rows.
-#[must_use]
-pub fn serialize_records<const COLUMNS: usize>(
-    records: impl IntoIterator<Item = [String; COLUMNS]>,
-) -> String {
-    let mut lines = csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new());
-    for record in records {
-        // Writing to memory does not fail.
-        _ = lines.write_record(record);
-    }
-    let bytes = lines.into_inner().unwrap_or_default();
-    String::from_utf8(bytes).unwrap_or_default()
+    let records = performances.iter().filter_map(|performance| performance_record(catalog, performance));
+    CsvDialect::COMMA.format_rows(records)
 }
 
 fn performance_record(catalog: &CatalogIndex, performance: &Performance) -> Option<[String; COLUMNS.len()]> {

@@ -23,6 +23,7 @@ pub mod calendar;
 pub mod card_file;
 pub mod csv_escape;
 pub mod csv_table;
+pub mod csv_writer;
 pub mod daily_summary;
 pub mod drawing;
 pub mod file_format;

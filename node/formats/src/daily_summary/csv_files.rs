@@ -7,6 +7,7 @@ use marquee_texts::{Language, Texts};
 use super::entries::{Entry, Line};
 use super::{SummaryFile, exceeds_limit};
 use crate::csv_escape::escape_formulas;
+use crate::csv_writer::CsvDialect;
 
 struct Layout {
     file_prefix: &'static str,
@@ -29,22 +30,47 @@ const QUICKBOOKS: Layout = Layout {
 pub(super) fn write_xero(entries: &[Entry], mapping: &AccountMapping) -> Result<Vec<SummaryFile>, Problem> {
     let no_tax = if mapping.no_tax_code.is_empty() { "Tax Exempt" } else { mapping.no_tax_code.as_str() };
     XERO.write(entries, |entry, line| {
-        let Entry { title, number, .. } = entry;
+        let narration = format!("{} {}", entry.title, entry.number);
         // The month's name makes the date mean the same in every region.
-        let date = entry.day.strftime("%d %b %Y");
-        let (description, code) = (describe(line), field(&line.code));
-        let tax_code = field(if line.tax_code.is_empty() { no_tax } else { line.tax_code.as_str() });
-        let (sign, amount) = (if line.hundredths < 0 { "-" } else { "" }, line.magnitude('.'));
-        format!("{title} {number},{date},{description},{code},{tax_code},{sign}{amount},,,,\r\n")
+        let date = entry.day.strftime("%d %b %Y").to_string();
+        let code = escape_formulas(&line.code);
+        let tax_code =
+            escape_formulas(if line.tax_code.is_empty() { no_tax } else { line.tax_code.as_str() });
+        let amount = format!("{}{}", if line.hundredths < 0 { "-" } else { "" }, line.magnitude('.'));
+        CsvDialect::COMMA.format_row([
+            narration.as_str(),
+            &date,
+            &describe(line),
+            &code,
+            &tax_code,
+            &amount,
+            "",
+            "",
+            "",
+            "",
+        ])
     })
 }
 
 pub(super) fn write_quickbooks(entries: &[Entry]) -> Result<Vec<SummaryFile>, Problem> {
     QUICKBOOKS.write(entries, |entry, line| {
-        let Entry { number, currency, .. } = entry;
-        let (date, amount) = (entry.day.strftime("%m/%d/%Y"), line.magnitude('.'));
+        let date = entry.day.strftime("%m/%d/%Y").to_string();
+        let code = escape_formulas(&line.code);
+        let amount = line.magnitude('.');
         let (debit, credit) = if line.hundredths > 0 { (amount.as_str(), "") } else { ("", amount.as_str()) };
-        format!("{number},{date},{},{debit},{credit},{},,{currency},,\r\n", field(&line.code), describe(line))
+        let currency = entry.currency.code();
+        CsvDialect::COMMA.format_row([
+            entry.number.as_str(),
+            &date,
+            &code,
+            debit,
+            credit,
+            &describe(line),
+            "",
+            currency,
+            "",
+            "",
+        ])
     })
 }
 
@@ -84,10 +110,5 @@ impl Layout {
 }
 
 fn describe(line: &Line) -> String {
-    field(&line.description(Texts::for_language(Language::English)))
-}
-
-fn field(text: &str) -> String {
-    let text = escape_formulas(text);
-    if text.contains([',', '"', '\r', '\n']) { format!("\"{}\"", text.replace('"', "\"\"")) } else { text }
+    escape_formulas(&line.description(Texts::for_language(Language::English)))
 }

@@ -9,6 +9,7 @@ use marquee_texts::{Language, Texts};
 
 use super::entries::{Entry, Line};
 use super::{SummaryFile, exceeds_limit};
+use crate::csv_writer::CsvDialect;
 
 const COLUMN_COUNT: usize = 125;
 const HUNDREDTHS_MAX: u128 = 999_999_999_999;
@@ -39,14 +40,13 @@ pub(super) fn write_batches(
     };
     let mut files = Vec::new();
     for month in entries.chunk_by(|one, next| one.day.first_of_month() == next.day.first_of_month()) {
-        let mut rows = vec![header(&month[0], client, now_ms), column_names()];
+        let mut text = format!("{}\r\n{}\r\n", header(&month[0], client, now_ms), column_names());
         for entry in month {
             if entry.lines.iter().any(|line| line.hundredths.unsigned_abs() > HUNDREDTHS_MAX) {
                 return Err(exceeds_limit(entry.day, "an amount of more than ten digits"));
             }
-            rows.extend(entry.lines.iter().map(|line| posting(entry, line, clearing)));
+            text.extend(entry.lines.iter().map(|line| posting(entry, line, clearing)));
         }
-        let text = rows.join("\r\n") + "\r\n";
         let content = encoding_rs::WINDOWS_1252.encode(&text).0.into_owned();
         files.push(SummaryFile::new(
             "EXTF_Buchungsstapel",
@@ -113,5 +113,5 @@ fn posting(entry: &Entry, line: &Line, clearing: &str) -> String {
         102 | 103 | 105 | 107 | 109 | 110 | 112 | 118 | 120 | 121 | 123 => quote(""),
         _ => String::new(),
     });
-    fields.collect::<Vec<_>>().join(";")
+    CsvDialect::DATEV.format_row(fields)
 }

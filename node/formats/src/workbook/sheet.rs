@@ -9,6 +9,7 @@ use super::package::{Part, Xml, attribute, walk};
 use super::{
     CellContext, CellStyle, CellText, STRUCK, Table, TableKind, TextBuffer, check_limit, damaged, is_true,
 };
+use crate::csv_writer::CsvDialect;
 
 /// Last row that may have a value.
 const ROWS_MAX: usize = 200_000;
@@ -191,21 +192,14 @@ impl Grid {
             csv.push_str(&"\n".repeat(row - line));
             line = row + 1;
             cells.resize(self.width, 0..0);
-            csv.push_str(&cells.iter().map(|cell| quote(self.text.get(cell))).collect::<Vec<_>>().join(","));
-            csv.push('\n');
+            // Within a cell, a line break becomes `\r`, which does not count as a line.
+            let fields = cells.iter().map(|cell| self.text.get(cell).replace('\n', "\r"));
+            csv.push_str(&CsvDialect::WORKSHEET.format_row(fields));
         }
         let notes = self.notes.into_iter();
         let notes = notes.map(|(detail, (row, count))| (row, format!("{detail} (cells affected: {count})")));
         Table { csv, notes: notes.collect() }
     }
-}
-
-/// Quotes a CSV field if necessary. A line break becomes `\r`, which does not count as a line.
-fn quote(value: &str) -> String {
-    if !value.contains([',', '"', '\r', '\n']) {
-        return value.to_owned();
-    }
-    format!("\"{}\"", value.replace('"', "\"\"").replace('\n', "\r"))
 }
 
 /// Parses a reference such as `C7` into its row and column, both starting at 1.

@@ -7,8 +7,9 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
 use marquee_cluster::replica::Failure;
+use marquee_formats::amount;
 use marquee_formats::csv_escape::escape_formulas;
-use marquee_formats::{amount, csv_table};
+use marquee_formats::csv_writer::CsvDialect;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::office::payments::{PaymentTotals, SPLIT_METHOD};
 use marquee_ledger::office::till::{
@@ -659,9 +660,9 @@ async fn export_session_csv(
         lines.push(TillReceiptBody::CSV_COLUMNS.map(str::to_owned));
         let records = lines.into_iter().rev();
         let table = if has_cards {
-            csv_table::serialize_records(records)
+            CsvDialect::COMMA.format_rows(records)
         } else {
-            csv_table::serialize_records(records.map(|[columns @ .., _gift_cards]: [String; 23]| columns))
+            CsvDialect::COMMA.format_rows(records.map(|[columns @ .., _gift_cards]: [String; 23]| columns))
         };
         Ok::<_, Problem>(format!("\u{feff}{table}"))
     });

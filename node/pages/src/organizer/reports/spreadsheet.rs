@@ -15,6 +15,7 @@ use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use jiff::tz::TimeZone;
 use marquee_formats::amount::format_decimal;
 use marquee_formats::csv_escape::escape_formulas;
+use marquee_formats::csv_writer::CsvDialect;
 use marquee_formats::import::builder::format_local_time;
 use marquee_http::Problem;
 use marquee_http::api::timestamps::format_timestamp;
@@ -141,9 +142,6 @@ impl Cell {
     fn to_csv_field(&self) -> String {
         match self {
             Self::Empty => String::new(),
-            Self::Text(text) if text.contains([',', '"', '\r', '\n']) => {
-                format!("\"{}\"", escape_formulas(text).replace('"', "\"\""))
-            }
             Self::Text(text) => escape_formulas(text),
             Self::Integer(number) => number.to_string(),
             Self::Money(amount, currency) => format_decimal(*amount, *currency),
@@ -172,12 +170,7 @@ fn download(file_name: &str, content_type: &str, body: Body) -> Response {
 }
 
 pub(in crate::organizer) fn format_csv(rows: &[Row]) -> String {
-    let mut text = String::new();
-    for row in rows {
-        text.push_str(&row.iter().map(Cell::to_csv_field).collect::<Vec<_>>().join(","));
-        text.push_str("\r\n");
-    }
-    text
+    CsvDialect::COMMA.format_rows(rows.iter().map(|row| row.iter().map(Cell::to_csv_field)))
 }
 
 enum TableWriter {

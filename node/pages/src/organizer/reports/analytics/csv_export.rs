@@ -7,6 +7,7 @@
 use axum::response::Response;
 use marquee_formats::amount::format_decimal;
 use marquee_formats::csv_escape::escape_formulas;
+use marquee_formats::csv_writer::CsvDialect;
 use marquee_http::Problem;
 use marquee_http::extract::Query;
 use marquee_ledger::Currency;
@@ -20,26 +21,17 @@ use super::{ReportQuery, ReportRequest};
 use crate::organizer::access::OrganizerContext;
 
 /// The CSV separator and decimal mark of a language.
-struct CsvDialect {
-    cell: char,
+struct CsvLocale {
+    dialect: CsvDialect,
     point: char,
 }
 
-impl CsvDialect {
+impl CsvLocale {
     const fn for_language(language: Language) -> Self {
         match language {
-            Language::English => Self { cell: ',', point: '.' },
-            Language::German | Language::Spanish => Self { cell: ';', point: ',' },
+            Language::English => Self { dialect: CsvDialect::COMMA, point: '.' },
+            Language::German | Language::Spanish => Self { dialect: CsvDialect::SEMICOLON, point: ',' },
         }
-    }
-
-    fn format_row(&self, cells: &[String]) -> String {
-        let quoted = cells.iter().map(|cell| {
-            let is_plain = !cell.contains([self.cell, '"', '\n', '\r']);
-            if is_plain { cell.clone() } else { format!("\"{}\"", cell.replace('"', "\"\"")) }
-        });
-        let cells: Vec<String> = quoted.collect();
-        format!("{}\r\n", cells.join(&self.cell.to_string()))
     }
 
     fn format_amount(&self, amount: i64, currency: Currency) -> String {
@@ -49,7 +41,7 @@ impl CsvDialect {
     fn format_day_row(&self, day: Day, currency: Currency, sold: &DaySales, seasons: Option<i64>) -> String {
         let DaySales { tickets, cancelled, sold, refunded } = sold;
         let amount = |amount| self.format_amount(amount, currency);
-        self.format_row(&[
+        self.dialect.format_row([
             day_to_date(day).to_string(),
             currency.code().to_owned(),
             tickets.to_string(),
@@ -80,7 +72,8 @@ pub(in crate::organizer) async fn export_sales_csv(
     if query.per == "campaign" {
         return export_campaigns(&organizer, &request).await;
     }
-    let (localizer, habits) = (&organizer.localizer, CsvDialect::for_language(organizer.texts().language()));
+    let localizer = &organizer.localizer;
+    let locale = CsvLocale::for_language(organizer.texts().language());
     let columns = [
         localizer.t("sales-day"),
         localizer.t("sales-currency"),
@@ -92,11 +85,11 @@ pub(in crate::organizer) async fn export_sales_csv(
         localizer.t("sales-net-seasons"),
         localizer.t("sales-net-singles"),
     ];
-    let mut text = spreadsheet::with_byte_order_mark(&habits.format_row(&columns));
+    let mut text = spreadsheet::with_byte_order_mark(&locale.dialect.format_row(columns));
     for (currency, sales) in &analysis.total.sales {
         for (day, sold) in &sales.days {
             let net = seasons.as_ref().map(|days| days.get(&(*currency, *day)).copied().unwrap_or(0));
-            text.push_str(&habits.format_day_row(*day, *currency, sold, net));
+            text.push_str(&locale.format_day_row(*day, *currency, sold, net));
         }
     }
     Ok(spreadsheet::csv_response("sales", text.into()))
@@ -114,8 +107,8 @@ async fn export_campaigns(
     if report.is_truncated {
         return Err(Problem::invalid("/per", &localizer.t("sales-campaigns-truncated")));
     }
-    let dialect = CsvDialect::for_language(localizer.texts().language());
-    let mut text = spreadsheet::with_byte_order_mark(&dialect.format_row(&[
+    let locale = CsvLocale::for_language(localizer.texts().language());
+    let mut text = spreadsheet::with_byte_order_mark(&locale.dialect.format_row([
         localizer.t("sales-campaign"),
         localizer.t("sales-source"),
         localizer.t("sales-medium"),
@@ -125,14 +118,14 @@ async fn export_campaigns(
         localizer.t("sales-net"),
     ]));
     for (key, sales) in &report.rows {
-        text.push_str(&dialect.format_row(&[
+        text.push_str(&locale.dialect.format_row([
             escape_text(&key.name),
             escape_text(&key.source),
             escape_text(&key.medium),
             key.currency.code().to_owned(),
             sales.orders.to_string(),
             sales.tickets.to_string(),
-            dialect.format_amount(sales.net, key.currency),
+            locale.format_amount(sales.net, key.currency),
         ]));
     }
     Ok(spreadsheet::csv_response("campaigns", text.into()))
@@ -152,12 +145,12 @@ mod tests {
         let sold = DaySales { tickets: 3, cancelled: 1, sold: 123_450, refunded: 200_000 };
         let euro = "EUR".parse().unwrap();
         let line =
-            |language| CsvDialect::for_language(language).format_day_row(20_833, euro, &sold, Some(10_000));
+            |language| CsvLocale::for_language(language).format_day_row(20_833, euro, &sold, Some(10_000));
         assert_eq!(line(Language::English), "2027-01-15,EUR,3,1,1234.50,2000.00,-765.50,100.00,-865.50\r\n");
         assert_eq!(line(Language::German), "2027-01-15;EUR;3;1;1234,50;2000,00;-765,50;100,00;-865,50\r\n");
         let cells = ["a;b".to_owned(), "\"".to_owned(), "a,b".to_owned()];
         assert_eq!(
-            CsvDialect::for_language(Language::Spanish).format_row(&cells),
+            CsvLocale::for_language(Language::Spanish).dialect.format_row(cells),
             "\"a;b\";\"\"\"\";a,b\r\n"
         );
     }
