@@ -149,6 +149,23 @@ pub(crate) fn read_into(
     intake.finish()
 }
 
+/// Moves line folds that split a UTF-8 character (RFC 5545, 3.1) to the end of that character, which
+/// preserves line numbers. Returns `None` unless this turns invalid UTF-8 into valid UTF-8.
+pub(crate) fn repair_folded_utf8(bytes: &[u8]) -> Option<Vec<u8>> {
+    if str::from_utf8(bytes).is_ok() {
+        return None;
+    }
+    let mut repaired = bytes.to_vec();
+    for at in 0..bytes.len() {
+        if let [b'\n', b' ' | b'\t', rest @ ..] = &bytes[at..] {
+            let continuation = rest.iter().take(3).take_while(|byte| **byte & 0xc0 == 0x80).count();
+            let fold = if bytes[..at].ends_with(b"\r") { at - 1 } else { at };
+            repaired[fold..at + 2 + continuation].rotate_right(continuation);
+        }
+    }
+    str::from_utf8(&repaired).is_ok().then_some(repaired)
+}
+
 fn position(line: usize, field: &str) -> FilePosition {
     FilePosition { line, column: 1, field: field.to_owned() }
 }
@@ -175,7 +192,7 @@ fn parse_entries(lines: &[ContentLine]) -> Vec<CalendarEntry<'_>> {
 
 /// Unfolds and parses all lines. Fails with the number of the line that exceeds `values_max` properties and parameters.
 fn parse_lines(text: &str, values_max: usize) -> Result<Vec<ContentLine>, usize> {
-    let mut folded = text.trim_start_matches('\u{feff}').lines().zip(1_usize..).peekable();
+    let mut folded = text.lines().zip(1_usize..).peekable();
     let (mut lines, mut values_left) = (Vec::new(), values_max);
     while let Some((first, number)) = folded.next() {
         let mut unfolded = first.to_owned();

@@ -207,7 +207,7 @@ mod tests {
             help = Di nuovo\n\
             stars-of-five = Stelle\n\
             language = Lingua\n";
-        let folder = Folder { tag: "it", files: vec![MessageFile::parse("it/a.ftl".into(), text.into())] };
+        let folder = Folder { tag: "it", files: vec![MessageFile::parse("it/a.ftl".into(), text)] };
         let mut findings = Vec::new();
         let valid = valid_messages(&folder, &BUILT_IN.originals, &mut findings);
         assert_eq!(

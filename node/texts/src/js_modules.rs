@@ -172,7 +172,7 @@ mod tests {
     fn messages_become_parts() {
         let text = "one = { $count ->\n    [one] { $count } ticket\n   *[other] { $count } tickets for { $name }\n}\n\
             two = Seats\nthree = a{ \"\\u00A0\" }b\n";
-        let file = MessageFile::parse(String::new(), text.to_owned());
+        let file = MessageFile::parse(String::new(), text);
         let shown: Vec<_> =
             file.messages().map(|message| pattern_to_json(message.value.as_ref().unwrap(), None)).collect();
         let counted = json!([["count", { "one": [["count"], " ticket"], "other": [["count"], " tickets for ", ["name"]] }]]);

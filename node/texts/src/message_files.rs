@@ -42,9 +42,10 @@ pub(crate) struct MessageFile {
 }
 
 impl MessageFile {
-    pub(crate) fn parse(path: String, text: String) -> Self {
+    pub(crate) fn parse(path: String, text: &str) -> Self {
         // Some editors start a file with a byte order mark.
-        let text: &'static str = text.leak().trim_start_matches('\u{feff}');
+        let text: &'static str =
+            encoding_rs::UTF_8.decode_with_bom_removal(text.as_bytes()).0.into_owned().leak();
         let (resource, errors) = match parser::parse(text) {
             Ok(resource) => (resource, Vec::new()),
             Err(partial) => partial,
@@ -89,7 +90,7 @@ pub fn message_files(language: Language) -> Vec<(String, String)> {
 pub(crate) fn built_in_folders() -> Vec<Folder> {
     let parse = |(tag, paths): (String, Vec<String>)| {
         let files = paths.into_iter().filter_map(read_embedded);
-        Folder { tag: tag.leak(), files: files.map(|(path, text)| MessageFile::parse(path, text)).collect() }
+        Folder { tag: tag.leak(), files: files.map(|(path, text)| MessageFile::parse(path, &text)).collect() }
     };
     let mut folders: Vec<Folder> = embedded_files().into_iter().map(parse).collect();
     folders.sort_by_key(|folder| Language::by_tag(folder.tag).map_or(usize::MAX, Language::index));
@@ -213,7 +214,7 @@ fn parse_bytes(path: String, bytes: &[u8]) -> Result<MessageFile, Finding> {
             return Err(error_at(offset, format!("more than {NESTING_MAX} braces or parentheses are open")));
         }
     }
-    Ok(MessageFile::parse(path, text.to_owned()))
+    Ok(MessageFile::parse(path, text))
 }
 
 fn line_at(text: &[u8], offset: usize) -> usize {

@@ -230,7 +230,7 @@ pub(crate) mod tests {
     pub(crate) fn locale_with(tag: &str, files: &[(&'static str, &str)]) -> &'static LocaleData {
         let to_folder = |&(tag, text): &(&'static str, &str)| Folder {
             tag,
-            files: vec![MessageFile::parse(format!("{tag}/a.ftl"), text.to_owned())],
+            files: vec![MessageFile::parse(format!("{tag}/a.ftl"), text)],
         };
         let folders: Vec<_> = files.iter().map(to_folder).collect();
         let locales: &'static [LocaleData] = BUILT_IN.extended(&folders, &mut Vec::new()).leak();

@@ -124,19 +124,19 @@ impl TableBuilder {
     }
 
     fn add_lines(&mut self, mut text: impl BufRead) -> io::Result<()> {
-        let mut line = String::new();
+        let mut bytes = Vec::new();
         for number in 1_u64.. {
             let wrong = |what: String| io::Error::other(format!("line {number}: {what}"));
-            line.clear();
-            if (&mut text)
-                .take(LINE_BYTES_MAX)
-                .read_line(&mut line)
-                .map_err(|error| wrong(error.to_string()))?
-                == 0
-            {
+            bytes.clear();
+            let read = (&mut text).take(LINE_BYTES_MAX).read_until(b'\n', &mut bytes);
+            if read.map_err(|error| wrong(error.to_string()))? == 0 {
                 break;
             }
-            let columns: Vec<&str> = line.trim_start_matches('\u{feff}').split('\t').map(str::trim).collect();
+            let (line, is_malformed) = encoding_rs::UTF_8.decode_with_bom_removal(&bytes);
+            if is_malformed {
+                return Err(wrong("the text is not valid UTF-8".to_owned()));
+            }
+            let columns: Vec<&str> = line.split('\t').map(str::trim).collect();
             let taken = match columns.len() {
                 _ if line.trim().is_empty() => continue,
                 11 | 12 => self.add_postal_code(&columns),

@@ -71,5 +71,11 @@ test("a card file is imported after the seller's decisions, and corrected only o
   const corrected = "Code,Amount,Still to spend,Visits left,Expires,Status,Sold by\nWINTER-2030-0002,40,25,,,active,Pat\n";
   await page.locator("#import-file").setInputFiles({ name: "corrected.csv", mimeType: "text/csv", buffer: Buffer.from(corrected) });
   await press("import-preview", "Balances in the file: $25.00");
+
+  // UTF-16 without a byte order mark is not detected.
+  const unmarked = Buffer.from(corrected.replace(",25,", ",26,"), "utf16le");
+  await page.locator("#import-file").setInputFiles({ name: "unmarked.csv", mimeType: "text/csv", buffer: unmarked });
+  await page.locator("#import-encoding").selectOption("UTF-16LE");
+  await press("import-preview", "Balances in the file: $26.00");
   assert.deepEqual(wrong, []);
 });

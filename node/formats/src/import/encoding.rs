@@ -1,6 +1,5 @@
 //! Detects a file's character encoding and decodes it.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
@@ -8,9 +7,6 @@ use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 
 /// Number of bytes sampled to guess the code page, counted from the first non-ASCII byte.
 const SAMPLE_BYTES_MAX: usize = 64 << 10;
-/// Minimum number of distinct non-ASCII bytes needed to run the detector. With fewer, Windows-1252 is more
-/// likely than any guess.
-const NON_ASCII_BYTES_MIN: usize = 3;
 
 /// An encoding from the WHATWG Encoding Standard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,49 +18,25 @@ pub struct Encoding(&'static encoding_rs::Encoding);
 pub struct UnknownEncoding;
 
 impl Encoding {
-    /// Detects UTF-8 or UTF-16, with or without a byte order mark.
-    pub(super) fn detect_unicode(bytes: &[u8]) -> Option<Self> {
-        let marked = encoding_rs::Encoding::for_bom(bytes).map(|(encoding, _mark)| encoding);
-        let unmarked = || match bytes {
-            [1..=255, 0, 1..=255, 0, ..] => Some(encoding_rs::UTF_16LE),
-            [0, 1..=255, 0, 1..=255, ..] => Some(encoding_rs::UTF_16BE),
-            _ => str::from_utf8(bytes).is_ok().then_some(encoding_rs::UTF_8),
-        };
-        marked.or_else(unmarked).map(Self)
-    }
-
-    /// Guesses the legacy code page in which the bytes most resemble natural language.
-    pub(super) fn guess_code_page(bytes: &[u8]) -> Self {
-        let ascii = &bytes[..encoding_rs::Encoding::ascii_valid_up_to(bytes)];
-        let line = ascii.iter().rposition(|byte| *byte == b'\n').unwrap_or(0);
-        let end = bytes.len().min(ascii.len() + SAMPLE_BYTES_MAX);
-        // The detector is trained on words, not prices: it would read `£45` as Polish `Ł45`. Assume
-        // Windows-1252 if the text contains such a price.
-        let is_price = |three: &[u8]| {
-            let is_beside_sign = |byte: &u8| byte.is_ascii_digit() || b" \t\r\n\"(),;=|".contains(byte);
-            matches!(three, [before, 0xa3 | 0xa5, after] if is_beside_sign(before) && is_beside_sign(after))
-        };
-        let signs: BTreeSet<&u8> = bytes[line..end].iter().filter(|byte| !byte.is_ascii()).collect();
-        if signs.len() < NON_ASCII_BYTES_MIN || bytes[line..end].windows(3).any(is_price) {
-            return Self(encoding_rs::WINDOWS_1252);
-        }
-        let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-        detector.feed(&bytes[line..end], end == bytes.len());
-        let guess = detector.guess(None, Utf8Detection::Deny);
-        // Titles such as `Così` and `Aïda` look like ISO-8859-4, but no spreadsheet saves in that encoding.
-        Self(if guess == encoding_rs::ISO_8859_4 { encoding_rs::WINDOWS_1252 } else { guess })
-    }
-
-    /// Decodes the bytes and normalizes line endings to `\n`. An enclosing Markdown code fence, as added by
-    /// chat tools, becomes an empty line.
-    pub(super) fn decode(self, bytes: &[u8]) -> String {
-        let mut text = self.0.decode(bytes).0.replace("\r\n", "\n");
+    /// Decodes a file and normalizes its line endings to `\n`. A byte order mark overrides `chosen`, and is removed.
+    /// Also returns the encoding if that had to be guessed.
+    pub(super) fn decode(bytes: &[u8], chosen: Option<Self>) -> (String, Option<Self>) {
+        let is_unicode = encoding_rs::Encoding::for_bom(bytes).is_some() || str::from_utf8(bytes).is_ok();
+        let guess = (chosen.is_none() && !is_unicode).then(|| Self::guess(bytes));
+        let encoding = chosen.or(guess).map_or(encoding_rs::UTF_8, |encoding| encoding.0);
+        let mut text = encoding.decode(bytes).0.replace("\r\n", "\n");
         if text.contains('\r') {
             text = text.replace('\r', "\n");
         }
-        let fenced = text.trim_end().strip_prefix("```").and_then(|text| text.strip_suffix("```"));
-        let inner = fenced.and_then(|fenced| Some(fenced[fenced.find('\n')?..].to_owned()));
-        inner.unwrap_or(text)
+        (text, guess)
+    }
+
+    /// Guesses the legacy code page in which the bytes most resemble natural language.
+    fn guess(bytes: &[u8]) -> Self {
+        let end = bytes.len().min(encoding_rs::Encoding::ascii_valid_up_to(bytes) + SAMPLE_BYTES_MAX);
+        let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+        detector.feed(&bytes[..end], end == bytes.len());
+        Self(detector.guess(None, Utf8Detection::Deny))
     }
 }
 
@@ -86,14 +58,24 @@ impl fmt::Display for Encoding {
 mod tests {
     use super::*;
 
+    fn encode(text: &str, name: &str) -> Vec<u8> {
+        match name {
+            "utf-16le" => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            "utf-16be" => text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+            _ => name.parse::<Encoding>().unwrap().0.encode(text).0.into_owned(),
+        }
+    }
+
     #[test]
-    fn unicode_is_detected_with_and_without_bom() {
-        for text in ["\nCafé\n", "\u{feff}\r\nCafé\r\n", "\rCafé\r", "```csv\nCafé\n```\n"] {
-            let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-            let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
-            for bytes in [text.as_bytes().to_vec(), little, big] {
-                assert_eq!(Encoding::detect_unicode(&bytes).unwrap().decode(&bytes), "\nCafé\n", "{bytes:?}");
-            }
+    fn utf_8_and_marked_utf_16_need_no_guess() {
+        for (name, text) in [
+            ("utf-8", "\nCafé\n"),
+            ("utf-8", "\rCafé\r"),
+            ("utf-8", "\u{feff}\r\nCafé\r\n"),
+            ("utf-16le", "\u{feff}\r\nCafé\r\n"),
+            ("utf-16be", "\u{feff}\r\nCafé\r\n"),
+        ] {
+            assert_eq!(Encoding::decode(&encode(text, name), None), ("\nCafé\n".to_owned(), None), "{name}");
         }
     }
 
@@ -102,9 +84,6 @@ mod tests {
         for (name, title) in [
             ("windows-1252", "Café"),
             ("windows-1252", "Die Zauberflöte;Großer Saal;45,00 €"),
-            ("windows-1252", "Hamlet;£45"),
-            ("windows-1252", "Night’s Dream – live;£45"),
-            ("windows-1252", "Così fan tutte;Aïda"),
             ("windows-1252", "La vida es sueño"),
             ("windows-1250", "Příhody lišky Bystroušky"),
             ("windows-1251", "Лебединое озеро"),
@@ -112,9 +91,21 @@ mod tests {
             ("euc-kr", "백조의 호수"),
         ] {
             let text = format!("event\n{title}\n");
-            let bytes = name.parse::<Encoding>().unwrap().0.encode(&text).0;
-            assert_eq!(Encoding::detect_unicode(&bytes), None);
-            assert_eq!(Encoding::guess_code_page(&bytes).decode(&bytes), text);
+            assert_eq!(Encoding::decode(&encode(&text, name), None), (text, name.parse().ok()));
+        }
+    }
+
+    #[test]
+    fn a_chosen_encoding_reads_files_that_mislead_the_detector() {
+        for (name, title) in [
+            ("windows-1252", "Hamlet;£45"),
+            ("windows-1252", "Night’s Dream – live;£45"),
+            ("windows-1252", "Così fan tutte;Aïda"),
+            ("utf-16le", "Café"),
+            ("utf-16be", "Café"),
+        ] {
+            let text = format!("event\n{title}\n");
+            assert_eq!(Encoding::decode(&encode(&text, name), name.parse().ok()), (text, None));
         }
     }
 }

@@ -8,7 +8,7 @@ use super::builder::ImportContext;
 use super::source::{self, FILE_BYTES_MAX, ZIP_SIGNATURE};
 use super::{CheckedImport, Diagnostic, Encoding, SourceError, SourceFile, UPLOAD_BYTES_MAX, check};
 use crate::file_format::{ImportFormat, ImportParams, parse_files};
-use crate::workbook;
+use crate::{calendar, workbook};
 
 /// The decoded files of an import. All methods block, for seconds if a file is large.
 #[derive(Debug)]
@@ -62,7 +62,16 @@ impl ImportInput {
             return Err(SourceError::TooLarge { path: path.to_owned(), bytes: bytes.len() as u64 });
         }
         if !bytes.starts_with(ZIP_SIGNATURE) {
-            return Ok(Self::from_sources(vec![SourceFile::decode(path, bytes, encoding)?], format));
+            let input = Self::from_sources(vec![SourceFile::decode(path, bytes, encoding)?], format);
+            if input.format == ImportFormat::Calendar
+                && let Some(repaired) = calendar::repair_folded_utf8(bytes)
+            {
+                return Ok(Self::from_sources(
+                    vec![SourceFile::decode(path, &repaired, encoding)?],
+                    Some(input.format),
+                ));
+            }
+            return Ok(input);
         }
         let table = workbook::read(bytes, workbook::TableKind::program(sheet_bytes_max))
             .map_err(|reason| SourceError::Workbook { path: path.to_owned(), reason })?;
@@ -102,11 +111,16 @@ impl ImportInput {
             .map(|checked| self.with_notes(checked))
     }
 
-    pub(super) fn with_notes(&self, mut checked: CheckedImport) -> CheckedImport {
+    /// Returns the notes on guessed encodings and on a workbook. Show them with any errors, which they may explain.
+    pub fn decoding_notes(&self) -> impl Iterator<Item = Diagnostic> {
         let guesses = self.guessed_encodings.iter().map(|(name, encoding)| {
             note_at(name, 1, format!("the file is not UTF-8 and was read as {encoding}"))
         });
-        checked.notes = guesses.chain(self.notes.iter().cloned()).chain(checked.notes).collect();
+        guesses.chain(self.notes.iter().cloned())
+    }
+
+    pub(super) fn with_notes(&self, mut checked: CheckedImport) -> CheckedImport {
+        checked.notes = self.decoding_notes().chain(checked.notes).collect();
         checked
     }
 
@@ -128,4 +142,22 @@ impl ImportInput {
 
 pub(super) fn note_at(file: &str, line: usize, detail: String) -> Diagnostic {
     Diagnostic { file: file.to_owned(), line, column: 1, pointer: String::new(), detail }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_calendar_may_fold_a_line_within_a_character() {
+        let decode = |start: &str| {
+            let bytes = [start.as_bytes(), b"\r\na\xe2\r\n \x80\x94b"].concat();
+            ImportInput::from_bytes("file", &bytes, None, None).unwrap()
+        };
+        let calendar = decode("\u{feff}BEGIN:VCALENDAR");
+        assert_eq!(calendar.sources[0].text, "BEGIN:VCALENDAR\na—\n b");
+        assert_eq!(decode("BEGIN:VCALENDAR").sources, calendar.sources);
+        assert_eq!(decode("BEGIN:VCALENDAR").decoding_notes().count(), 0);
+        assert_eq!(decode("date,time").decoding_notes().count(), 1);
+    }
 }

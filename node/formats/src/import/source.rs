@@ -141,12 +141,8 @@ impl SourceFile {
         if BINARY_FILE_SIGNATURES.iter().any(|mark| bytes.starts_with(mark)) {
             return Err(SourceError::NoText { path: path.to_owned() });
         }
-        let repaired = repair_folded_utf8(bytes);
-        let bytes = repaired.as_deref().unwrap_or(bytes);
-        let known = named.or_else(|| Encoding::detect_unicode(bytes));
-        let encoding = known.unwrap_or_else(|| Encoding::guess_code_page(bytes));
-        let source = Self { name: path.display().to_string(), text: encoding.decode(bytes) };
-        Ok((source, known.is_none().then_some(encoding)))
+        let (text, guess) = Encoding::decode(bytes, named);
+        Ok((Self { name: path.display().to_string(), text }, guess))
     }
 }
 
@@ -158,23 +154,6 @@ pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, SourceError> {
         return Err(SourceError::TooLarge { path: path.to_owned(), bytes });
     }
     fs::read(path).map_err(io)
-}
-
-/// Moves iCalendar line folds that split a UTF-8 character (RFC 5545, 3.1) to the end of that character, which
-/// preserves line numbers. Returns `None` unless this turns invalid UTF-8 into valid UTF-8.
-fn repair_folded_utf8(bytes: &[u8]) -> Option<Vec<u8>> {
-    if str::from_utf8(bytes).is_ok() {
-        return None;
-    }
-    let mut repaired = bytes.to_vec();
-    for at in 0..bytes.len() {
-        if let [b'\n', b' ' | b'\t', rest @ ..] = &bytes[at..] {
-            let continuation = rest.iter().take(3).take_while(|byte| **byte & 0xc0 == 0x80).count();
-            let fold = if bytes[..at].ends_with(b"\r") { at - 1 } else { at };
-            repaired[fold..at + 2 + continuation].rotate_right(continuation);
-        }
-    }
-    str::from_utf8(&repaired).is_ok().then_some(repaired)
 }
 
 #[cfg(test)]
@@ -191,7 +170,6 @@ mod tests {
         };
         assert_eq!(read(b"Caf\xe9", "").unwrap(), ("Café".to_owned(), "windows-1252".parse().ok()));
         assert_eq!(read(b"Caf\x8e", "macintosh").unwrap(), ("Café".to_owned(), None));
-        assert_eq!(read(b"a\xe2\r\n \x80\x94b", "").unwrap(), ("a—\n b".to_owned(), None));
         assert!(matches!(read(b"PK\x03\x04", ""), Err(SourceError::NoText { .. })));
     }
 

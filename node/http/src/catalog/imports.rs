@@ -237,7 +237,7 @@ fn check_file(app: &App, grant: &Grant, query: &ImportQuery, file: &[u8]) -> Res
     let writer = CatalogWriter::for_grant(&app.replica, grant);
     let settings = app.settings();
     input.check_upload(&params, importer(app, &writer, &settings).context(), grant).map_err(|errors| {
-        let notes: Vec<ImportRemark> = input.notes.iter().map(ImportRemark::from).collect();
+        let notes: Vec<ImportRemark> = input.decoding_notes().map(|note| ImportRemark::from(&note)).collect();
         errors
             .into_iter()
             .fold(Problem::new(kinds::INVALID).with_extension("notes", json!(notes)), |problem, error| {

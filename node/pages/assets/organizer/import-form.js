@@ -6,6 +6,7 @@ import { make } from "../elements.js";
 
 export const form = /** @type {HTMLFormElement} */ (document.getElementById("import-form"));
 export const chooser = /** @type {HTMLInputElement} */ (document.getElementById("import-file"));
+export const encoding = /** @type {HTMLSelectElement} */ (document.getElementById("import-encoding"));
 export const output = document.getElementById("import-result");
 const words = /** @type {HTMLTemplateElement} */ (document.getElementById("import-words")).content;
 
@@ -20,6 +21,12 @@ export function formParams() {
     if (String(value).trim()) params[name] = String(value).trim();
   });
   return params;
+}
+
+/** Converts a text file to UTF-8 if the user chose its encoding. Otherwise the server detects it. @param {File} file @returns {Promise<Blob>} */
+export async function withChosenEncoding(file) {
+  if (!encoding.value || /\.xlsx$/i.test(file.name)) return file;
+  return new Blob([new TextDecoder(encoding.value).decode(await file.arrayBuffer())]);
 }
 
 /** Locks the form while `step` runs, and shows the elements that it returns. @param {() => Promise<Node[]>} step */

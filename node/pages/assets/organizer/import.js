@@ -2,7 +2,7 @@
 
 import { call } from "../api.js";
 import { make } from "../elements.js";
-import { chooser, form, formParams, noteList, notice, run, section, word } from "./import-form.js";
+import { chooser, form, formParams, noteList, notice, run, section, withChosenEncoding, word } from "./import-form.js";
 
 /**
  * @typedef {import("./import-form.js").Note} Note
@@ -54,7 +54,7 @@ async function previewChosenFile() {
   const extension = chosen.name.split(".").at(-1).toLowerCase();
   if (FORMATS.includes(extension)) params.format = extension;
   // Keep a copy, because the file on disk may change before the user confirms.
-  const bytes = await chosen.arrayBuffer().catch(() => null);
+  const bytes = await withChosenEncoding(chosen).then((file) => file.arrayBuffer()).catch(() => null);
   return bytes ? preview({ file: new Blob([bytes]), params }) : [notice(word("unreadable"))];
 }
 

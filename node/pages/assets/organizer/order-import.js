@@ -2,7 +2,7 @@
 
 import { call } from "../api.js";
 import { make } from "../elements.js";
-import { chooser, form, formParams, noteList, notice, output, run, section, word } from "./import-form.js";
+import { chooser, encoding, form, formParams, noteList, notice, output, run, section, withChosenEncoding, word } from "./import-form.js";
 import { differenceTable, formatAmount, sampleTable, selects, showUnusedColumns } from "./import-preview.js";
 import { chosenValues, resetValues, showValues } from "./import-values.js";
 
@@ -29,11 +29,13 @@ const importList = document.getElementById("import-list");
 /** The column names of the last preview, as JSON. */
 let previewedHeader = "";
 
-chooser.addEventListener("input", () => {
-  mapping.hidden = true;
-  showUnusedColumns([], [], false);
-});
-for (const input of [chooser, ...Array.from(form.querySelectorAll("[name=performance]"))]) input.addEventListener("input", resetValues);
+for (const input of [chooser, encoding]) {
+  input.addEventListener("input", () => {
+    mapping.hidden = true;
+    showUnusedColumns([], [], false);
+  });
+}
+for (const input of [chooser, encoding, ...Array.from(form.querySelectorAll("[name=performance]"))]) input.addEventListener("input", resetValues);
 allFields.querySelector("button").addEventListener("click", showAllFields);
 form.addEventListener("submit", (event) => {
   event.preventDefault();
@@ -46,7 +48,9 @@ async function preview() {
   const [chosen] = Array.from(chooser.files);
   if (chosen.size > Number(form.dataset.bytesMax)) return [notice(word("too-large"))];
   // This also keeps a copy, because the file on disk may change before the user confirms.
-  const file = await new Response(chosen.stream().pipeThrough(new CompressionStream("gzip"))).blob().catch(() => null);
+  const file = await withChosenEncoding(chosen)
+    .then((plain) => new Response(plain.stream().pipeThrough(new CompressionStream("gzip"))).blob())
+    .catch(() => null);
   if (!file) return [notice(word("unreadable"))];
   const params = formParams();
   params.name = chosen.name.slice(0, 100);

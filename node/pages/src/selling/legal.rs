@@ -195,7 +195,7 @@ async fn read_markdown_file(folder: &Path, name: &str) -> Option<String> {
         |error| tracing::error!(path = %path.display(), %error, "not showing a seller page: failed to read the file"),
     );
     // Some editors write a byte order mark.
-    text.ok().map(|bytes| String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
+    text.ok().map(|bytes| encoding_rs::UTF_8.decode_with_bom_removal(&bytes).0.into_owned())
 }
 
 #[cfg(test)]
