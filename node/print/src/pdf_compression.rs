@@ -1,6 +1,7 @@
 //! Compresses the streams of a finished PDF at a fast level.
 //!
-//! `krilla` has a fixed compression level, at which the paths of QR codes take a third of a ticket's rendering time.
+//! `krilla` has a fixed compression level, and allocates a compressor for each stream. That takes 6 million instructions
+//! for two tickets, against 2 million here, and would add about 7 % to the CPU time of a browser purchase.
 
 use std::io::Write as _;
 

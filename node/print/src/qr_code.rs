@@ -1,7 +1,8 @@
 //! Encodes QR codes.
 //!
-//! The `qrcode` crate scores the eight masks module by module, which takes longer than any other step of
-//! printing a ticket. This module applies the same penalty rules (ISO/IEC 18004) to a whole row at a time.
+//! The `qrcode` crate scores the eight masks module by module. That takes 12 million instructions for a ticket's code,
+//! and would add about a third to the CPU time of a browser purchase of two tickets. This module applies the same penalty
+//! rules (ISO/IEC 18004) to a whole row at a time, and needs 0.8 million.
 
 use std::io;
 use std::sync::{LazyLock, OnceLock};
