@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_ledger::OrganizationId;
+use marquee_retry::Backoff;
 use marquee_state::audit::{AuditEntry, Command, PLATFORM_LOG};
 
 use crate::App;
@@ -13,7 +14,7 @@ use crate::App;
 const RESPONSE_WAIT: Duration = Duration::from_millis(500);
 /// The maximum number of entries that a node holds for retries.
 const PENDING_MAX: u64 = 10_000;
-const RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
+const RETRY_BACKOFF: Backoff = Backoff::exponential(RESPONSE_WAIT, Duration::from_secs(60));
 
 /// Counts a node's entries that are not stored.
 #[derive(Debug, Default)]
@@ -76,14 +77,13 @@ async fn deliver(app: App, log: OrganizationId, entry: AuditEntry) {
 }
 
 async fn append_with_retries(app: &App, log: OrganizationId, entry: &AuditEntry) -> Result<(), &'static str> {
-    let mut delay = RESPONSE_WAIT;
+    let mut delays = RETRY_BACKOFF.delays();
     loop {
         match app.replica.submit(None, Command::Append { log, entries: vec![entry.clone()] }).await {
             Ok(Ok(_)) => return Ok(()),
             Ok(Err(_too_large)) => return Err("the entry is too large"),
             Err(failure) => tracing::debug!(%failure, %log, "failed to store an audit log entry; will retry"),
         }
-        tokio::time::sleep(delay).await;
-        delay = (delay * 2).min(RETRY_DELAY_MAX);
+        tokio::time::sleep(delays.advance()).await;
     }
 }

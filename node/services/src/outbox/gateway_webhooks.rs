@@ -16,6 +16,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::order::PaymentStatus;
 use marquee_ledger::{Order, OrderId, OrganizationId};
 use marquee_payments::{EventKind, GatewayEvent, IntentId, IntentStatus, WebhookError};
+use marquee_retry::Backoff;
 use marquee_state::organizations::PayoutAccount;
 use marquee_state::partition::Partition;
 
@@ -28,8 +29,8 @@ use super::{FinalPaymentStatus, Outbox, charges};
 const MAX_CONCURRENT_EVENTS: usize = 512;
 /// How long an event waits for the ledger to record the response to its charge.
 const CHARGE_RESPONSE_WAIT: Duration = Duration::from_secs(2);
-/// The delay before a waiting event reads its order again. It doubles each time.
-const FIRST_REREAD_DELAY: Duration = Duration::from_millis(25);
+/// The delays before a waiting event reads its order again.
+const REREAD_BACKOFF: Backoff = Backoff::exponential(Duration::from_millis(25), CHARGE_RESPONSE_WAIT);
 /// An unknown order that is younger than this may not have reached this node's replica yet.
 const REPLICATION_LAG_MS_MAX: u64 = 10_000;
 
@@ -127,7 +128,7 @@ impl Outbox {
         if !matches!(ledger_for_order(&self.0.replica, id), Ok(OwningLedger::Partition)) {
             return None;
         }
-        let mut delay = FIRST_REREAD_DELAY;
+        let mut delays = REREAD_BACKOFF.delays();
         loop {
             match self.read_nearest_order(id).await.ok()? {
                 Some(order) if order.charge_task.is_some() && order.intent.is_none() => {}
@@ -135,8 +136,7 @@ impl Outbox {
                 None if self.0.replica.now_ms().abs_diff(id.millis()) < REPLICATION_LAG_MS_MAX => {}
                 None => return None,
             }
-            tokio::time::sleep(delay).await;
-            delay *= 2;
+            tokio::time::sleep(delays.advance()).await;
         }
     }
 
