@@ -90,7 +90,7 @@ pub(crate) fn is_totals_word(cell: &str) -> bool {
     TOTALS_WORDS.contains(&fold(cell).as_str())
 }
 
-/// A line, parsed with the delimiter that yields the most known columns, or else the most cells.
+/// A line, parsed with its most likely delimiter.
 struct ParsedLine {
     index: usize,
     delimiter: u8,
@@ -101,22 +101,26 @@ struct ParsedLine {
 /// Returns the index and the delimiter of the first line with the most known columns. Without known columns, the
 /// header row is the first line that is too wide for a title.
 fn find_header_row(text: &str, rule: HeaderRule) -> Option<(usize, u8)> {
-    let parse = |(index, line): (usize, &str)| {
-        let candidates = parse_candidates(line).map(|(delimiter, cells)| {
-            let count = (rule.count_known)(&cells);
-            (if count >= rule.known_min { count } else { 0 }, delimiter, cells)
-        });
-        let (known_columns, delimiter, cells) =
-            candidates.max_by_key(|(known_columns, _delimiter, cells)| (*known_columns, cells.len()))?;
-        Some(ParsedLine { index, delimiter, known_columns, values: values(&cells).count() })
-    };
-    let lines: Vec<ParsedLine> =
-        text.lines().take(HEADER_SEARCH_LINES).enumerate().filter_map(parse).collect();
+    let lines = text.lines().take(HEADER_SEARCH_LINES).enumerate();
+    let lines: Vec<ParsedLine> = lines.filter_map(|(index, line)| parse_line(index, line, rule)).collect();
     let values_max = lines.iter().map(|line| line.values).max()?;
     let known =
         lines.iter().filter(|line| line.known_columns > 0).min_by_key(|line| Reverse(line.known_columns));
     let header = known.or_else(|| lines.iter().find(|line| 2 * line.values > values_max))?;
     Some((header.index, header.delimiter))
+}
+
+/// Takes the delimiter that yields the most known columns. In a tie, it prefers one that leaves no quote in a cell,
+/// and then the one that yields the most cells.
+fn parse_line(index: usize, line: &str, rule: HeaderRule) -> Option<ParsedLine> {
+    let candidates = parse_candidates(line).map(|(delimiter, cells)| {
+        let count = (rule.count_known)(&cells);
+        (if count >= rule.known_min { count } else { 0 }, delimiter, cells)
+    });
+    let (known_columns, delimiter, cells) = candidates.max_by_key(|(known_columns, _delimiter, cells)| {
+        (*known_columns, !cells.as_slice().contains('"'), cells.len())
+    })?;
+    Some(ParsedLine { index, delimiter, known_columns, values: values(&cells).count() })
 }
 
 /// Parses a line with each delimiter that occurs in it, or else with the comma. Any other delimiter would yield one
