@@ -7,9 +7,10 @@ mod assignments;
 mod feeds;
 mod leadership;
 mod provider_workers;
-mod router;
+pub mod router;
 mod workers;
 
+use self::router::complete_router;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -286,7 +287,7 @@ impl GroupManager {
         }
         self.start_workers(&app, outbox, &bells, net);
         // Unlike `spawn_blocking`, this cannot be canceled while the group is half open.
-        let router = run_in_place(|| marquee_pages::router(app.clone()))?;
+        let router = run_in_place(|| complete_router(&app))?;
         let server = GroupServer { router, app };
         self.servers.add(server.clone());
         _ = finished.send(server.router.clone());

@@ -37,6 +37,7 @@ pub mod support;
 pub mod web;
 pub mod webhooks;
 
+use marquee_services::selling::wallets::PassComposer;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -115,6 +116,8 @@ pub struct NodeState {
     pub mail_secret: Option<Secret>,
     /// The wallet providers at start-up. [`Outbox::providers`] has the current ones.
     pub wallets: Arc<marquee_wallets::Providers>,
+    /// Creates the builder of wallet passes, whose wording belongs to a crate above this one.
+    pub new_pass_composer: fn(App) -> Arc<dyn PassComposer>,
     /// Cancelled on shutdown, which ends open-ended streams.
     pub stopping: CancellationToken,
     /// The certificate that the HTTPS listener serves.

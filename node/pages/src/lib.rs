@@ -79,13 +79,10 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, Problem, kinds, routes, web::csrf, web::page_session};
 use tower::ServiceExt;
 
-/// Builds the node's complete router: the API, the pages and the fallback handlers.
-///
-/// # Errors
-/// Never fails. The result type is part of the released interface.
-pub fn router(app: App) -> Result<Router, serde_json::Error> {
-    let everything = marquee_http::api::router::router(&app)?.merge(page_router(&app));
-    Ok(everything.fallback(not_found).method_not_allowed_fallback(method_not_allowed).with_state(app))
+/// Adds the pages and the fallback handlers to the routes of the API, which completes the node's router.
+pub fn router(app: App, api: Router<App>) -> Router {
+    let everything = api.merge(page_router(&app));
+    everything.fallback(not_found).method_not_allowed_fallback(method_not_allowed).with_state(app)
 }
 
 async fn method_not_allowed(method: Method) -> Problem {

@@ -46,7 +46,7 @@ pub trait NodeServices: Send + Sync {
     /// Returns the service for holds, orders and tickets.
     fn selling(&self) -> &SalesService;
     /// Returns the builder of a wallet pass's content.
-    fn pass_composer(&self) -> &dyn PassComposer;
+    fn pass_composer(&self) -> Arc<dyn PassComposer>;
     /// Returns the connections to other nodes, if this node has any.
     fn cluster_network(&self) -> Option<&ClusterNetwork>;
     /// Returns whether another node is alive, or only suspected of having failed.

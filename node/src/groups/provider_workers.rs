@@ -1,5 +1,6 @@
 //! A group's workers that depend on an external provider. They start, restart and stop as its client changes.
 
+use marquee_services::NodeServices as _;
 use std::sync::Arc;
 
 use futures_util::FutureExt;
@@ -106,7 +107,7 @@ impl ProviderWork {
             }
             Self::WalletPasses => {
                 let wallets = Arc::clone(&clients.wallets);
-                vec![pass_updates::run_pass_update_worker(replica, wallets, Arc::new(app.clone())).boxed()]
+                vec![pass_updates::run_pass_update_worker(replica, wallets, app.pass_composer()).boxed()]
             }
             Self::SmsAndPush => {
                 let Some(relay) = clients.relay.clone() else { return Vec::new() };

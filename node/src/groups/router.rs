@@ -1,5 +1,6 @@
-//! Keeps a node responsive while it builds a group's router, which is slow.
+//! Builds a group's router, and keeps the node responsive meanwhile, because that is slow.
 
+use marquee_http::App;
 use axum::Router;
 use axum::extract::Request;
 use axum::http::StatusCode;
@@ -7,6 +8,14 @@ use axum::response::IntoResponse;
 use futures_util::FutureExt;
 use tokio::sync::oneshot;
 use tower::ServiceExt;
+
+/// Builds the router of the API and the pages.
+///
+/// # Errors
+/// If the OpenAPI document cannot be serialized.
+pub fn complete_router(app: &App) -> Result<Router, serde_json::Error> {
+    Ok(marquee_pages::router(app.clone(), marquee_http::api::router::router(app)?))
+}
 
 /// Returns a router that holds its requests until it is sent the real one.
 pub(super) fn pending_router() -> (oneshot::Sender<Router>, Router) {

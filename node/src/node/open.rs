@@ -1,5 +1,6 @@
 //! Assembles a node from its configuration and starts its background workers.
 
+use marquee_http::selling::wallets::pass_content::pass_composer;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -223,6 +224,7 @@ impl Node {
             .with_cluster_secret(net.is_some().then_some(&*request_secret));
         let metrics = MetricsRecorder::new(settings.http.monitor.is_some());
         let shared = Arc::new(NodeState {
+            new_pass_composer: pass_composer,
             audit: marquee_http::audit::AuditQueue::default(),
             mirror: SeatMirror::new(Arc::clone(&context), GroupId(node.0), stopping.clone()),
             stream_pacer: StreamPacer::for_node(&context),

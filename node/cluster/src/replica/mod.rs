@@ -14,6 +14,7 @@ mod seat_reports;
 mod snapshot;
 mod unindexed_orders;
 
+use marquee_state::catalog::CatalogSource;
 use std::any::{Any, TypeId};
 use std::collections::HashMap;
 use std::collections::BTreeMap;
@@ -762,5 +763,15 @@ impl Replica {
             context: NodeContext::standalone(clock),
         };
         (Self::open(&store, options, Vec::new()).await.unwrap(), store)
+    }
+}
+
+impl CatalogSource for Replica {
+    fn catalog(&self) -> &CatalogCache {
+        self.catalog_cache()
+    }
+
+    fn stored_seat_map(&self, hall: marquee_ledger::HallId, version: u32) -> Option<SeatMap> {
+        self.seat_map(hall, version).ok()?
     }
 }

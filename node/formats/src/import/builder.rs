@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
-use marquee_cluster::replica::Replica;
+use marquee_state::catalog::CatalogSource;
 use marquee_config::SalesDefaults;
 use marquee_ledger::hall_schedule::HallSchedule;
 use marquee_ledger::plural::counted;
@@ -43,7 +43,7 @@ pub(crate) const PERFORMANCES_MAX: usize = 100_000;
 #[derive(Clone, Copy)]
 pub struct ImportContext<'k> {
     /// The replica that provides the catalog.
-    pub replica: &'k Replica,
+    pub replica: &'k dyn CatalogSource,
     /// The account that will own the imported objects.
     pub owner: AccountId,
     /// Current Unix time in milliseconds. Performances that start by then are skipped.
@@ -219,7 +219,7 @@ impl<'k> ImportBuilder<'k> {
     /// # Errors
     /// Returns a message if there is no such venue.
     pub(crate) fn resolve_venue(&mut self, word: &str) -> Result<usize, String> {
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Venue, word).map(VenueId);
         let venue = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.venue(id)).cloned();
         drop(catalog);
@@ -247,7 +247,7 @@ impl<'k> ImportBuilder<'k> {
     /// # Errors
     /// Returns a message if there is no such hall or its seat map cannot be read.
     pub(crate) fn resolve_hall(&mut self, word: &str) -> Result<usize, String> {
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Hall, word).map(HallId);
         let hall = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.hall(id)).cloned();
         let hall = hall.filter(|hall| self.scope.allows_hall(&catalog, hall.id));
@@ -308,7 +308,7 @@ impl<'k> ImportBuilder<'k> {
     }
 
     fn halls_of_venue(&self, venue: &str) -> Vec<HallId> {
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let venues = catalog.organization_venues(OrganizationId::from_owner(self.reader.owner));
         let venues = venues.filter(|known| names_match(&known.facts.name, venue));
         let halls = venues.flat_map(|venue| catalog.halls_of(venue.id).map(|hall| hall.id));
@@ -325,7 +325,7 @@ impl<'k> ImportBuilder<'k> {
             Err(unknown) => unknown,
         };
         let named: Vec<HallId> = {
-            let catalog = self.reader.replica.catalog_cache().read();
+            let catalog = self.reader.replica.catalog().read();
             let own = catalog.halls().filter(|hall| self.scope.lists_hall(&catalog, hall, self.reader.owner));
             own.filter(|hall| names_match(&hall.name, word)).map(|hall| hall.id).collect()
         };
@@ -351,7 +351,7 @@ impl<'k> ImportBuilder<'k> {
             Err(unknown) => unknown,
         };
         let titled: Vec<EventId> = {
-            let catalog = self.reader.replica.catalog_cache().read();
+            let catalog = self.reader.replica.catalog().read();
             let own = catalog
                 .events_in(EventScope::title(word), None)
                 .filter(|event| event.stamp.owner == self.reader.owner);
@@ -374,7 +374,7 @@ impl<'k> ImportBuilder<'k> {
         if let Some(known) = self.events.get(word) {
             return Ok(*known);
         }
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Event, word).map(EventId);
         let event = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.event_or_draft(id)).cloned();
         drop(catalog);
@@ -428,7 +428,7 @@ impl<'k> ImportBuilder<'k> {
     /// has an effect.
     pub(crate) fn set_event_facts(&mut self, event: usize, facts: EventDetails) {
         let stored = &self.checked.events[event];
-        let may_edit = |id| self.scope.may_edit_event(&self.reader.replica.catalog_cache().read(), id);
+        let may_edit = |id| self.scope.may_edit_event(&self.reader.replica.catalog().read(), id);
         if stored.facts != facts && !stored.known.is_none_or(may_edit) {
             let title = QuotedText(&stored.facts.title);
             let words = format!(
@@ -445,7 +445,7 @@ impl<'k> ImportBuilder<'k> {
     /// Looks up an existing, non-cancelled performance by id or by the owner's key.
     #[must_use]
     pub(crate) fn find_scheduled_performance(&self, word: &str) -> Option<PerformanceId> {
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let keyed =
             catalog.id_by_external_key(self.reader.owner, EntityKind::Performance, word).map(PerformanceId);
         let known = catalog.performance_or_draft(keyed.or_else(|| word.parse().ok())?)?;
@@ -458,7 +458,7 @@ impl<'k> ImportBuilder<'k> {
     pub(crate) fn performance_at(&self, event: usize, hall: usize, starts_at: &str) -> Option<PerformanceId> {
         let (event, known) = (self.checked.events[event].known?, self.checked.halls[hall].known?);
         let at_ms = datetime::parse_instant_ms(starts_at, self.time_zone(hall)).ok()?;
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let mut then =
             catalog.upcoming_for_event(event, at_ms).take_while(|other| other.schedule.starts_at_ms == at_ms);
         then.find(|other| other.hall == known && other.status == PerformanceStatus::Scheduled)
@@ -468,7 +468,7 @@ impl<'k> ImportBuilder<'k> {
     /// Returns the owner's keyed performances of an event in a hall, by start time.
     pub(crate) fn stored_performances(&self, event: usize, hall: usize) -> Vec<StoredPerformance> {
         let Some(event) = self.checked.events[event].known else { return Vec::new() };
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let Some(hall) = self.checked.halls[hall].known.and_then(|id| catalog.hall(id)) else {
             return Vec::new();
         };
@@ -505,14 +505,14 @@ impl<'k> ImportBuilder<'k> {
             return false;
         };
         let halls: Vec<_> = replica
-            .catalog_cache()
+            .catalog()
             .read()
             .halls_of(venue)
             .filter(|hall| hall.name == name)
             .cloned()
             .collect();
         let round_trip = |hall: HallId, version: u32| {
-            let stored = replica.seat_map(hall, version).ok()??;
+            let stored = replica.stored_seat_map(hall, version)?;
             let text = String::from_utf8(serde_json::to_vec(&pretix::write(name, &stored)).ok()?).ok()?;
             let plan = serde_json::from_str::<pretix::PlanDocument>(&text).ok()?.read().ok()?;
             Some(plan.map)

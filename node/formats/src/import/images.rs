@@ -54,60 +54,57 @@ pub(crate) fn extract_image_url(image: JsonValue<'_>) -> Option<&str> {
         .or_else(|| image.items().find_map(extract_image_url))
 }
 
-impl CheckedImport {
-    /// Downloads and adds the images after the plan has been applied. Events and venues that already have
-    /// images are skipped unless `update` is set.
-    pub async fn import_pictures(
-        &self,
-        writer: &CatalogWriter,
-        pictures: &ImageService,
-        update: bool,
-    ) -> ImageImportReport {
-        let imports = self.images.0.iter().map(|(of, url)| async move {
-            let (key, found) = self.resolve_image_owner(*of, writer);
-            let imported = match found {
-                Some(of) => {
-                    import_image(writer, pictures, of, url, update).await.map_err(|error| error.to_string())
-                }
-                None => Err("it has not reached this node yet; run the import again".to_owned()),
-            };
-            imported
-                .map_err(|why| format!("skipped the image {} of {}: {why}", QuotedText(url), QuotedText(key)))
-        });
-        // Collect the futures first: a stream that holds the closure would not be `Send`.
-        let imports: Vec<_> = imports.collect();
-        let mut report = ImageImportReport::default();
-        for imported in stream::iter(imports).buffered(MAX_CONCURRENT_UPLOADS).collect::<Vec<_>>().await {
-            match imported {
-                Ok(is_added) => report.added += usize::from(is_added),
-                Err(words) => report.failed.push(words),
+/// Downloads and adds the images after the plan has been applied. Events and venues that already have
+/// images are skipped unless `update` is set.
+pub async fn import_images(checked: &CheckedImport,
+    writer: &CatalogWriter,
+    pictures: &ImageService,
+    update: bool,
+) -> ImageImportReport {
+    let imports = checked.images.0.iter().map(|(of, url)| async move {
+        let (key, found) = resolve_image_owner(checked, *of, writer);
+        let imported = match found {
+            Some(of) => {
+                import_image(writer, pictures, of, url, update).await.map_err(|error| error.to_string())
             }
-        }
-        report
-    }
-
-    /// Reports every image as skipped.
-    pub(super) fn skip_images(&self) -> ImageImportReport {
-        let skip =
-            |url: &String| format!("skipped the image {}: this import downloads no images", QuotedText(url));
-        ImageImportReport { added: 0, failed: self.images.0.values().map(skip).collect() }
-    }
-
-    /// Returns the key of the event or venue, and its id if it is in the catalog.
-    fn resolve_image_owner(&self, of: ImportedItem, writer: &CatalogWriter) -> (&str, Option<ImageOwner>) {
-        let keyed = |kind, key: &str| {
-            writer.replica().catalog_cache().read().id_by_external_key(writer.actor().account, kind, key)
+            None => Err("it has not reached this node yet; run the import again".to_owned()),
         };
-        match of {
-            ImportedItem::Event(nth) => {
-                let event = &self.events[nth];
-                let id = event.known.or_else(|| keyed(EntityKind::Event, &event.key).map(EventId));
-                (&event.key, id.map(ImageOwner::Event))
-            }
-            ImportedItem::Venue(nth) => {
-                let key = &self.venues[nth].key;
-                (key, keyed(EntityKind::Venue, key).map(VenueId).map(ImageOwner::Venue))
-            }
+        imported
+            .map_err(|why| format!("skipped the image {} of {}: {why}", QuotedText(url), QuotedText(key)))
+    });
+    // Collect the futures first: a stream that holds the closure would not be `Send`.
+    let imports: Vec<_> = imports.collect();
+    let mut report = ImageImportReport::default();
+    for imported in stream::iter(imports).buffered(MAX_CONCURRENT_UPLOADS).collect::<Vec<_>>().await {
+        match imported {
+            Ok(is_added) => report.added += usize::from(is_added),
+            Err(words) => report.failed.push(words),
+        }
+    }
+    report
+}
+
+/// Reports every image as skipped.
+pub(super) fn skip_images(checked: &CheckedImport) -> ImageImportReport {
+    let skip =
+        |url: &String| format!("skipped the image {}: this import downloads no images", QuotedText(url));
+    ImageImportReport { added: 0, failed: checked.images.0.values().map(skip).collect() }
+}
+
+/// Returns the key of the event or venue, and its id if it is in the catalog.
+fn resolve_image_owner(checked: &CheckedImport, of: ImportedItem, writer: &CatalogWriter) -> (&str, Option<ImageOwner>) {
+    let keyed = |kind, key: &str| {
+        writer.replica().catalog_cache().read().id_by_external_key(writer.actor().account, kind, key)
+    };
+    match of {
+        ImportedItem::Event(nth) => {
+            let event = &checked.events[nth];
+            let id = event.known.or_else(|| keyed(EntityKind::Event, &event.key).map(EventId));
+            (&event.key, id.map(ImageOwner::Event))
+        }
+        ImportedItem::Venue(nth) => {
+            let key = &checked.venues[nth].key;
+            (key, keyed(EntityKind::Venue, key).map(VenueId).map(ImageOwner::Venue))
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Previews or applies a validated import on an open node.
 
+use crate::import::images::skip_images;
+use crate::import::images::import_images;
 use std::collections::BTreeSet;
 
 use marquee_cluster::replica::Failure;
@@ -126,7 +128,7 @@ impl<'n> Importer<'n> {
             changes: plan.changes(),
             missing: plan.missing_performances(context),
             notes: checked.notes().to_vec(),
-            images: if self.images.is_some() { ImageImportReport::default() } else { checked.skip_images() },
+            images: if self.images.is_some() { ImageImportReport::default() } else { skip_images(checked) },
         };
         Ok((plan, outcome))
     }
@@ -146,7 +148,7 @@ impl<'n> Importer<'n> {
         if !options.dry_run {
             Box::pin(plan.execute(self.writer, progress)).await?;
             if let Some(images) = self.images {
-                outcome.images = Box::pin(checked.import_pictures(self.writer, images, options.update)).await;
+                outcome.images = Box::pin(import_images(checked, self.writer, images, options.update)).await;
             }
         }
         Ok(outcome)

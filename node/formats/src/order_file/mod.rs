@@ -38,8 +38,6 @@ use self::orders::OrderBuilder;
 use self::performances::PerformanceFinder;
 pub use self::preview::{ImportSample, UnusedColumn};
 use self::table::Table;
-#[cfg(test)]
-pub(crate) use self::table::WORKBOOK;
 use crate::import::Encoding;
 
 /// The fields to which a column can be mapped.

@@ -18,7 +18,7 @@ use crate::table::{
 use crate::workbook::{self, TableKind};
 
 /// The limits fit 100,000 rows of 64 columns. The XML is streamed, so its size only costs time.
-pub(crate) const WORKBOOK: TableKind = TableKind {
+const WORKBOOK: TableKind = TableKind {
     has_header_row: is_wanted_sheet::<Field>,
     has_codes: true,
     cells_max: 6_500_000,
@@ -182,4 +182,15 @@ fn is_wanted_sheet<F: SheetField>(text: &str) -> bool {
 
 fn known_fields<F: SheetField>(names: &StringRecord) -> BTreeSet<F> {
     names.iter().filter(|name| !name.is_empty()).filter_map(F::from_column).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_sheet_of_tickets_is_wanted() {
+        assert!((WORKBOOK.has_header_row)("Order code,Status,Ticket secret\n"));
+        assert!(!(WORKBOOK.has_header_row)("Order code,Status,Email\n"));
+    }
 }

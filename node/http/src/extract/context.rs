@@ -75,8 +75,8 @@ impl NodeServices for App {
     fn selling(&self) -> &SalesService {
         &self.selling
     }
-    fn pass_composer(&self) -> &dyn PassComposer {
-        self
+    fn pass_composer(&self) -> Arc<dyn PassComposer> {
+        (self.new_pass_composer)(self.clone())
     }
     fn cluster_network(&self) -> Option<&ClusterNetwork> {
         self.net.as_deref()

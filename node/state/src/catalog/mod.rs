@@ -36,6 +36,7 @@ pub mod query;
 pub mod rules;
 pub mod seat_map;
 mod shared_terms;
+mod source;
 mod tables;
 pub mod terms;
 #[cfg(test)]
@@ -44,6 +45,7 @@ pub mod validation;
 mod venue_update;
 
 pub use cache::CatalogCache;
+pub use source::CatalogSource;
 pub use command::{Action, ActionRequest, Actor, Change, Command, CreatedEntity, Outcome, Refusal};
 pub use entity::{Event, EventKind, Hall, Performance, Venue, VenueKind};
 pub use part::Catalog;

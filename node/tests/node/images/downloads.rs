@@ -1,5 +1,6 @@
 //! Downloading images by URL from a local test server.
 
+use marquee_formats::import::images::import_images;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -61,7 +62,7 @@ async fn import_with_images(house: &TestNode, name: &str, text: &str, update: bo
     let writer = CatalogWriter::new(replica.clone(), owner, false);
     let plan = Plan::new(&checked, replica, owner, now_ms, selling, update).unwrap();
     plan.execute(&writer, &|_progress| ()).await.unwrap();
-    checked.import_pictures(&writer, &house.app.pictures, update).await
+    import_images(checked, &writer, &house.app.pictures, update).await
 }
 
 #[tokio::test]

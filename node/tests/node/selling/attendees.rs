@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use marquee_ledger::OrderId;
-use marquee_services::selling::wallets::PassComposer as _;
+use marquee_services::NodeServices as _;
 use marquee_state::wallets::PassId;
 use serde_json::{Value, json};
 
@@ -68,7 +68,7 @@ async fn the_checkout_requires_names_and_the_tickets_show_them() {
     let stored = app.selling.order_with_receipt(order).unwrap().unwrap().order;
     for (serial, is_named) in [(0, true), (1, false)] {
         let id = PassId { ticket: order.ticket(0), serial, language: "en".to_owned() };
-        let pass = app.pass(&stored, &id).unwrap().unwrap();
+        let pass = app.pass_composer().pass(&stored, &id).unwrap().unwrap();
         assert_eq!(
             pass.notes.iter().any(|note| note.value == "Ida Lund"),
             is_named,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Currency, PerformanceId};
-use marquee_services::organizations::shares;
+use marquee_services::organizations::shares::check_start;
 use marquee_state::catalog::EntityKind;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Performance, Schedule};
@@ -99,7 +99,7 @@ impl ImportBuilder<'_> {
 
     /// Resolves `auto`, `none`, or the id or name of a price list.
     pub(crate) fn resolve_price_list(&self, event: usize, word: &str) -> Result<ListChoice, String> {
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let mut similar = Vec::new();
         for (id, list) in catalog.price_lists(self.seller(&catalog, event)) {
             if list.name == word {
@@ -126,14 +126,14 @@ impl ImportBuilder<'_> {
         let at_ms = datetime::parse_instant_ms(&parsed.starts_at, self.time_zone(parsed.hall));
         let at_ms = at_ms.unwrap_or(self.reader.now_ms);
         let stored = self.find_stored(parsed, at_ms, &mut FieldFaults::default());
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let target = self.patch_target(&catalog, parsed, stored.as_deref(), at_ms);
         patch.inherited_currency(&target, self.country(parsed.hall))
     }
 
     /// Resolves the hall of an existing performance.
     pub(crate) fn resolve_hall_of(&mut self, id: PerformanceId) -> Option<usize> {
-        let hall = self.reader.replica.catalog_cache().read().performance_or_draft(id)?.hall;
+        let hall = self.reader.replica.catalog().read().performance_or_draft(id)?.hall;
         self.resolve_hall(&hall.to_string()).ok()
     }
 
@@ -157,7 +157,7 @@ impl ImportBuilder<'_> {
         at_ms: u64,
         faults: &mut FieldFaults,
     ) -> Option<Arc<Performance>> {
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let (event, hall) = (self.checked.events[parsed.event].known, self.checked.halls[parsed.hall].known);
         let by_key = |key: &str| {
             catalog.id_by_external_key(self.reader.owner, EntityKind::Performance, key).map(PerformanceId)
@@ -222,7 +222,7 @@ impl ImportBuilder<'_> {
         faults: &mut FieldFaults,
     ) {
         let patched = {
-            let catalog = self.reader.replica.catalog_cache().read();
+            let catalog = self.reader.replica.catalog().read();
             let target = self.patch_target(&catalog, parsed, stored, at_ms);
             patch.apply(&target, Schedule { starts_at_ms: at_ms, ..Schedule::PLACEHOLDER })
         };
@@ -265,7 +265,7 @@ impl ImportBuilder<'_> {
         let other = match self.times.find_overlap(None, hall, at_ms, until_ms) {
             Some(other) => self.checked.performances[other].key.clone(),
             None => {
-                let catalog = self.reader.replica.catalog_cache().read();
+                let catalog = self.reader.replica.catalog().read();
                 let hall = catalog.hall(self.checked.halls[hall].known?)?;
                 let other =
                     catalog.find_hall_conflict(hall, stored.map(|stored| stored.id), at_ms, until_ms)?;
@@ -294,13 +294,13 @@ impl ImportBuilder<'_> {
         at_ms: u64,
         faults: &mut FieldFaults,
     ) -> bool {
-        let catalog = self.reader.replica.catalog_cache().read();
+        let catalog = self.reader.replica.catalog().read();
         let Some(hall) = self.checked.halls[hall].known.and_then(|id| catalog.hall(id)) else {
             return shares_hall;
         };
         let guest = OrganizationId::from_owner(self.reader.owner);
         let terms = share_terms(&catalog, VenueShare { venue: hall.venue, guest });
-        shares::check_start(terms, stored, at_ms, shares_hall, faults);
+        check_start(terms, stored, at_ms, shares_hall, faults);
         shares_hall
             && (terms.allows_overlap || stored.is_none_or(|stored| stored.schedule.starts_at_ms == at_ms))
     }

@@ -4,6 +4,7 @@
 //! These requests are routed to the node that sends the push notifications, so a notified phone never reads
 //! from a node whose catalog does not have the change yet.
 
+use marquee_services::NodeServices as _;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -11,7 +12,7 @@ use marquee_cluster::replica::Failure;
 use marquee_ledger::Order;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::use_cases::submit_wallet_command;
-use marquee_services::selling::wallets::{PassComposer, fetch_orders, pass_auth_token};
+use marquee_services::selling::wallets::{fetch_orders, pass_auth_token};
 use marquee_state::wallets::{Command, Device, Outcome, PassId, RegistrationKey};
 use serde::Deserialize;
 use serde_json::json;
@@ -114,7 +115,7 @@ async fn read_latest_pass(
     let records = RemoteRecords::fetch(&app.replica, &[order.id]).await?;
     let providers = app.outbox.providers();
     let apple = usable_apple_provider(&app, &providers.wallets).ok_or_else(wallet_not_offered)?;
-    let pass = app.pass_with_records(&order, &records, &id)?.ok_or_else(ticket_not_found)?;
+    let pass = app.pass_composer().pass_with_records(&order, &records, &id)?.ok_or_else(ticket_not_found)?;
     pkpass_response(&app, apple, order.performance, &id, &pass).await
 }
 

@@ -2,7 +2,7 @@
 //! serves Apple devices.
 
 mod apple_web_service;
-mod pass_content;
+pub mod pass_content;
 
 use axum::extract::State;
 use axum::http::header;

@@ -1,6 +1,7 @@
 //! Builds the text of a wallet pass. A pass contains no price, and names its attendee only while it admits, because after
 //! a ticket transfer the previous holder's phone still receives updates to the voided pass.
 
+use std::sync::Arc;
 use marquee_cluster::replica::Failure;
 use marquee_formats::calendar;
 use marquee_ledger::command::SeatOrArea;
@@ -24,15 +25,23 @@ use crate::api::display_text::{
 use crate::api::start_text::{format_program_day, late_show_label};
 use crate::selling::pass_wording::pass_key;
 
-impl PassComposer for App {
+/// Returns the builder of a node's wallet passes.
+#[must_use]
+pub fn pass_composer(app: App) -> Arc<dyn PassComposer> {
+    Arc::new(WalletPasses(app))
+}
+
+struct WalletPasses(App);
+
+impl PassComposer for WalletPasses {
     fn pass(&self, order: &Order, id: &PassId) -> Result<Option<Pass>, Failure> {
         self.pass_with_records(order, RemoteRecords::none(), id)
     }
 
     fn logo_url(&self, performance: PerformanceId) -> Option<String> {
-        let details = self.selling.performance_details_or_draft(performance)?;
-        let logo = Branding::for_event(&self.selling, &details.event).logo?;
-        Some(format!("{}{}", self.shop_url(), logo.path))
+        let details = self.0.selling.performance_details_or_draft(performance)?;
+        let logo = Branding::for_event(&self.0.selling, &details.event).logo?;
+        Some(format!("{}{}", self.0.shop_url(), logo.path))
     }
 
     fn pass_with_records(
@@ -42,7 +51,7 @@ impl PassComposer for App {
         id: &PassId,
     ) -> Result<Option<Pass>, Failure> {
         let series = if id.is_for_series() {
-            SeriesPass::read(&self.selling, order, records, id, self.now_ms())?
+            SeriesPass::read(&self.0.selling, order, records, id, self.0.now_ms())?
         } else {
             None
         };
@@ -50,23 +59,23 @@ impl PassComposer for App {
         let order = series.as_ref().map_or(order, |series| &series.order);
         let ticket = id.ticket.index().and_then(|index| order.tickets.get(usize::from(index)));
         let Some((ticket, showing)) =
-            ticket.zip(self.selling.performance_details_or_draft(order.performance))
+            ticket.zip(self.0.selling.performance_details_or_draft(order.performance))
         else {
             return Ok(None);
         };
         let performance = &showing.performance;
-        let hall = self.selling.seat_map(performance)?;
+        let hall = self.0.selling.seat_map(performance)?;
         let texts = Texts::for_tag(&id.language);
         let field =
             |key, value: &str| PassField { label: texts.t(key).into_owned(), value: value.to_owned() };
         let code = match &series {
             Some(series) => Some(series.barcode.clone()),
-            None => wallets::pass_ticket_code(&self.selling, order, performance, id),
+            None => wallets::pass_ticket_code(&self.0.selling, order, performance, id),
         };
         let is_exchanged = id.ticket.index().is_some_and(|index| order.exchanged_for(index.into()).is_some());
         let status = match code {
             // The pass keeps its code, so it admits as soon as staff lift the block.
-            Some(_) if records.door_status(&self.selling, order)?.is_blocked_by_staff => {
+            Some(_) if records.door_status(&self.0.selling, order)?.is_blocked_by_staff => {
                 texts.t("ticket-blocked")
             }
             Some(_) => texts.t("ticket-valid"),
@@ -99,7 +108,7 @@ impl PassComposer for App {
             notes.push(field("org-formats", &presentation_formats_text(texts, performance)));
         }
         if code.is_some() {
-            let attendees = records.attendees(&self.selling, order)?;
+            let attendees = records.attendees(&self.0.selling, order)?;
             let attendee = id.ticket.index().and_then(|index| attendees.get(index.into()));
             notes.splice(0..0, attendee.map(|name| field("printed-name", name)));
             let start = texts.format_time(performance.schedule.starts_at_ms, &showing.zone, 0);
@@ -115,7 +124,7 @@ impl PassComposer for App {
             notes.push(field("printed-terms", &terms));
         }
         notes.extend(test_sale_notice(self, texts, order).map(|notice| field("wallet-status", &notice)));
-        notes.push(field("seller", &self.selling.legal_seller(&showing, Some(order)).name));
+        notes.push(field("seller", &self.0.selling.legal_seller(&showing, Some(order)).name));
         let mut pass = Pass {
             id: id.to_string(),
             language: id.language.clone(),

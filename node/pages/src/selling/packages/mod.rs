@@ -36,13 +36,7 @@ impl ShopPackage {
         (!dates.is_empty()).then_some(Self { offer, dates, is_pass })
     }
 
-    /// Loads a package that the request's host sells.
-    async fn load(page_context: &PageContext, id: PackageId) -> Result<Self, Problem> {
-        let offer = packages::public_package(&page_context.app, id).await?;
-        Self::new(&page_context.app, offer)
-            .filter(|package| page_context.root_shop().includes(&package.dates[0].event))
-            .ok_or_else(|| Problem::not_found("package"))
-    }
+    
 
     pub(crate) fn name(&self) -> String {
         self.offer.package.definition.name.clone()
@@ -56,6 +50,14 @@ impl ShopPackage {
     pub(crate) fn program(&self, texts: Texts) -> Vec<String> {
         self.dates.iter().map(|date| describe_performance(texts, date, 0)).collect()
     }
+}
+
+/// Loads a package that the request's host sells.
+async fn load_shop_package(page_context: &PageContext, id: PackageId) -> Result<ShopPackage, Problem> {
+    let offer = packages::public_package(&page_context.app, id).await?;
+    ShopPackage::new(&page_context.app, offer)
+        .filter(|package| page_context.root_shop().includes(&package.dates[0].event))
+        .ok_or_else(|| Problem::not_found("package"))
 }
 
 /// Returns the separate bookings that the subscription of `order` has for added dates, each with its performance.

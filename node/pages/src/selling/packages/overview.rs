@@ -1,5 +1,6 @@
 //! `/packages/{id}`: a package's performances and prices. Also the cards that lead there.
 
+use crate::selling::packages::load_shop_package;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -142,7 +143,7 @@ pub(crate) async fn show_package(
     Id(id): Id<PackageId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let package = ShopPackage::load(&page_context, id).await?;
+    let package = load_shop_package(&page_context, id).await?;
     render(&page_context, &package, &uri, None)
 }
 

@@ -1,5 +1,6 @@
 //! `/packages/{id}/renewal`: a subscriber renews, changes or gives up the kept seats, with the key of an e-mailed link.
 
+use crate::selling::packages::load_shop_package;
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
@@ -94,7 +95,7 @@ pub(crate) async fn show_renewal(
     Query(query): Query<RenewalQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let offer = RenewalOffer::load(&page_context, id, &query.key).await?;
+    let offer = load_offer(&page_context, id, &query.key).await?;
     // A new hold replaces the subscriber's earlier one, so link scanners and prefetches must not place it.
     let is_navigation = headers.get("sec-fetch-dest").is_some_and(|value| value == "document")
         && !headers.contains_key("sec-purpose");
@@ -103,12 +104,12 @@ pub(crate) async fn show_renewal(
         && page_context.app.replica.context().has_gateway()
         && offer.is_open(&page_context.app)
         && !offer.renewal.has_conflicts()
-        && offer.has_same_types(&page_context)?
+        && has_same_types(offer, &page_context)?
     {
         let secret = Secret(u128::from_be_bytes(random_bytes()));
-        return offer.hold(&page_context, &offer.renewal, None, secret).await;
+        return hold_seats(offer, &page_context, &offer.renewal, None, secret).await;
     }
-    page_context.render(&offer.build_page(&page_context, None)?)
+    page_context.render(&build_page(offer, &page_context, None)?)
 }
 
 /// Holds the chosen seats and redirects to the checkout, or releases all seats.
@@ -118,7 +119,7 @@ pub(crate) async fn submit_renewal(
     Query(query): Query<RenewalQuery>,
     posted: PostedForm<FormPairs>,
 ) -> Result<Response, Problem> {
-    let offer = RenewalOffer::load(&page_context, id, &query.key).await?;
+    let offer = load_offer(&page_context, id, &query.key).await?;
     let mut chosen = offer.renewal.clone();
     if find_field(&posted.form, "decline").is_some() {
         packages::release_renewal(&page_context.context(), id, chosen.id, Some(chosen.secret)).await?;
@@ -128,18 +129,11 @@ pub(crate) async fn submit_renewal(
         find_field(&posted.form, &format!("seat-{index}")).unwrap_or_default().clone_into(ticket_type);
     }
     chosen.seats.retain(|(_seat, ticket_type)| !ticket_type.is_empty());
-    offer.hold(&page_context, &chosen, posted.content_idempotency_key(), posted.derive_token()).await
+    hold_seats(offer, &page_context, &chosen, posted.content_idempotency_key(), posted.derive_token()).await
 }
 
 impl RenewalOffer {
-    async fn load(page_context: &PageContext, id: PackageId, key: &str) -> Result<Self, Problem> {
-        let (renewal, secret) = key.split_once('.').unwrap_or_default();
-        let (Ok(renewal), Some(secret)) = (renewal.parse::<RenewalId>(), guest_tokens::decode(secret)) else {
-            return Err(Problem::not_found("renewal"));
-        };
-        let renewal = packages::load_renewal(&page_context.context(), id, renewal, secret).await?;
-        Ok(Self { package: ShopPackage::load(page_context, id).await?, renewal })
-    }
+    
 
     pub(crate) fn is_open(&self, app: &App) -> bool {
         self.renewal.status == RenewalStatus::Open
@@ -191,64 +185,77 @@ impl RenewalOffer {
         Ok(seats)
     }
 
-    /// Returns whether the new season has a price for each seat's ticket type.
-    fn has_same_types(&self, page_context: &PageContext) -> Result<bool, Problem> {
-        let seats = self.seats(&page_context.app, page_context.texts())?;
-        Ok(seats
-            .iter()
-            .zip(&self.renewal.seats)
-            .all(|(seat, old)| seat.types.iter().any(|option| option.key == old.1)))
-    }
+    
 
-    /// Redirects to the checkout with the seats of `chosen`, or shows why they cannot be held.
-    async fn hold(
-        &self,
-        page_context: &PageContext,
-        chosen: &Renewal,
-        key: Option<RequestKey>,
-        secret: Secret,
-    ) -> Result<Response, Problem> {
-        let first = &self.package.dates[0].performance;
-        let mut input = PackageHoldInput::default();
-        input.dates.push((first.id, chosen.selection(&first.sale.concessions)));
-        input.renewal = Some((chosen.id, chosen.secret));
-        match packages::hold_package(&page_context.context(), key, secret, chosen.package, input).await {
-            Ok(placed) => {
-                let holds: Vec<_> = placed.iter().map(|(_performance, placed)| placed.hold).collect();
-                Ok(redirect_to(&checkout_path(&holds)))
-            }
-            Err(problem) => {
-                page_context.reject(problem, |problem| self.build_page(page_context, Some(&problem)))
-            }
+    
+
+    
+}
+
+async fn load_offer(page_context: &PageContext, id: PackageId, key: &str) -> Result<RenewalOffer, Problem> {
+    let (renewal, secret) = key.split_once('.').unwrap_or_default();
+    let (Ok(renewal), Some(secret)) = (renewal.parse::<RenewalId>(), guest_tokens::decode(secret)) else {
+        return Err(Problem::not_found("renewal"));
+    };
+    let renewal = packages::load_renewal(&page_context.context(), id, renewal, secret).await?;
+    Ok(RenewalOffer { package: load_shop_package(page_context, id).await?, renewal })
+}
+
+/// Returns whether the new season has a price for each seat's ticket type.
+fn has_same_types(offer: &RenewalOffer, page_context: &PageContext) -> Result<bool, Problem> {
+    let seats = offer.seats(&page_context.app, page_context.texts())?;
+    Ok(seats
+        .iter()
+        .zip(&offer.renewal.seats)
+        .all(|(seat, old)| seat.types.iter().any(|option| option.key == old.1)))
+}
+
+/// Redirects to the checkout with the seats of `chosen`, or shows why they cannot be held.
+async fn hold_seats(offer: &RenewalOffer,
+    page_context: &PageContext,
+    chosen: &Renewal,
+    key: Option<RequestKey>,
+    secret: Secret,
+) -> Result<Response, Problem> {
+    let first = &offer.package.dates[0].performance;
+    let mut input = PackageHoldInput::default();
+    input.dates.push((first.id, chosen.selection(&first.sale.concessions)));
+    input.renewal = Some((chosen.id, chosen.secret));
+    match packages::hold_package(&page_context.context(), key, secret, chosen.package, input).await {
+        Ok(placed) => {
+            let holds: Vec<_> = placed.iter().map(|(_performance, placed)| placed.hold).collect();
+            Ok(redirect_to(&checkout_path(&holds)))
+        }
+        Err(problem) => {
+            page_context.reject(problem, |problem| build_page(offer, page_context, Some(&problem)))
         }
     }
+}
 
-    fn build_page(
-        &self,
-        page_context: &PageContext,
-        problem: Option<&Problem>,
-    ) -> Result<RenewalPage, Problem> {
-        let texts = page_context.texts();
-        let options = package_options(page_context, &self.package.offer);
-        Ok(RenewalPage {
-            frame: page_context.performance_layout(&self.package.dates[0]),
-            name: self.package.name(),
-            venue: format_venue(&self.package.dates[0]),
-            package_href: self.package.path(),
-            action: renewal_path(&self.renewal),
-            request: random_token(),
-            problem: problem.map(ProblemView::new),
-            status: match status_name(&self.renewal) {
-                "open" if !self.is_open(&page_context.app) => "released",
-                status => status,
-            },
-            deadline: self.deadline(texts),
-            has_conflicts: self.renewal.has_conflicts(),
-            payment_notice: options
-                .map(|options| describe_options(texts, options.has_bank_transfer, options.has_cards)),
-            can_pay: options.is_none_or(PaymentOptions::can_pay),
-            seats: self.seats(&page_context.app, texts)?,
-            program: self.package.program(texts),
-        })
-    }
+fn build_page(offer: &RenewalOffer,
+    page_context: &PageContext,
+    problem: Option<&Problem>,
+) -> Result<RenewalPage, Problem> {
+    let texts = page_context.texts();
+    let options = package_options(page_context, &offer.package.offer);
+    Ok(RenewalPage {
+        frame: page_context.performance_layout(&offer.package.dates[0]),
+        name: offer.package.name(),
+        venue: format_venue(&offer.package.dates[0]),
+        package_href: offer.package.path(),
+        action: renewal_path(&offer.renewal),
+        request: random_token(),
+        problem: problem.map(ProblemView::new),
+        status: match status_name(&offer.renewal) {
+            "open" if !offer.is_open(&page_context.app) => "released",
+            status => status,
+        },
+        deadline: offer.deadline(texts),
+        has_conflicts: offer.renewal.has_conflicts(),
+        payment_notice: options
+            .map(|options| describe_options(texts, options.has_bank_transfer, options.has_cards)),
+        can_pay: options.is_none_or(PaymentOptions::can_pay),
+        seats: offer.seats(&page_context.app, texts)?,
+        program: offer.package.program(texts),
+    })
 }

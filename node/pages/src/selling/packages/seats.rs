@@ -3,6 +3,7 @@
 //! A series takes one step. A choose-your-own package takes one per performance, and the URL carries the earlier
 //! selections, because seats are held only as a complete set.
 
+use crate::selling::packages::load_shop_package;
 use std::collections::BTreeSet;
 
 use axum::http::{HeaderMap, StatusCode, Uri, header};
@@ -70,7 +71,7 @@ pub(crate) async fn show_seats(
     Id(id): Id<PackageId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let package = ShopPackage::load(&page_context, id).await?;
+    let package = load_shop_package(&page_context, id).await?;
     if sale_notice(&page_context, &package.offer).is_some() {
         return Ok(redirect_to(&package.path()));
     }
@@ -91,7 +92,7 @@ pub(crate) async fn submit_seats(
     headers: HeaderMap,
     posted: PostedForm<FormPairs>,
 ) -> Result<Response, Problem> {
-    let package = ShopPackage::load(&page_context, id).await?;
+    let package = load_shop_package(&page_context, id).await?;
     let mut progress =
         Progress::parse(&package, &uri).ok_or_else(|| Problem::new(kinds::PACKAGE_INCOMPLETE))?;
     match progress.read_selection(&page_context, &posted.form) {

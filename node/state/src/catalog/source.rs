@@ -1,0 +1,15 @@
+//! Read access to the catalog, for code below the cluster layer.
+
+use marquee_ledger::HallId;
+
+use super::CatalogCache;
+use super::seat_map::SeatMap;
+
+/// A node's view of the catalog.
+pub trait CatalogSource: Sync {
+    /// Returns the node's copy of the catalog.
+    fn catalog(&self) -> &CatalogCache;
+
+    /// Returns one version of a hall's seat map, or `None` if this node cannot read it.
+    fn stored_seat_map(&self, hall: HallId, version: u32) -> Option<SeatMap>;
+}
