@@ -145,7 +145,7 @@ impl BasketOrder {
 
     /// Returns the order of the only hold, or `None` unless there is exactly one. The caller must apply the cards.
     #[must_use]
-    pub fn into_placement(self) -> Option<OrderPlacement> {
+    pub(crate) fn into_placement(self) -> Option<OrderPlacement> {
         let Self { holds, buyer, mut payment, campaign, cards: _, expected_rest: _, extension } = self;
         let [BasketHold { hold, secret, answers, names }] = <[BasketHold; 1]>::try_from(holds).ok()?;
         if let Some(checkout) = &mut payment.checkout {
