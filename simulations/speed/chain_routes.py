@@ -1,4 +1,4 @@
-"""Measures the CPU time of every interactive GET route in docs/routes.md, and of a purchase, on both chains."""
+"""Measures the CPU time of every interactive GET route in the route table, and of a purchase, on both chains."""
 
 import json
 import re
@@ -77,10 +77,10 @@ QUERIES = {
 
 
 def read_routes() -> dict[str, str]:
-    """Returns the first word of each GET route's access rule, by path."""
-    table = (Path(__file__).absolute().parents[2] / "docs/routes.md").read_text()
-    routes = dict(re.findall(r"^\| GET \| `([^`]+)`[^|]*\| (\S+)", table, re.MULTILINE))
-    require(routes, "docs/routes.md lists no GET routes")
+    """Returns each GET route's access rule, by path."""
+    table = (Path(__file__).absolute().parents[2] / "node/http/src/routes.rs").read_text()
+    routes = dict(re.findall(r'^ +GET +"([^"]+)" +\w+ +(\w+)', table, re.MULTILINE))
+    require(routes, "the route table lists no GET routes")
     return routes
 
 
@@ -193,12 +193,12 @@ class Visitor:
         )
 
     def _user(self, route: str, access: str) -> User:
-        if access == "operator":
+        if access == "Operator":
             return self.node.operator
-        if access == "support" or route.startswith(("/support", "/v1/support/waiting")):
+        if access == "Support" or route.startswith(("/support", "/v1/support/waiting")):
             return self.node.support
-        is_sellers = access == "signed-in" and route.startswith(("/v1/venues", "/v1/offices", "/v1/organizations"))
-        return self.node.owner if is_sellers or access in ("organizer", "staff") else self.node.customer
+        is_sellers = access == "SignedIn" and route.startswith(("/v1/venues", "/v1/offices", "/v1/organizations"))
+        return self.node.owner if is_sellers or access in ("Organizer", "Staff") else self.node.customer
 
 
 def measure_routes(chains: Chains) -> Iterator[Figure]:

@@ -14,6 +14,7 @@ import references
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASED = ROOT / "tests/compat/release.xz"
+ROUTE_TABLE = ROOT / "node/http/src/routes.rs"
 RUNNER = ROOT / "tests/run"
 LATEST_RELEASE = re.compile(r"(?<=^latest_release=)\w+", re.MULTILINE)
 VERSION = re.compile(r'^version = "(.*)"', re.MULTILINE)
@@ -31,7 +32,7 @@ def build_programs() -> list[Path]:
 
 
 def describe() -> promises.Promises:
-    shapes = references.describe_pages(ROOT / "docs")
+    shapes = references.describe_routes(ROUTE_TABLE.read_text()) | references.describe_pages(ROOT / "docs")
     for program in build_programs():
         shapes |= references.describe_program(program)
         if program.name == "marquee":

@@ -1,4 +1,4 @@
-"""Commands and flags from `--help`; routes, error codes and settings from the reference pages.
+"""Commands and flags from `--help`; routes from the route table; error codes and settings from the reference pages.
 
 Other tests keep these pages equal to the code.
 """
@@ -42,14 +42,17 @@ def describe_help(command: str, text: str) -> dict[str, str]:
     return shapes | {command + REQUIRES: " ".join(required)}
 
 
+def describe_routes(table: str) -> dict[str, str]:
+    return {route_name(*route): "" for route in re.findall(r'^ +([A-Z]+) +"(/[^"]*)"', table, re.MULTILINE)}
+
+
 def describe_pages(docs: Path) -> dict[str, str]:
     def rows(page: str, pattern: str) -> list[tuple[str, str]]:
         return re.findall(rf"^\| {pattern}", (docs / page).read_text(), re.MULTILINE)
 
-    routes = rows("routes.md", r"([A-Z]+) \| `([^`]+)`")
     errors = rows("errors.md", r"`([\w-]+)` \| (\d+) ")
     settings = rows("configuration.md", r"`([^`]+)` \|.*<br>\w+: `(.*)` \|$")
-    shapes = {route_name(*route): "" for route in routes} | {f"error {code}": status for code, status in errors}
+    shapes = {f"error {code}": status for code, status in errors}
     for name, sample in settings:
         shapes[f"setting {name}"] = type(tomllib.loads(f"value = {sample}")["value"]).__name__
     return shapes

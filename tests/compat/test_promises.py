@@ -24,8 +24,11 @@ Options:
           Possible values:
           - film: A film
 """
-PAGE = """| GET | `/orders/{id}` | anyone |
-| `sold-out` | 409 | No seats. |
+ROUTES = """routes! {
+    GET    "/orders/{id}"    Id Holder => ORDER_PAGE;
+    DELETE "/v1/holds/{id}"  Id Holder => HOLD_DELETE;
+}"""
+PAGE = """| `sold-out` | 409 | No seats. |
 | `limits.body` | The limit.<br>Default: `"1MiB"` |
 """
 OPENAPI = """{
@@ -46,7 +49,7 @@ OPENAPI = """{
 
 def describe_page(text: str) -> dict[str, str]:
     with tempfile.TemporaryDirectory() as folder:
-        for page in ("routes.md", "errors.md", "configuration.md"):
+        for page in ("errors.md", "configuration.md"):
             Path(folder, page).write_text(text)
         return references.describe_pages(Path(folder))
 
@@ -75,15 +78,22 @@ class PromisesTest(unittest.TestCase):
             ("Options:", "Options:\n      --new  A new flag", []),
         )
 
-    def test_routes_errors_and_settings(self) -> None:
+    def test_routes(self) -> None:
+        self.assert_edits(
+            references.describe_routes,
+            ROUTES,
+            ("GET", "POST", ["GET /orders/{}"]),
+            ("DELETE ", "// DELETE ", ["DELETE /v1/holds/{}"]),
+            ("{id}", "{order}", []),
+        )
+
+    def test_errors_and_settings(self) -> None:
         self.assert_edits(
             describe_page,
             PAGE,
-            ("GET", "POST", ["GET /orders/{}"]),
             ("409", "410", ["error sold-out"]),
             ("limits.body", "limits.size", ["setting limits.body"]),
             ('"1MiB"', "1024", ["setting limits.body"]),
-            ("{id}", "{order}", []),
         )
 
     def test_api_fields(self) -> None:

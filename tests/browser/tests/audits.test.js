@@ -91,10 +91,10 @@ describe("axe-core finds nothing, and the page is within its size budget", { ski
   }
 });
 
-test("every staff page in the route reference is a kind", async () => {
-  const reference = await readFile(resolve(import.meta.dirname, "../../../docs/routes.md"), "utf8");
+test("every staff page in the route table is a kind", async () => {
+  const table = await readFile(resolve(import.meta.dirname, "../../../node/http/src/routes.rs"), "utf8");
   // Downloads and scripts have a file extension.
-  const routes = [...reference.matchAll(/^\| GET \| `(\/(?:organizer|operator|support|cluster|till|door)[^`.]*)`/gm)].map((match) => match[1]);
+  const routes = [...table.matchAll(/^ +GET +"(\/(?:organizer|operator|support|cluster|till|door)[^".]*)"/gm)].map((match) => match[1]);
   const covered = new Set();
   for (const kind of PAGES.filter(({ as }) => as && as !== "customer")) {
     covered.add(new URL(await kind.path(world), node.url).pathname.replace(/[a-z]+_\w+/, "{id}").replace(/rnw_\w+/, "{renewal}").replace(/help\/.+/, "help/{*name}"));

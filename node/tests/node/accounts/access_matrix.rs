@@ -1,4 +1,4 @@
-//! Access by members and API keys, beyond the matrix of routes and callers in `decisions/access.txt`.
+//! Access by members and API keys, beyond the matrix of routes and callers in `decisions/routes.txt`.
 
 use marquee_ledger::{AccountId, OrganizationId, VenueId};
 use marquee_node::accounts::{Role, SessionId};

@@ -1,15 +1,11 @@
-//! Calls every route of the route table as every caller in every organization status, and compares with `access.txt`.
+//! Calls every route of the route table as every caller in every organization status, and compares with `routes.txt`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use marquee_node::http::routes;
-use regex::Regex;
-
+use super::route_table::{ROWS, TABLE};
 use super::scenario::Scenario;
 use super::{Section, read_sections, split_word};
-
-const TABLE: &str = "access.txt";
 
 /// A request, and the callers that it must admit.
 pub(super) struct Case {
@@ -18,20 +14,16 @@ pub(super) struct Case {
     pub(super) audience: String,
 }
 
-/// A case for each route and each line that matches it.
+/// A case for each route, and for each of its `admit` lines.
 pub(super) static CASES: LazyLock<Vec<Case>> = LazyLock::new(read_cases);
 
 fn read_cases() -> Vec<Case> {
     let paths = read_sections(TABLE, "paths").remove(0).lines;
-    let names: Vec<String> =
-        routes::ALL.iter().map(|route| format!("{} {}", route.method, route.path)).collect();
     let mut cases = Vec::new();
-    for section in read_sections(TABLE, "admit") {
-        for line in &section.lines {
-            let (methods, rest) = split_word(line);
-            let (pattern, mut rest) = split_word(rest);
-            let (pattern, query) = pattern.split_at(pattern.find('?').unwrap_or(pattern.len()));
-            let pattern = route_pattern(methods, pattern);
+    for row in ROWS.iter() {
+        for admission in &row.admissions {
+            let (audience, rest) = admission.split_once(" | ").unwrap_or((admission, ""));
+            let (query, mut rest) = if rest.starts_with('?') { split_word(rest) } else { ("", rest) };
             let mut replacements = Vec::new();
             while rest.starts_with('{') && split_word(rest).0.contains("}=") {
                 let (replacement, after) = split_word(rest);
@@ -39,25 +31,12 @@ fn read_cases() -> Vec<Case> {
                 rest = after;
             }
             replacements.extend(paths.iter().map(|line| split_word(line)));
-            let count_before = cases.len();
-            for (route_index, name) in
-                names.iter().enumerate().filter(|(_index, name)| pattern.is_match(name))
-            {
-                let target =
-                    replacements.iter().fold(name.clone(), |target, &(from, to)| target.replace(from, to));
-                let request = format!("{}{query} {rest}", target.replace(['{', '}', '*'], ""));
-                cases.push(Case { route_index, request, audience: section.title.clone() });
-            }
-            assert!(cases.len() > count_before, "no route matches {line}");
+            let target = replacements.iter().fold(row.name(), |target, &(from, to)| target.replace(from, to));
+            let request = format!("{}{query} {rest}", target.replace(['{', '}', '*'], ""));
+            cases.push(Case { route_index: row.route.index, request, audience: audience.to_owned() });
         }
     }
     cases
-}
-
-/// Returns an expression that matches `METHOD PATH`.
-pub(super) fn route_pattern(methods: &str, paths: &str) -> Regex {
-    let pattern = format!("^({methods}) {paths}$").replace('{', r"\{").replace('}', r"\}");
-    Regex::new(&pattern.replace('*', "[!-~]*")).unwrap()
 }
 
 /// Returns the callers that an audience includes while the organization has this status.
@@ -103,14 +82,6 @@ async fn check_status(status: &'static str) {
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
     scenario.close().await;
-}
-
-#[test]
-fn every_route_has_an_expected_audience() {
-    let covered: BTreeSet<usize> = CASES.iter().map(|case| case.route_index).collect();
-    let missing = routes::ALL.iter().filter(|route| !covered.contains(&route.index));
-    let missing: Vec<_> = missing.map(|route| format!("{} {}", route.method, route.path)).collect();
-    assert!(missing.is_empty(), "add these routes to {TABLE}: {missing:#?}");
 }
 
 #[tokio::test]

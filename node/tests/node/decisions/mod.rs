@@ -6,10 +6,11 @@
 mod access;
 mod parity;
 mod request;
+pub(crate) mod route_table;
 mod rows;
 mod scenario;
 
-const KEYWORDS: &str = "resource group paths admit pair unpaired measure unavailable unmeasured intermittent";
+const KEYWORDS: &str = "resource group paths route measure unmeasured intermittent";
 
 /// An unindented line of a table, with the indented lines below it.
 struct Section {

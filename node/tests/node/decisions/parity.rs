@@ -1,24 +1,23 @@
-//! Sends the same input to a page and to its API route, and compares both decisions with `parity.txt`. Two
+//! Sends the same input to a page and to its API route, and compares both decisions with `routes.txt`. Two
 //! accepted requests must also reach the same audit logs.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use axum::http::Method;
-use marquee_node::http::routes;
 use marquee_node::http::routing::find_route;
 
+use super::route_table::{self, ROWS, TABLE};
 use super::scenario::Scenario;
-use super::{read_sections, split_word};
-
-const TABLE: &str = "parity.txt";
+use super::split_word;
 
 #[tokio::test]
 async fn pages_and_api_routes_give_the_same_decisions() {
     let mut scenario = Box::pin(Scenario::open("active")).await;
     let mut failures = Vec::new();
     let mut has_audit_entries = false;
-    for pair in read_sections(TABLE, "pair") {
+    for pair in route_table::pairs() {
+        // The previous pair may have left a resource unusable, such as a sold-out performance.
+        scenario.discard_temporary_resources();
         let (allowed, denied) = pair.title.split_once(" | ").unwrap_or((pair.title.as_str(), ""));
         let [page, api, inputs @ ..] = pair.lines.as_slice() else {
             panic!("incomplete pair: {:?}", pair.lines)
@@ -119,20 +118,18 @@ fn every_form_is_paired_or_has_a_reason_not_to_be() {
         let found = find_route(&method.parse::<Method>().unwrap(), path);
         found.unwrap_or_else(|| panic!("no route matches {request}")).route
     };
-    let mut covered = BTreeSet::new();
-    for pair in read_sections(TABLE, "pair") {
-        let (page, api) = (route_of(&pair.lines[0]), route_of(&pair.lines[1]));
-        assert!(!page.path.starts_with("/v1/") && api.path.starts_with("/v1/"), "{:?}", pair.lines);
-        covered.insert(page.index);
-    }
-    for section in read_sections(TABLE, "unpaired") {
-        for line in &section.lines {
-            assert!(!section.title.is_empty(), "{line} needs a reason");
-            assert!(covered.insert(route_of(line).index), "{line} is paired or listed twice");
+    let mut missing = Vec::new();
+    for row in ROWS.iter() {
+        for pair in &row.pairs {
+            assert_eq!(route_of(&pair.lines[0]).index, row.route.index, "{:?} is misplaced", pair.lines);
+            assert!(!row.route.path.starts_with("/v1/"), "{:?}", pair.lines);
+            assert!(route_of(&pair.lines[1]).path.starts_with("/v1/"), "{:?}", pair.lines);
+            assert!(!row.is_unpaired, "{} is listed as unpaired", row.name());
+        }
+        let is_form = !row.route.method.is_safe() && !row.route.path.starts_with("/v1/");
+        if is_form && row.pairs.is_empty() && !row.is_unpaired {
+            missing.push(row.route.path);
         }
     }
-    let forms = routes::ALL.iter().filter(|route| !route.method.is_safe() && !route.path.starts_with("/v1/"));
-    let missing: Vec<_> =
-        forms.filter(|route| !covered.contains(&route.index)).map(|route| route.path).collect();
-    assert!(missing.is_empty(), "add these forms to {TABLE}: {missing:#?}");
+    assert!(missing.is_empty(), "add a `pair` or `unpaired` to these forms in {TABLE}: {missing:#?}");
 }

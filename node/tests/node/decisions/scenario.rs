@@ -98,7 +98,7 @@ impl Scenario {
         Ok(outcome)
     }
 
-    fn discard_temporary_resources(&mut self) {
+    pub(super) fn discard_temporary_resources(&mut self) {
         self.resources.retain(|name, _value| name.starts_with(char::is_uppercase));
     }
 

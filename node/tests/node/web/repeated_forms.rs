@@ -1,9 +1,9 @@
 //! A form that is submitted again, with the cookies of the first attempt, gets the first outcome.
 //!
-//! [`Browser::submit`] sends every accepted form twice unless its route is listed in
-//! [`NOT_REPLAYED`]. The calling test then sees any second effect.
+//! [`Browser::submit`] sends every accepted form twice unless its row in `decisions/routes.txt` has
+//! `replay never`. The calling test then sees any second effect.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use axum::http::Method;
 use http_body_util::Full;
@@ -13,188 +13,12 @@ use marquee_node::http::routing::find_route;
 use serde_json::json;
 
 use crate::cluster::administration::create_and_sign_in;
+use crate::decisions::route_table::{ROWS, Replay, TABLE};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
 use crate::organizer::{expect_redirect, organizer_browser, signed_in_browser};
 use crate::selling::checkout_page::add_performance;
 use crate::web::pages::{Browser, body_text, field_value};
-
-/// Forms that some test submits successfully with `Browser::submit`.
-const REPLAYED: &[&str] = &[
-    "/account/address/letter",
-    "/account/following",
-    "/account/lists",
-    "/account/notifications/choices",
-    "/account/notifications/read",
-    "/account/phone",
-    "/account/phone/removal",
-    "/account/preferences",
-    "/account/two-factor",
-    "/bookings",
-    "/bookings/{id}/attendees",
-    "/bookings/{id}/cancel",
-    "/bookings/{id}/coming",
-    "/bookings/{id}/consent-withdrawal",
-    "/bookings/{id}/documents",
-    "/bookings/{id}/email",
-    "/bookings/{id}/exchange",
-    "/bookings/{id}/letters",
-    "/bookings/{id}/tickets/{index}/call-back",
-    "/bookings/{id}/tickets/{index}/transfer",
-    "/bookings/{id}/withdrawal",
-    "/checkout/{id}",
-    "/checkout/{id}/changes",
-    "/checkout/{id}/extension",
-    "/confirm-email/{token}",
-    "/conversations/new",
-    "/conversations/{id}",
-    "/events/{id}/follow",
-    "/events/{id}/review",
-    "/find-bookings",
-    "/forgotten-password",
-    "/invitations/{token}",
-    "/language",
-    "/letters/{token}",
-    "/operator/organizations",
-    "/operator/repair",
-    "/operator/seller-payments",
-    "/operator/site",
-    "/organizer/account-mapping",
-    "/organizer/packages/new",
-    "/organizer/packages/{id}",
-    "/organizer/packages/{id}/renewals",
-    "/organizer/packages/{id}/renewals/{renewal}/customer",
-    "/packages/{id}/renewal",
-    "/packages/{id}/seats",
-    "/organizer/accounting/statement-entries",
-    "/organizer/api-keys",
-    "/organizer/calendar",
-    "/organizer/customers/{id}/email",
-    "/organizer/customers/{id}/erasure",
-    "/organizer/customers/{id}/merge",
-    "/organizer/customers/{id}/move",
-    "/organizer/drafts",
-    "/organizer/events/new",
-    "/organizer/events/new-standing",
-    "/organizer/events/{id}/bulk-edit",
-    "/organizer/events/{id}/duplication",
-    "/organizer/events/{id}/edit",
-    "/organizer/events/{id}/messages",
-    "/organizer/events/{id}/performances/new",
-    "/organizer/events/{id}/promo-codes",
-    "/organizer/events/{id}/series",
-    "/organizer/events/{id}/terms",
-    "/organizer/gift-cards",
-    "/organizer/gift-cards/{id}",
-    "/organizer/halls/{id}/capacity",
-    "/organizer/host-name",
-    "/organizer/invoicing",
-    "/organizer/orders/{id}/answers",
-    "/organizer/orders/{id}/attendees",
-    "/organizer/orders/{id}/buyer",
-    "/organizer/orders/{id}/consent-withdrawal",
-    "/organizer/orders/{id}/customer",
-    "/organizer/orders/{id}/exchange",
-    "/organizer/orders/{id}/letters",
-    "/organizer/orders/{id}/refund",
-    "/organizer/orders/{id}/scan-undo",
-    "/organizer/orders/{id}/seats",
-    "/organizer/orders/{id}/settlement",
-    "/organizer/orders/{id}/transfer",
-    "/organizer/payouts",
-    "/organizer/performances/{id}/announcements",
-    "/organizer/performances/{id}/cancellation",
-    "/organizer/performances/{id}/capacity",
-    "/organizer/performances/{id}/comps",
-    "/organizer/performances/{id}/edit",
-    "/organizer/performances/{id}/guest-removal",
-    "/organizer/performances/{id}/guests",
-    "/organizer/performances/{id}/reschedule",
-    "/organizer/performances/{id}/scan-undo",
-    "/organizer/performances/{id}/waiting-room",
-    "/organizer/price-lists/new",
-    "/organizer/price-lists/updates",
-    "/organizer/price-lists/{id}",
-    "/organizer/price-lists/{id}/deletion",
-    "/organizer/programme",
-    "/organizer/search",
-    "/organizer/settings",
-    "/organizer/settings/policy",
-    "/organizer/settings/shares",
-    "/organizer/storefront",
-    "/organizer/switch",
-    "/organizer/team",
-    "/organizer/terms",
-    "/organizer/venues/new",
-    "/organizer/venues/{id}/card-products",
-    "/organizer/venues/{id}/gift-cards/new",
-    "/organizer/venues/{id}/gift-cards/write-off",
-    "/organizer/venues/{id}/terms",
-    "/organizer/venues/{id}",
-    "/organizer/venues/{id}/waiting-invoices",
-    "/organizer/webhooks",
-    "/organizer/webhooks/{id}",
-    "/performances/{id}/hold",
-    "/performances/{id}/queue",
-    "/performances/{id}/returns",
-    "/performances/{id}/waitlist",
-    "/sell",
-    "/sign-in/code",
-    "/sign-up",
-    "/support/accounts/{id}/sign-out",
-    "/support/orders/{id}/answers",
-    "/support/orders/{id}/attendees",
-    "/support/orders/{id}/buyer",
-    "/support/orders/{id}/exchange",
-    "/support/orders/{id}/letters",
-    "/support/orders/{id}/refund",
-    "/support/orders/{id}/settlement",
-    "/support/orders/{id}/transfer",
-    "/support/{id}",
-    "/tickets/{id}/acceptance",
-    "/tickets/{id}/call-back",
-    "/venues/{id}/gift-cards",
-    "/tickets/{id}/transfer",
-    "/venues/{id}/balance",
-    "/waitlist/{id}",
-    "/waitlist/{id}/confirmation",
-];
-
-/// Forms that must be replayed too, but that no node test submits successfully.
-const UNTESTED: &[&str] = &["/demo", "/organizer/venues/{id}/accounting-periods"];
-
-/// Forms whose second submission may get another response. None of them may create something or move money.
-const NOT_REPLAYED: &[&str] = &[
-    // The form carries a version, so the second submission reports a conflict.
-    "/account",
-    "/account/address",
-    "/account/password",
-    "/support/accounts/{id}/roles",
-    // The first submission uses up the link or code.
-    "/new-password",
-    "/keep-address",
-    "/account/address/proof",
-    "/account/phone/proof",
-    // The first submission removes the object, or the access to it.
-    "/sign-out",
-    "/account/sessions",
-    "/account/deletion",
-    "/organizer/card-products/{id}/deletion",
-    "/bookings/{id}/erasure",
-    "/tickets/{id}/erasure",
-    "/checkout/{id}/release",
-    "/organizer/venues/{id}/deletion",
-    "/organizer/events/{id}/deletion",
-    "/organizer/packages/{id}/deletion",
-    "/organizer/performances/{id}/deletion",
-    "/organizer/team/removal",
-    // The save is replayed, but the redirect to the bulk edit preselects the rules that differ from the stored ones.
-    "/organizer/performances/{id}/rules",
-    // Each submission issues another code.
-    "/continue/{id}",
-    // Each submission checks the password and opens a session of its own.
-    "/sign-in",
-];
 
 /// Returns whether the form was accepted and must get the same outcome again.
 pub(crate) fn must_replay(url: &str, first: &TestResponse) -> bool {
@@ -202,7 +26,9 @@ pub(crate) fn must_replay(url: &str, first: &TestResponse) -> bool {
     // The checkout responds with 200 when it asks the buyer to confirm a new total.
     let is_checkout = route.is_some_and(|route| route.path == routes::PAGE_CHECKOUT_POST.path);
     let is_accepted = first.status == 303 || (first.status == 200 && !is_checkout);
-    is_accepted && route.is_some_and(|route| !NOT_REPLAYED.contains(&route.path))
+    let is_exempt =
+        |index| ROWS.iter().any(|row| row.route.index == index && row.replay == Some(Replay::Never));
+    is_accepted && route.is_some_and(|route| !is_exempt(route.index))
 }
 
 /// Asserts that both responses have the same status, redirect and cookies.
@@ -229,12 +55,14 @@ fn cookies(response: &TestResponse) -> BTreeMap<&str, &str> {
 
 #[test]
 fn every_form_is_listed() {
-    let forms =
-        routes::ALL.iter().filter(|route| route.method == Method::POST && !route.path.starts_with("/v1/"));
-    let forms: BTreeSet<_> = forms.map(|route| route.path).collect();
-    let listed: BTreeSet<_> = REPLAYED.iter().chain(UNTESTED).chain(NOT_REPLAYED).copied().collect();
-    let unlisted: Vec<_> = forms.symmetric_difference(&listed).collect();
-    assert!(unlisted.is_empty(), "submit each new form in a test, and update the lists for {unlisted:?}");
+    let mut wrong = Vec::new();
+    for row in ROWS.iter() {
+        let is_form = row.route.method == Method::POST && !row.route.path.starts_with("/v1/");
+        if is_form != row.replay.is_some() {
+            wrong.push(row.name());
+        }
+    }
+    assert!(wrong.is_empty(), "submit each new form in a test, and update `replay` in {TABLE} for {wrong:?}");
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Checks the route table against the node: access rules, rate limits and the generated reference page.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
 
@@ -7,21 +8,63 @@ use marquee_config::{ByteSize, Limits, Mail, MailServer, PasswordCost, RateLimit
 use marquee_node::accounts::{Role, Roles, SessionId};
 use marquee_node::http::routes;
 use marquee_node::http::routing::{
-    AccessRule, BodyLimit, RateLimitClass, Route, RouteFlag, RoutePolicy, RoutingRule,
+    AccessRule, Auditing, BodyLimit, RateLimitClass, Route, RouteFlag, RoutePolicy, RoutingRule,
 };
 use serde_json::json as value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use crate::cluster::administration::create_and_sign_in;
+use crate::decisions::route_table::{ROWS, TABLE};
 use crate::fixtures::test_node::{TestNode, TestResponse, build_request, with_json_body};
 use crate::web::pages::{Browser, body_text};
+
+/// The staff pages that people bookmark, or that e-mails link to.
+const LINKED_STAFF_PAGES: [&str; 9] = [
+    "/operator",
+    "/operator/organizations",
+    "/organizer",
+    "/organizer/host-name",
+    "/organizer/invoicing",
+    "/organizer/orders/{id}",
+    "/organizer/payouts",
+    "/organizer/setup",
+    "/organizer/team",
+];
+
+/// The prefixes of public paths that only Marquee's own pages and scripts use.
+const INTERNAL_PREFIXES: [&str; 9] = [
+    "/assets/",
+    "/checkout/{id}/changes",
+    "/continue/",
+    "/docs/",
+    "/door-worker.js",
+    "/session",
+    "/sign-in/return",
+    "/styleguide",
+    "/switch-worker.js",
+];
+
+/// Returns whether the manual lists the route: it belongs to the API, or people link to it.
+fn is_in_manual(route: &Route) -> bool {
+    if route.path.starts_with("/v1/") {
+        return true;
+    }
+    if !route.method.is_safe() {
+        // Mail clients submit this form for a one-click unsubscribe.
+        return route.path == "/letters/{token}";
+    }
+    let is_public = matches!(route.who, AccessRule::Anyone | AccessRule::Holder | AccessRule::SignedIn);
+    let is_internal = INTERNAL_PREFIXES.iter().any(|prefix| route.path.starts_with(prefix));
+    (is_public && !is_internal) || LINKED_STAFF_PAGES.contains(&route.path)
+}
 
 /// Renders `docs/routes.md`.
 fn render_routes_page() -> String {
     let mut page = "# Routes\n\n\
-        This page lists every route that a node serves. It is generated from `node/http/src/routes.rs`. For the request \
-        and response bodies of the API, open `/docs` on any node.\n\n\
+        This page lists the [API](#api), and the [pages and files](#pages-and-files) that people link to. It is generated \
+        from `node/http/src/routes.rs`, which also has the forms and the other staff pages. For the request and response \
+        bodies of the API, open `/docs` on any node.\n\n\
         - **Access**: a *holder* has the resource's token, is signed in to the account that owns it, or is its seller. \
         *Staff* are box office members, authenticated by key or account, and the venue's organizer. Operators have the \
         permissions of all other roles. A member of an organization needs the [permission](security.md#authorization) in parentheses.\n\
@@ -34,50 +77,89 @@ fn render_routes_page() -> String {
         members, API keys, support staff and operators, and a `Read` only by the last two. The entry's action is in parentheses.\n\
         - **Seller's host**: whether a storefront's own host name serves the route.\n\
         - ¹ A stricter rate limit applies (`limits.sign_in`). ² The body size limit is `limits.upload` instead of \
-        `limits.body`. ³ The body is an [image](pictures.md).\n\n\
-        | Method | Path | Access | Handled by | Cost | Shedding | Caching | Audit | Seller's host |\n|---|---|---|---|---|---|---|---|---|\n"
+        `limits.body`. ³ The body is an [image](pictures.md).\n"
         .to_owned();
-    for route in routes::ALL {
-        let Route { method, path, decider, who, rate, body, .. } = route;
-        let mark = match (rate, body) {
-            (RateLimitClass::Guess, _) => " ¹",
-            (RateLimitClass::Usual, BodyLimit::Large) => " ²",
-            (RateLimitClass::Usual, BodyLimit::Photo) => " ³",
-            (RateLimitClass::Usual, BodyLimit::Small) => "",
-        };
-        let who = match who {
-            AccessRule::Anyone => "anyone",
-            AccessRule::Holder => "holder",
-            AccessRule::SignedIn => "signed-in user",
-            AccessRule::Organizer => "organizer",
-            AccessRule::Staff => "staff",
-            AccessRule::Support => "support",
-            AccessRule::Operator => "operator",
-        };
-        let who =
-            route.permission.map_or_else(|| who.to_owned(), |permission| format!("{who} (`{permission:?}`)"));
-        let decider = match decider {
-            RoutingRule::Copy => "any node, from its catalog copy",
-            RoutingRule::Anywhere => "any node",
-            RoutingRule::Id => "leader for `{id}`",
-            RoutingRule::Session if route.who == AccessRule::Organizer => "leader for the organization",
-            RoutingRule::Session => "leader for the session's account",
-            RoutingRule::Events => "leader for all events",
-            RoutingRule::Email => "leader for the e-mail address",
-            RoutingRule::RefreshToken | RoutingRule::AccountLink => "leader for the token's account",
-            RoutingRule::Door => "leader for the scanner's office or the ticket",
-            RoutingRule::FullNode => "any full node",
-            RoutingRule::HoldId => "leader for `hold_id`",
-            RoutingRule::HallId => "leader for `hall_id`",
-            RoutingRule::PerformanceId => "leader for `performance_id`",
-        };
-        let RoutePolicy { shedding, caching, auditing, .. } = route.policy();
-        let policy = format!("{} | {shedding:?} | {caching:?} | {auditing:?}", route.cost());
-        let seller_host = if route.has(RouteFlag::SellerHost) { "yes" } else { "no" };
-        writeln!(page, "| {method} | `{path}`{mark} | {who} | {decider} | {policy} | {seller_host} |")
-            .unwrap();
+    let (listed, omitted): (Vec<&Route>, Vec<&Route>) =
+        routes::ALL.iter().partition(|route| is_in_manual(route));
+    let (api, pages): (Vec<&Route>, Vec<&Route>) =
+        listed.iter().partition(|route| route.path.starts_with("/v1/"));
+    page += "\n## API\n\n";
+    page += &render_table(&api);
+    page += "\n## Pages and files\n\n\
+        The [monitoring listener](monitoring.md#health-checks) serves `/healthz`, `/readyz` and `/metrics`.\n\n";
+    page += &render_table(&pages);
+    page +=
+        "\n## Audit actions of other pages\n\nThe forms and the other pages also record these actions:\n\n";
+    let documented = audit_actions(&listed);
+    let actions: Vec<String> =
+        audit_actions(&omitted).difference(&documented).map(|action| format!("`{action}`")).collect();
+    page + &actions.join(", ") + "\n"
+}
+
+fn render_table(routes: &[&Route]) -> String {
+    let mut table =
+        "| Method | Path | Access | Handled by | Cost | Shedding | Caching | Audit | Seller's host |\n\
+        |---|---|---|---|---|---|---|---|---|\n"
+            .to_owned();
+    for route in routes {
+        let Route { method, path, .. } = route;
+        writeln!(table, "| {method} | `{path}`{} | {} |", footnote(route), policy_columns(route)).unwrap();
     }
-    page
+    table
+}
+
+fn footnote(route: &Route) -> &'static str {
+    match (route.rate, route.body) {
+        (RateLimitClass::Guess, _) => " ¹",
+        (RateLimitClass::Usual, BodyLimit::Large) => " ²",
+        (RateLimitClass::Usual, BodyLimit::Photo) => " ³",
+        (RateLimitClass::Usual, BodyLimit::Small) => "",
+    }
+}
+
+fn policy_columns(route: &Route) -> String {
+    let who = match route.who {
+        AccessRule::Anyone => "anyone",
+        AccessRule::Holder => "holder",
+        AccessRule::SignedIn => "signed-in user",
+        AccessRule::Organizer => "organizer",
+        AccessRule::Staff => "staff",
+        AccessRule::Support => "support",
+        AccessRule::Operator => "operator",
+    };
+    let who =
+        route.permission.map_or_else(|| who.to_owned(), |permission| format!("{who} (`{permission:?}`)"));
+    let decider = match route.decider {
+        RoutingRule::Copy => "any node, from its catalog copy",
+        RoutingRule::Anywhere => "any node",
+        RoutingRule::Id => "leader for `{id}`",
+        RoutingRule::Session if route.who == AccessRule::Organizer => "leader for the organization",
+        RoutingRule::Session => "leader for the session's account",
+        RoutingRule::Events => "leader for all events",
+        RoutingRule::Email => "leader for the e-mail address",
+        RoutingRule::RefreshToken | RoutingRule::AccountLink => "leader for the token's account",
+        RoutingRule::Door => "leader for the scanner's office or the ticket",
+        RoutingRule::FullNode => "any full node",
+        RoutingRule::HoldId => "leader for `hold_id`",
+        RoutingRule::HallId => "leader for `hall_id`",
+        RoutingRule::PerformanceId => "leader for `performance_id`",
+    };
+    let RoutePolicy { shedding, caching, auditing, .. } = route.policy();
+    let seller_host = if route.has(RouteFlag::SellerHost) { "yes" } else { "no" };
+    format!(
+        "{who} | {decider} | {} | {shedding:?} | {caching:?} | {auditing:?} | {seller_host}",
+        route.cost()
+    )
+}
+
+fn audit_actions(routes: &[&Route]) -> BTreeSet<&'static str> {
+    let actions = routes.iter().filter_map(|route| match route.policy().auditing {
+        Auditing::Off => None,
+        Auditing::Change(name) | Auditing::Import(name) | Auditing::Read(name) | Auditing::Export(name) => {
+            Some(name)
+        }
+    });
+    actions.collect()
 }
 
 /// Set `WRITE_DOCS=1` to regenerate the page.
@@ -89,6 +171,25 @@ fn route_reference_is_up_to_date() {
     }
     let page = std::fs::read_to_string(&path).unwrap_or_default();
     assert_eq!(page, render_routes_page(), "run this test with WRITE_DOCS=1 and commit docs/routes.md");
+}
+
+/// Together with the reference page, this makes every change of a policy deliberate.
+#[test]
+fn routes_outside_the_manual_have_their_recorded_policy() {
+    let mut corrections = Vec::new();
+    for row in ROWS.iter() {
+        let policy = format!("{}{}", policy_columns(row.route), footnote(row.route));
+        if is_in_manual(row.route) {
+            assert!(row.policy.is_none(), "docs/routes.md has the policy of {}", row.name());
+        } else if row.policy.as_ref() != Some(&policy) {
+            corrections.push(format!("{}\n  policy {policy}", row.name()));
+        }
+    }
+    assert!(
+        corrections.is_empty(),
+        "review these lines, and put them in {TABLE}:\n{}",
+        corrections.join("\n")
+    );
 }
 
 /// The roles to test with. `None` is a guest.

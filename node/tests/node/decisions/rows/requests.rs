@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::body::Body;
 use axum::http::{Method, Request};
 use marquee_ledger::rows_read;
+use marquee_node::http::monitor;
 use marquee_node::http::routing::find_route;
-use marquee_node::http::{monitor, routes};
 use tower::ServiceExt as _;
 
 use super::{Cost, Report, TABLE};
 use crate::decisions::scenario::Scenario;
-use crate::decisions::{access, read_sections, split_word};
+use crate::decisions::{access, read_sections, route_table, split_word};
 
-/// A request of `access.txt` is sent by the first of these that it admits. Signing in bypasses the page cache.
+/// A request of `routes.txt` is sent by the first of these that it admits. Signing in bypasses the page cache.
 const CALLERS: [&str; 4] = ["Owner", "Buyer", "Customer", "Operator"];
 
 struct RouteSurvey<'s> {
@@ -35,7 +35,7 @@ pub(super) async fn measure(scenario: &mut Scenario, report: &mut Report) {
             .insert(format!("GET {path}"), Cost { rows: rows_read::unattributed() - before, size: 0 });
     }
 
-    let groups = read_sections("access.txt", "group");
+    let groups = read_sections(route_table::TABLE, "group");
     let caller_for = |case: &access::Case| {
         let admitted = access::callers(&groups, &case.audience, "active");
         CALLERS.into_iter().find(|caller| admitted.contains(*caller)).unwrap_or("Buyer")
@@ -68,7 +68,7 @@ pub(super) async fn measure(scenario: &mut Scenario, report: &mut Report) {
 /// Returns the first allowed caller of each pair, with both requests for its first accepted input.
 fn valid_parity_requests() -> Vec<(String, String)> {
     let mut requests = Vec::new();
-    for pair in read_sections("parity.txt", "pair") {
+    for pair in route_table::pairs() {
         let mut inputs = pair.lines[2..].iter().flat_map(|line| line.split("; ")).map(split_word);
         if let Some((_decision, value)) = inputs.find(|input| input.0 == "accepted") {
             let (page_value, api_value) = value.split_once(" | ").unwrap_or((value, value));
@@ -111,18 +111,14 @@ impl RouteSurvey<'_> {
     }
 
     fn check_coverage(&mut self) {
-        let mut unavailable = Vec::new();
-        for line in read_sections(TABLE, "unavailable").into_iter().flat_map(|section| section.lines) {
-            let (methods, pattern) = split_word(&line);
-            unavailable.push(access::route_pattern(methods, pattern));
-        }
-        for route in routes::ALL {
-            let name = format!("{} {}", route.method, route.path);
-            let is_listed = unavailable.iter().any(|pattern| pattern.is_match(&name));
-            let rejection = self.rejections.get(&route.index).map_or("no request", String::as_str);
-            self.report.failures.push(match (self.accepted.contains(&route.index), is_listed) {
-                (false, false) => format!("{name} needs a valid request in {TABLE}: {rejection}"),
-                (true, true) => format!("{name} works, but {TABLE} lists it as unavailable"),
+        for row in route_table::ROWS.iter() {
+            let name = row.name();
+            let rejection = self.rejections.get(&row.route.index).map_or("no request", String::as_str);
+            self.report.failures.push(match (self.accepted.contains(&row.route.index), row.is_unavailable) {
+                (false, false) => {
+                    format!("{name} needs a valid request in its row or in {TABLE}: {rejection}")
+                }
+                (true, true) => format!("{name} works, but {} lists it as unavailable", route_table::TABLE),
                 (true, false) | (false, true) => continue,
             });
         }
