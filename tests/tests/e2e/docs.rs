@@ -26,6 +26,13 @@ const CONDITIONAL_METRICS: [&str; 6] = [
     "marquee_https_certificate_",
 ];
 
+/// The options that every command takes.
+const COMMON_OPTIONS: [&str; 2] = ["--ca-file", "--help"];
+
+/// The options with which a command reaches a running node.
+const CONNECTION_OPTIONS: [&str; 7] =
+    ["--node", "--email", "--password", "--password-stdin", "--code", "--access-token", "--config"];
+
 fn repository_root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
 }
@@ -130,28 +137,100 @@ fn link_pages(comment: &str) -> String {
 
 #[test]
 fn the_command_reference_matches_the_help() {
-    let page = command_reference(&[]);
+    let common = Help::read(&[]).select(&COMMON_OPTIONS);
+    let connection = Help::read(&["cluster", "move"]).select(&CONNECTION_OPTIONS);
+    let mut page = format!(
+        "\n## Common options\n\nEvery command takes these options.\n\n```text\n{}\n```\n\
+         \n## Connection options\n\nA command that links to this section takes these options.\n\n```text\n{}\n```\n",
+        common.concat().trim_end(),
+        connection.concat().trim_end(),
+    );
+    page += &command_reference(&[], &common, &connection);
     assert!(page.contains("### marquee cluster drill box-office-lost\n"), "nested commands are missing");
     check_generated("docs/cli.md", &page);
 }
 
-/// The help of a command, followed by that of all its subcommands.
-fn command_reference(command: &[&str]) -> String {
-    // The help shows the values of environment variables and wraps at `COLUMNS`.
-    let output = Command::new(binary_path()).args(command).arg("--help").env_clear().output().unwrap();
-    assert!(output.status.success(), "{output:?}");
-    let help: String =
-        decode_utf8(&output.stdout).lines().map(|line| format!("{}\n", line.trim_end())).collect();
+/// The help of a command without the shared options, followed by that of all its subcommands.
+fn command_reference(command: &[&str], common: &[String], connection: &[String]) -> String {
     let level = if command.len() < 2 { "##" } else { "###" };
     let title = [&["marquee"], command].concat().join(" ");
-    let mut page = format!("\n{level} {title}\n\n```text\n{help}```\n");
-    let list = help.lines().skip_while(|line| *line != "Commands:").take_while(|line| !line.is_empty());
+    let mut help = Help::read(command);
+    let has_common = help.remove(common);
+    assert!(has_common, "{title} lacks a common option");
+    let has_connection = help.remove(connection);
+    let mut page = format!("\n{level} {title}\n\n```text\n{}\n```\n", help.text());
+    if has_connection {
+        page += "\nAlso takes the [connection options](#connection-options).\n";
+    }
+    let list =
+        help.before.lines().skip_while(|line| *line != "Commands:").take_while(|line| !line.is_empty());
     // Wrapped descriptions are indented further, which leaves an empty name.
     let names = list.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     for name in names.filter(|name| !["", "help"].contains(name)) {
-        page += &command_reference(&[command, &[name]].concat());
+        page += &command_reference(&[command, &[name]].concat(), common, connection);
     }
     page
+}
+
+/// The output of `--help`, divided at its list of options.
+struct Help {
+    before: String,
+    /// The lines of each option, including any blank line after it.
+    options: Vec<String>,
+    after: String,
+}
+
+impl Help {
+    fn read(command: &[&str]) -> Self {
+        // The help shows the values of environment variables and wraps at `COLUMNS`.
+        let output = Command::new(binary_path()).args(command).arg("--help").env_clear().output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        let text = decode_utf8(&output.stdout);
+        let mut lines = text.lines().map(|line| format!("{}\n", line.trim_end())).peekable();
+        let before = lines.by_ref().take_while(|line| line != "Options:\n").collect();
+        let mut options = Vec::new();
+        while let Some(line) = lines.next_if(|line| line.starts_with([' ', '\n'])) {
+            if line.starts_with("  -") || line.starts_with("      --") {
+                options.push(line);
+            } else {
+                options.last_mut().unwrap().push_str(&line);
+            }
+        }
+        Self { before, options, after: lines.collect() }
+    }
+
+    /// Returns the options with these long names.
+    fn select(&self, names: &[&str]) -> Vec<String> {
+        let find = |name: &&str| {
+            let has_name = |option: &&String| {
+                option.split_whitespace().find(|word| word.starts_with("--")) == Some(*name)
+            };
+            self.options.iter().find(has_name).unwrap().clone()
+        };
+        names.iter().map(find).collect()
+    }
+
+    /// Removes a set of options if the command has all of them, with the same descriptions. Returns whether it did.
+    fn remove(&mut self, shared: &[String]) -> bool {
+        // A help with only short descriptions has another layout, and does not mention `-h` as a summary.
+        let words = |option: &String| {
+            option.replace("(see a summary with '-h')", "").split_whitespace().collect::<Vec<_>>().join(" ")
+        };
+        let shared: BTreeSet<String> = shared.iter().map(words).collect();
+        let has_all = shared.is_subset(&self.options.iter().map(words).collect());
+        if has_all {
+            self.options.retain(|option| !shared.contains(&words(option)));
+        }
+        has_all
+    }
+
+    fn text(&self) -> String {
+        let mut text = self.before.clone();
+        if !self.options.is_empty() {
+            text += &format!("Options:\n{}\n\n", self.options.concat().trim_end());
+        }
+        (text + &self.after).trim_end().to_owned()
+    }
 }
 
 /// Exported only for the alert rules of the previous release.
