@@ -1,4 +1,4 @@
-"""The load of the specification: a mix of requests from signed-in users who have postal codes and bookings."""
+"""The load of docs/requirements.md: a mix of requests from signed-in users who have postal codes and bookings."""
 
 import math
 import random
@@ -26,7 +26,7 @@ COST_USERS = 500
 COST_ROUNDS = 9
 COST_REQUESTS = 2_000
 
-# The specification lists the endpoints, but not their shares.
+# The requirements list the operations, but not their shares.
 PERCENT = {
     "feed": 25,
     "profile": 15,
