@@ -96,16 +96,16 @@ part_benchmarks() {
   check "benchmarks: a chain after years" simulations/speed/chain.py "$bin/marquee" --scale 0.0003
   check "benchmarks: past seasons" simulations/speed/past_seasons.py "$bin/marquee" --scale 0.01
   if can_partition; then
-    check "benchmarks: opening and closing a box office" "$bin/boxoffice" switch --orders 1000 --switches 3
+    check "benchmarks: opening and closing a box office" "$bin/simulate" boxoffice switch --orders 1000 --switches 3
   else
     skip "a slow uplink needs root and network namespaces"
   fi
   check "benchmarks: seat map frame rate" node tests/browser/src/frames.js --seconds 1
   check "benchmarks: page speed" node tests/browser/src/page-speed.js --runs 1 organizer-office
   check "benchmarks: QR decoder comparison" node tests/browser/src/qr-benchmark.js --frames 10
-  check "benchmarks: etcd comparison" if_installed etcd "$bin/consensus" --callers 4 --seconds 1 --work record
+  check "benchmarks: etcd comparison" if_installed etcd "$bin/simulate" consensus --callers 4 --seconds 1 --work record
   check "benchmarks: PostgreSQL comparison" if_installed /usr/lib/postgresql/15/bin/initdb \
-    "$bin/search" --events 10 --performances 50 --questions 10 --postgres
+    "$bin/simulate" search --events 10 --performances 50 --questions 10 --postgres
 }
 
 part_rustdoc() { check "rustdoc" env RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked; }
@@ -210,14 +210,14 @@ clusters() {
   local first=$((RANDOM * 32768 + RANDOM)) seconds=$((${CLUSTERS_SECONDS:-300} * $1 / 100))
   shift
   echo "first seed: $first" >&2
-  "$bin/cluster" --seeds 100000 --first-seed "$first" --time-limit "$seconds" "$@" && return
+  "$bin/simulate" cluster --seeds 100000 --first-seed "$first" --time-limit "$seconds" "$@" && return
   [[ "${NEW_SEEDS:-fail}" == tell ]] && skip "a new seed failed; see \"replay\" above"
 }
 
 # Seeds that once found a bug.
 kept_seeds() {
   sed -n 's/^\([0-9]\+\( --nodes [0-9]\| --[a-z-]\+\)*\) .*/\1/p' simulations/tests/seeds.txt |
-    xargs -P "$(nproc)" -L 1 "$bin/cluster" --seeds 1 --first-seed
+    xargs -P "$(nproc)" -L 1 "$bin/simulate" cluster --seeds 1 --first-seed
 }
 
 ledger_sequences() {

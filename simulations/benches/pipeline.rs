@@ -2,7 +2,7 @@
 //!
 //! Run with `cargo bench -p marquee-simulations --bench pipeline`. Concurrent callers hold single seats
 //! across a stadium of 50,000. Each caller waits for its response before sending the next command, and every
-//! command has an idempotency key. The `capacity` program shows how the results change with the number of
+//! command has an idempotency key. `simulate capacity` shows how the results change with the number of
 //! booked tickets.
 
 use std::sync::Arc;

@@ -104,7 +104,7 @@ def prepare_data(space: Workspace, run: Run, name: str, weeks: int, keep: Path |
 
     def generate(data: Path) -> bytes:
         print(f"generating {weeks} weeks at {venues} venues", file=sys.stderr)
-        return space.run(run.tool("capacity"), "--chain", "--data", data, "--venues", venues, "--weeks", weeks)
+        return space.run(*run.simulate("capacity"), "--chain", "--data", data, "--venues", venues, "--weeks", weeks)
 
     if keep is None:
         return json.loads(generate(space.directory / name))
@@ -123,7 +123,7 @@ def prepare_data(space: Workspace, run: Run, name: str, weeks: int, keep: Path |
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("marquee", type=existing_file, help="the binary; `capacity` must be beside it")
+    parser.add_argument("marquee", type=existing_file, help="the binary; `simulate` must be beside it")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="store the chains here, and reuse them until tomorrow")
     parser.add_argument("--only", action="append", choices=SECTIONS, help="run this section; may be repeated")
     parser.add_argument("--scale", type=float, default=1.0, help="multiply sizes and durations by this (default: 1)")

@@ -1,6 +1,6 @@
 """Loopback servers that count what a node sends. Each runs as a process of its own.
 
-    counters.py smtp           accepts every e-mail; counts the recipients that `onsale` made up, and duplicates
+    counters.py smtp           accepts every e-mail; counts the recipients that `simulate onsale` made up, and duplicates
     counters.py relay PORT     forwards connections to PORT; counts HTTP/1.1 requests
     counters.py limit PORT N   forwards N requests per second to PORT; rejects and counts the others
 

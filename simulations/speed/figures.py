@@ -19,7 +19,7 @@ class Unavailable(Exception):
 @dataclass(frozen=True)
 class Run:
     marquee: Path
-    # The directory with `onsale` and `consensus`. The baseline gets its load from the same generator.
+    # The directory with `simulate`. The baseline gets its load from the same generator.
     tools: Path
     scale: float
     is_baseline: bool
@@ -27,10 +27,11 @@ class Run:
     def scaled(self, count: int, minimum: int = 1) -> int:
         return max(minimum, round(count * self.scale))
 
-    def tool(self, name: str) -> Path:
-        if not (self.tools / name).is_file():
-            raise BenchmarkError(f"{self.tools / name} is missing; build the package marquee-simulations")
-        return self.tools / name
+    def simulate(self, subcommand: str) -> list[object]:
+        program = self.tools / "simulate"
+        if not program.is_file():
+            raise BenchmarkError(f"{program} is missing; build the package marquee-simulations")
+        return [program, subcommand]
 
 
 @dataclass(frozen=True)

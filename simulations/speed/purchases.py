@@ -1,4 +1,4 @@
-"""Benchmarks that get their load from `onsale`, which reads every acknowledged order back."""
+"""Benchmarks that get their load from `simulate onsale`, which reads every acknowledged order back."""
 
 import itertools
 import json
@@ -41,7 +41,7 @@ class Sale:
             flags += ["--scenario", "purchases"]
         else:
             flags += ["--scenario", "half", "--rate", rate, "--connections", OVERLOAD_CONNECTIONS]
-        self._process = space.start(run.tool("onsale"), *flags, core=node.other_core)
+        self._process = space.start(*run.simulate("onsale"), *flags, core=node.other_core)
 
     def is_paid_or_over(self) -> bool:
         return self._node.payments() - self._payments_before >= self._buyers or self._process.poll() is not None

@@ -112,7 +112,7 @@ def measure_etcd(run: Run) -> Figures:
         3 * seconds,
     ]
     with workspace() as space:
-        results = json.loads(space.run(run.tool("consensus"), *flags))
+        results = json.loads(space.run(*run.simulate("consensus"), *flags))
     return {
         Row(f"Three replicas, {CONSENSUS_CALLERS} callers, commits per second ({result['what']})"): result["per_second"]
         for result in results

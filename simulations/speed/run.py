@@ -95,7 +95,7 @@ def main() -> int:
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("marquee", type=existing_file, help="the binary; `onsale` and `consensus` must be beside it")
+    parser.add_argument("marquee", type=existing_file, help="the binary; `simulate` must be beside it")
     parser.add_argument("--baseline", type=existing_file, help="another `marquee` binary to compare with, in turns")
     parser.add_argument("--turns", type=int, default=5, help="report the median of this many runs (default: 5)")
     parser.add_argument("--only", action="append", choices=BENCHMARKS, help="run this benchmark; may be repeated")

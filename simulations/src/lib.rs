@@ -1,6 +1,6 @@
 //! The cluster simulator, load generators and benchmarks.
 //!
-//! | Binary | Purpose |
+//! | Subcommand of `simulate` | Purpose |
 //! |---|---|
 //! | `cluster` | Simulates whole clusters deterministically, with faults and invariant checks. See [`cluster`]. |
 //! | `onsale` | Load-tests a new or running node over real HTTP, then reads every order and seat back. |
@@ -20,7 +20,7 @@
 //!
 //! [`node`] manages the node under test, and [`venue_setup`] creates the venue that it sells.
 //!
-//! [`waiting_room`] simulates the queue of a large on-sale. It has no binary; `tests/load` runs it.
+//! [`waiting_room`] simulates the queue of a large on-sale. It has no subcommand; `tests/load` runs it.
 
 pub mod chain;
 pub mod cluster;

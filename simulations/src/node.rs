@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use marquee_launcher::Process;
 use serde::Deserialize;
 
-/// First argument that makes a program of this crate run as `marquee`. The arguments for `marquee` follow.
+/// First argument that makes the `simulate` program run as `marquee`. The arguments for `marquee` follow.
 pub const SUBCOMMAND: &str = "__node";
 
 /// Credentials of an account.

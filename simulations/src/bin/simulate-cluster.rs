@@ -2,6 +2,9 @@
 //!
 //! Each seed runs in its own process, so process-wide counters and random numbers depend on the seed alone.
 //! By default, one seed runs per core.
+//!
+//! `simulate cluster` runs this executable. It must stay separate, because `mad-turmoil` replaces libc's clock and
+//! random numbers at link time: outside a simulation, its clock always returns zero.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
@@ -47,7 +50,7 @@ const SELF_REPAIR_PREFIX: &str = "self-repair: ";
 /// and operator actions while customers buy. If a seed finds a violation, print the command that replays it
 /// and exit with status 1.
 #[derive(Clone, Debug, Parser)]
-#[command(name = "cluster")]
+#[command(name = "simulate-cluster")]
 struct Options {
     /// Number of seeds to run.
     #[arg(long, default_value_t = 100)]
@@ -267,7 +270,7 @@ fn main() -> ExitCode {
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
             // Ignore write errors: the pipe may be closed.
-            let _written = writeln!(std::io::stderr(), "cluster: {error:#}");
+            let _written = writeln!(std::io::stderr(), "simulate: {error:#}");
             ExitCode::from(2)
         }
     }
@@ -441,7 +444,7 @@ fn replay_command(seed: u64, options: &Options) -> String {
     // Use the same build profile, because debug assertions can make a run fail at a different point.
     let profile = if cfg!(debug_assertions) { "" } else { "--release " };
     let mut words = format!(
-        "cargo run {profile}-p marquee-simulations --bin cluster -- --seeds 1 --first-seed {seed} --trace"
+        "cargo run {profile}-p marquee-simulations --bin simulate-cluster -- --seeds 1 --first-seed {seed} --trace"
     );
     for flag in seed_flags(options, options.sabotage) {
         words.push(' ');

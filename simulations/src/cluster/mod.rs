@@ -35,9 +35,9 @@
 //! exchanges, waitlists and documents. [`self_repair`] adds the controller, account shards and replicated settings.
 //!
 //! All randomness comes from the seed. This includes randomness requested from the operating system (hash
-//! tables, election timeouts, jitter), provided that the process links the seeded `getrandom`. The `cluster`
-//! binary does so. It also runs each seed in its own process, so that process-wide counters are the same in
-//! every run.
+//! tables, election timeouts, jitter), provided that the process links the seeded `getrandom`. The
+//! `simulate-cluster` binary does so. It also runs each seed in its own process, so that process-wide counters are
+//! the same in every run.
 
 pub(crate) mod admin;
 pub(crate) mod auditor;

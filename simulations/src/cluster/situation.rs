@@ -2,7 +2,7 @@
 //!
 //! Any code change that affects task scheduling changes what a seed does, so a seed that passes may no longer
 //! test its bug. Each situation therefore has a [script](super::script) that reaches it with any seed.
-//! `cluster --reach` searches for random runs that reach it.
+//! `simulate cluster --reach` searches for random runs that reach it.
 //!
 //! The simulator detects a situation itself where it can. Where only the node can detect it, the node has a
 //! probe: a `tracing` event whose field is the situation's name in snake case. Its condition is evaluated

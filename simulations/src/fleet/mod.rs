@@ -46,7 +46,7 @@ pub struct Executable {
 }
 
 impl Executable {
-    /// Returns the current executable, which must handle [`SUBCOMMAND`](crate::node::SUBCOMMAND) as `onsale`
+    /// Returns the current executable, which must handle [`SUBCOMMAND`](crate::node::SUBCOMMAND) as `simulate`
     /// does.
     ///
     /// # Errors

@@ -1,4 +1,4 @@
-//! Tests of the cluster simulator. They run the `cluster` program, because each seed needs its own process.
+//! Tests of the cluster simulator. They run `simulate cluster`, because each seed needs its own process.
 //!
 //! A test that needs a particular event uses a script. A random run only has to pass, whatever its schedule.
 
@@ -7,6 +7,8 @@ use std::process::{Command, Output};
 
 use marquee_simulations::cluster::script::Script;
 use marquee_simulations::cluster::situation::parse_report;
+
+use crate::benchmarks::SIMULATE;
 
 /// Defines a test for each script. A script fails unless it reaches its situations and passes the audit. The test
 /// also requires the listed texts in the run's statistics.
@@ -164,7 +166,8 @@ pub(crate) fn run_passing_seed(seed: &str, flags: &[&str]) -> String {
 
 /// Runs one seed and returns its exit code, and its standard output followed by its standard error.
 fn run_seed(seed: &str, flags: &[&str]) -> (Option<i32>, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_cluster"));
+    let mut command = Command::new(SIMULATE);
+    command.arg("cluster");
     let Output { status, stdout, stderr } =
         command.args(["--seeds", "1", "--first-seed", seed]).args(flags).output().unwrap();
     (status.code(), String::from_utf8([stdout, stderr].concat()).unwrap())

@@ -3,18 +3,13 @@
 
 use std::io::Write;
 use std::path::PathBuf;
-use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::ensure;
-use clap::{Parser, Subcommand, value_parser};
+use clap::{Args, Subcommand, value_parser};
 use marquee_simulations::fleet::Executable;
 use marquee_simulations::fleet::office::{self, VenueLocation, partition, resources, switching};
 use marquee_simulations::load::audit::Findings;
-use marquee_simulations::node;
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Run a box office and two regional nodes, each in its own network namespace. Requires root, iproute2 and
 /// nftables.
@@ -22,9 +17,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// At the end, every acknowledged sale is read back and the ledgers of all nodes are verified. The exit
 /// status is 1 if a seat was sold twice, a sale was lost or a scan got the wrong result, and 2 if the run
 /// could not finish. Timings and memory use are reported but do not affect the exit status.
-#[derive(Debug, Parser)]
-#[command(name = "boxoffice")]
-struct Options {
+#[derive(Debug, Args)]
+pub(crate) struct Options {
     #[command(subcommand)]
     trial: BoxOfficeTest,
     /// Data directory for the nodes. Defaults to a temporary directory on disk that is removed afterward.
@@ -79,26 +73,9 @@ enum BoxOfficeTest {
     },
 }
 
-fn main() -> ExitCode {
-    let arguments: Vec<_> = std::env::args_os().collect();
-    if arguments.get(1).is_some_and(|first| first == node::SUBCOMMAND) {
-        let as_marquee = std::iter::once("marquee".into()).chain(arguments.into_iter().skip(2));
-        return marquee_node::cli::run(as_marquee);
-    }
-    match run(Options::parse()) {
-        Ok(true) => ExitCode::SUCCESS,
-        Ok(false) => ExitCode::FAILURE,
-        Err(error) => {
-            // If standard error is closed, there is nowhere to report that.
-            let _written = writeln!(std::io::stderr(), "boxoffice: {error:#}");
-            ExitCode::from(2)
-        }
-    }
-}
-
 /// Runs the chosen test and returns whether all checks passed.
 #[tokio::main(flavor = "current_thread")]
-async fn run(options: Options) -> anyhow::Result<bool> {
+pub(crate) async fn run(options: Options) -> anyhow::Result<bool> {
     // Unlike /tmp, /var/tmp is conventionally on disk, and the measurements should include disk writes.
     let folder = tempfile::Builder::new().prefix("marquee-boxoffice-").tempdir_in("/var/tmp")?;
     let data = options.data.as_deref().unwrap_or(folder.path());

@@ -3,13 +3,12 @@
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use clap::{Parser, value_parser};
+use clap::{Args, value_parser};
 use indicatif::{ProgressBar, ProgressStyle};
 use marquee_ledger::Command;
 use marquee_ledger::audit::audit;
@@ -19,9 +18,6 @@ use marquee_simulations::{chain, node, past_sales};
 use serde::Serialize;
 use tokio::task::JoinSet;
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// Number of concurrent purchases while filling the ledger.
 const CONCURRENT_PURCHASES: u32 = 2_048;
 
@@ -30,9 +26,8 @@ const CONCURRENT_PURCHASES: u32 = 2_048;
 ///
 /// The ledger is audited at the end. The exit status is 1 if the audit fails or an acknowledged ticket is
 /// missing.
-#[derive(Debug, Parser)]
-#[command(name = "capacity")]
-struct Options {
+#[derive(Debug, Args)]
+pub(crate) struct Options {
     /// Ticket counts at which to measure, in ascending order. Each should be a multiple of the tickets per
     /// order.
     #[arg(long, value_delimiter = ',', default_value = "10000,1000000")]
@@ -90,23 +85,7 @@ struct CapacityMeasurement {
     bytes_per_ticket: f64,
 }
 
-fn main() -> ExitCode {
-    let arguments: Vec<_> = std::env::args_os().collect();
-    if arguments.get(1).is_some_and(|first| first == node::SUBCOMMAND) {
-        let as_marquee = std::iter::once("marquee".into()).chain(arguments.into_iter().skip(2));
-        return marquee_node::cli::run(as_marquee);
-    }
-    match run(&Options::parse()) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            // If standard error is closed, there is nowhere to report that.
-            let _written = writeln!(std::io::stderr().lock(), "capacity: {error:#}");
-            ExitCode::FAILURE
-        }
-    }
-}
-
-fn run(options: &Options) -> anyhow::Result<()> {
+pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     anyhow::ensure!(options.tickets.is_sorted(), "--tickets must be in ascending order");
     let fresh = match options.data {
         Some(_) => None,

@@ -2,26 +2,23 @@
 
 use std::io::Write as _;
 use std::path::Path;
-use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::Parser;
+use clap::Args;
 use marquee_simulations::consensus::Workload;
 use marquee_simulations::consensus::etcd::{self, EtcdCluster};
 use marquee_simulations::consensus::measure::Measurement;
 use marquee_simulations::consensus::member::{self, BenchCluster};
 use serde::Serialize;
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+use crate::print_to_stderr;
 
 /// Benchmarks three replicas in separate processes, and etcd for comparison if it is installed (Debian
 /// package `etcd-server`).
 ///
 /// The exit status is 1 unless every replica stores exactly the commands that were acknowledged.
-#[derive(Debug, Parser)]
-#[command(name = "consensus")]
-struct Options {
+#[derive(Debug, Args)]
+pub(crate) struct Options {
     /// Numbers of concurrent callers to measure with.
     #[arg(long, value_delimiter = ',', default_value = "1,64,1024")]
     callers: Vec<usize>,
@@ -46,22 +43,7 @@ struct ResultRow {
     measured: Measurement,
 }
 
-fn main() -> ExitCode {
-    let arguments: Vec<_> = std::env::args().collect();
-    let done = match arguments.as_slice() {
-        [_program, first, orders] if first == member::SUBCOMMAND => member::run(orders),
-        _otherwise => run(&Options::parse()),
-    };
-    match done {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            print_to_stderr(&format!("consensus: {error:#}"));
-            ExitCode::FAILURE
-        }
-    }
-}
-
-fn run(options: &Options) -> anyhow::Result<()> {
+pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     let folder = tempfile::Builder::new().prefix("marquee-consensus-").tempdir_in("/var/tmp")?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let rows = runtime.block_on(measure_all(options, folder.path()))?;
@@ -115,9 +97,4 @@ async fn measure_all(options: &Options, folder: &Path) -> anyhow::Result<Vec<Res
         three.stop()?;
     }
     Ok(rows)
-}
-
-fn print_to_stderr(words: &str) {
-    // If standard error is closed, there is nowhere to report that.
-    let _written = writeln!(std::io::stderr().lock(), "{words}");
 }

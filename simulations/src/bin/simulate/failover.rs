@@ -3,16 +3,13 @@
 
 use std::io::Write as _;
 use std::path::PathBuf;
-use std::process::ExitCode;
 
-use clap::Parser;
+use clap::Args;
 use marquee_simulations::fleet::Executable;
 use marquee_simulations::fleet::failover::{FailoverReport, Fault, SaleOptions};
 use marquee_simulations::load::audit::Findings;
-use marquee_simulations::node;
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+use crate::print_to_stderr;
 
 /// Kill, pause and partition leaders during a sale, then verify every order.
 ///
@@ -22,9 +19,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// started after it. At the end, every acknowledged order is read back and the ledgers of all three nodes are
 /// verified. The exit status is 1 if a seat was sold twice, an acknowledged sale was lost, or a buyer was
 /// rejected.
-#[derive(Debug, Parser)]
-#[command(name = "failover")]
-struct Options {
+#[derive(Debug, Args)]
+pub(crate) struct Options {
     /// Kinds of faults to inject.
     #[arg(long, value_delimiter = ',', default_value = "kill,pause,cut,deaf")]
     faults: Vec<Fault>,
@@ -47,23 +43,8 @@ struct Options {
     json: bool,
 }
 
-fn main() -> ExitCode {
-    let arguments: Vec<_> = std::env::args_os().collect();
-    if arguments.get(1).is_some_and(|first| first == node::SUBCOMMAND) {
-        let as_marquee = std::iter::once("marquee".into()).chain(arguments.into_iter().skip(2));
-        return marquee_node::cli::run(as_marquee);
-    }
-    match run(&Options::parse()) {
-        Ok(sold) if sold.is_correct() => ExitCode::SUCCESS,
-        Ok(_wrong) => ExitCode::FAILURE,
-        Err(error) => {
-            print_to_stderr(&format!("failover: {error:#}"));
-            ExitCode::from(2)
-        }
-    }
-}
-
-fn run(options: &Options) -> anyhow::Result<FailoverReport> {
+/// Returns whether all checks passed.
+pub(crate) fn run(options: &Options) -> anyhow::Result<bool> {
     // Unlike /tmp, /var/tmp is conventionally on disk, and the measurements should include disk writes.
     let folder = tempfile::Builder::new().prefix("marquee-failover-").tempdir_in("/var/tmp")?;
     let data = options.data.as_deref().unwrap_or(folder.path());
@@ -81,7 +62,7 @@ fn run(options: &Options) -> anyhow::Result<FailoverReport> {
     } else {
         write_report(&sold, &mut out)?;
     }
-    Ok(sold)
+    Ok(sold.is_correct())
 }
 
 fn write_report(sold: &FailoverReport, out: &mut impl std::io::Write) -> std::io::Result<()> {
@@ -118,9 +99,4 @@ fn write_report(sold: &FailoverReport, out: &mut impl std::io::Write) -> std::io
 fn median_and_worst(ms: &[u64]) -> [u64; 2] {
     let at = |index: usize| ms.get(index).copied().unwrap_or_default();
     [at(ms.len() / 2), at(ms.len().saturating_sub(1))]
-}
-
-fn print_to_stderr(words: &str) {
-    // If standard error is closed, there is nowhere to report that.
-    let _written = writeln!(std::io::stderr().lock(), "{words}");
 }

@@ -3,10 +3,9 @@
 use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::process::ExitCode;
 
 use anyhow::Context as _;
-use clap::{Parser, ValueEnum};
+use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
 use marquee_simulations::cpu;
 use marquee_simulations::fleet::{Executable, archive_cost};
@@ -20,10 +19,6 @@ use marquee_simulations::load::session::Session;
 use marquee_simulations::node::{self, ChildNode, Login};
 use marquee_simulations::venue_setup::{Hall, LoadTestVenue};
 
-/// This program also runs the node, so it uses the same allocator as the `marquee` binary.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// Load-test a node with buyers. Report throughput and latency, and verify that each seat was sold once, to
 /// the buyer it was promised to.
 ///
@@ -31,9 +26,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// that was acknowledged is read back. The exit status is 1 if a seat was sold twice, an acknowledged sale
 /// was lost, a seat was booked without a buyer, a request got no response, or the node returned a server
 /// error (5xx).
-#[derive(Debug, Parser)]
-#[command(name = "onsale")]
-struct Options {
+#[derive(Debug, Args)]
+pub(crate) struct Options {
     /// URL of the node to test, such as `http://127.0.0.1:8080`. The node must allow many requests from one
     /// IP address (`limits.loopback_exempt`) and accept the sandbox gateway's test cards.
     #[arg(long, value_name = "URL")]
@@ -125,24 +119,11 @@ impl ScenarioKind {
     }
 }
 
-fn main() -> ExitCode {
-    let arguments: Vec<_> = std::env::args_os().collect();
-    if arguments.get(1).is_some_and(|first| first == node::SUBCOMMAND) {
-        let as_marquee = std::iter::once("marquee".into()).chain(arguments.into_iter().skip(2));
-        return marquee_node::cli::run(as_marquee);
-    }
-    let options = Options::parse();
-    let is_correct = match options.archive_cost {
+/// Returns whether all checks passed.
+pub(crate) fn run(options: Options) -> anyhow::Result<bool> {
+    match options.archive_cost {
         Some(rounds) => print_archive_cost(rounds, options.connections).map(|()| true),
         None => run_load_test(options).map(|report| report.is_correct()),
-    };
-    match is_correct {
-        Ok(true) => ExitCode::SUCCESS,
-        Ok(false) => ExitCode::FAILURE,
-        Err(error) => {
-            print_to_stderr(&format!("onsale: {error:#}"));
-            ExitCode::from(2)
-        }
     }
 }
 
@@ -336,9 +317,4 @@ fn progress_bar(name: &str, length: u64) -> ProgressBar {
     let style = ProgressStyle::with_template("{msg:24} {wide_bar} {pos}/{len} {per_sec} {eta}")
         .unwrap_or_else(|_error| ProgressStyle::default_bar());
     ProgressBar::new(length).with_style(style).with_message(name.to_owned())
-}
-
-fn print_to_stderr(words: &str) {
-    // If standard error is closed, there is nowhere to report that.
-    let _written = writeln!(std::io::stderr().lock(), "{words}");
 }

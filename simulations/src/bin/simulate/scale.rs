@@ -2,23 +2,18 @@
 
 use std::io::Write as _;
 use std::path::PathBuf;
-use std::process::ExitCode;
 
 use anyhow::Context as _;
-use clap::Parser;
+use clap::Args;
 use marquee_replication::transport::TrafficKind;
 use marquee_simulations::scale::cluster::{ScaleMeasurement, measure};
 use marquee_simulations::scale::plot;
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// Simulate the production membership, gossip, feed and clock protocols on one thread and on virtual time, with
 /// the latencies between forty cities. Raft heartbeats and QUIC connections are modeled. Print tables of
 /// propagation times and of idle traffic, and optionally write plots.
-#[derive(Debug, Parser)]
-#[command(name = "scale")]
-struct Options {
+#[derive(Debug, Args)]
+pub(crate) struct Options {
     /// Cluster sizes to measure.
     #[arg(long, value_delimiter = ',', default_value = "10,100,1000", value_parser = clap::value_parser!(u64).range(2..=1_000))]
     nodes: Vec<u64>,
@@ -30,18 +25,7 @@ struct Options {
     plots: Option<PathBuf>,
 }
 
-fn main() -> ExitCode {
-    match run(&Options::parse()) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            // Ignore write errors: the pipe may be closed.
-            let _written = writeln!(std::io::stderr(), "scale: {error:#}");
-            ExitCode::FAILURE
-        }
-    }
-}
-
-fn run(options: &Options) -> anyhow::Result<()> {
+pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     let mut out = std::io::stdout();
     let mut measured: Vec<ScaleMeasurement> = Vec::new();
     for nodes in &options.nodes {

@@ -1,11 +1,10 @@
 //! Benchmarks building and querying the search index, optionally against Postgres with the same documents.
 
 use std::io::Write as _;
-use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use clap::Parser;
+use clap::Args;
 use marquee_simulations::cpu;
 use marquee_simulations::search::catalog::{Catalog, CatalogSize};
 use marquee_simulations::search::measure::{QueryKind, build_index, time_queries};
@@ -14,16 +13,12 @@ use marquee_simulations::search::postgres;
 use marquee_simulations::search::queries::generate_queries;
 use marquee_simulations::search::report::Report;
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// Generates a catalog, indexes it, runs typical visitor queries in one thread, and prints the timings.
 ///
 /// The exit status is 1 if the index lacks a document, a kind of query finds nothing, or an HTTP request
 /// fails.
-#[derive(Debug, Parser)]
-#[command(name = "search")]
-struct Options {
+#[derive(Debug, Args)]
+pub(crate) struct Options {
     /// Number of events.
     #[arg(long, default_value_t = 200_000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     events: u32,
@@ -47,18 +42,7 @@ struct Options {
     postgres: bool,
 }
 
-fn main() -> ExitCode {
-    match run(&Options::parse()) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            // Ignore write errors: the pipe may be closed.
-            let _written = writeln!(std::io::stderr(), "search: {error:#}");
-            ExitCode::FAILURE
-        }
-    }
-}
-
-fn run(options: &Options) -> anyhow::Result<()> {
+pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     let tell = |what: &str| {
         let _written = writeln!(std::io::stderr(), "{what}");
     };

@@ -138,13 +138,13 @@ async fn run_to_success(command: &mut Command) -> String {
 
 /// Returns the chain's truth. The generator runs as a program, because its crate depends on this one.
 async fn generate_chain(data: &Path, weeks: &str) -> Value {
-    let generator = Path::new(env!("CARGO_BIN_EXE_marquee")).with_file_name("capacity");
+    let generator = Path::new(env!("CARGO_BIN_EXE_marquee")).with_file_name("simulate");
     assert!(generator.is_file(), "{} is missing: run `cargo test --workspace --no-run`", generator.display());
     let options = format!(
         "--chain --weeks {weeks} --venues {VENUES} --halls 1 --upcoming-weeks 1 --orders-per-performance 6"
     );
     let mut command = Command::new(generator);
-    command.args(options.split(' ')).arg("--data").arg(data);
+    command.arg("capacity").args(options.split(' ')).arg("--data").arg(data);
     run_to_success(&mut command).await.parse().unwrap()
 }
 
