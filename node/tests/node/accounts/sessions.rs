@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::Full;
-use marquee_config::{ByteSize, Limits, PasswordCost, RateLimit, Settings};
+use marquee_config::{Limits, RateLimit, Settings};
 use marquee_ledger::command::{
     AreaRequest, Command, HoldRequest, Holder, Outcome, PaymentChoice, Secret, Selection,
 };
@@ -26,8 +26,6 @@ const PASSWORD: &str = "correct horse";
 fn test_settings() -> Settings {
     let mut settings = Settings::default();
     settings.limits.loopback_exempt = true;
-    settings.cluster.accounts.password =
-        PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     settings
 }
 

@@ -35,7 +35,7 @@ mod tills;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use marquee_config::{ByteSize, PasswordCost, Settings};
+use marquee_config::Settings;
 use marquee_ledger::{OfficeId, PerformanceId};
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
@@ -149,9 +149,7 @@ impl OfficeClient {
 }
 
 /// Sets up a performance on sale with its box office, its organizer and a clerk at an open till.
-async fn set_up_box_office(mut settings: Settings) -> (SalesFixture, OfficeId, OfficeClient, OfficeClient) {
-    settings.cluster.accounts.password =
-        PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
+async fn set_up_box_office(settings: Settings) -> (SalesFixture, OfficeId, OfficeClient, OfficeClient) {
     let show = SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
     let (office, organizer, clerk) = open_till(&show).await;
     (show, office, organizer, clerk)

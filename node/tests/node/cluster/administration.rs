@@ -3,14 +3,14 @@
 use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::Full;
-use marquee_config::{ByteSize, NodeNetwork, PasswordCost, Settings};
+use marquee_config::{NodeNetwork, Settings};
 use marquee_node::accounts::service::NewAccount;
 use marquee_node::accounts::{Password, Role, Roles, create_account};
 use marquee_node::cluster::identity::ClusterMembership;
 use marquee_replication::trust::JoinToken;
 use serde_json::{Value, json as value};
 
-use crate::fixtures::test_node::{TestNode, TestResponse, build_request, with_json_body};
+use crate::fixtures::test_node::{LOW_PASSWORD_COST, TestNode, TestResponse, build_request, with_json_body};
 
 pub(crate) const PASSWORD: &str = "correct horse";
 pub(crate) const CERTIFICATE_LIFETIME: std::time::Duration = std::time::Duration::from_secs(24 * 3_600);
@@ -19,8 +19,7 @@ pub(crate) fn node_settings(name: &str) -> Settings {
     let mut settings = Settings::default();
     settings.node.name = name.to_owned().try_into().unwrap();
     settings.limits.loopback_exempt = true;
-    settings.cluster.accounts.password =
-        PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
+    settings.cluster.accounts.password = LOW_PASSWORD_COST;
     settings
 }
 

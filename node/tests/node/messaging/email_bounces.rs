@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use data_encoding::BASE64;
 use http_body_util::Full;
-use marquee_config::{ByteSize, Mail, MailServer, PasswordCost, Secret, SecretSource, Settings};
+use marquee_config::{Mail, MailServer, Secret, SecretSource, Settings};
 use marquee_mail::MailCatcher;
 use marquee_node::accounts::{Role, SessionId};
 use marquee_state::messages::{MailboxId, Topic};
@@ -25,8 +25,6 @@ async fn start_with_bounces() -> (SalesFixture, MailCatcher) {
         webhook_secret: Some(SecretSource::Text(Secret::new("back again".to_owned()))),
         ..Mail::default()
     };
-    settings.cluster.accounts.password =
-        PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     (SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await, catcher)
 }
 

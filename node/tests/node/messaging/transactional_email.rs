@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use marquee_config::{ByteSize, Mail, MailServer, PasswordCost, Settings};
+use marquee_config::{Mail, MailServer, Settings};
 use marquee_mail::MailCatcher;
 use marquee_node::accounts::{Role, SessionId};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
@@ -32,8 +32,6 @@ pub(crate) async fn start_with_mail_in(
     let server = MailServer { url: catcher.smtp_url(), ..MailServer::default() };
     let from = "Marquee <tickets@example.com>".to_owned();
     settings.cluster.mail = Mail { from, servers: vec![server], ..Mail::default() };
-    settings.cluster.accounts.password =
-        PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     let hold_ms = u64::try_from(settings.cluster.selling.hold.as_millis()).unwrap();
     (SalesFixture::open_in(data, HoldTerms { hold_ms, ticket_limit: 0 }, settings).await, catcher)
 }

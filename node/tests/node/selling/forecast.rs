@@ -1,7 +1,7 @@
 //! The demand forecast, from its signals to the plan, the metric and the recorded outcome.
 
 use axum::Router;
-use marquee_config::{ByteSize, PasswordCost, Settings};
+use marquee_config::Settings;
 use marquee_ledger::Request;
 use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::Schedule;
@@ -24,8 +24,6 @@ async fn signals_lead_to_a_plan_a_metric_and_a_recorded_outcome() {
     let mut settings = Settings::default();
     // One node serves 180 visitors.
     (settings.cluster.planning.requests_per_core, settings.cluster.planning.cores_per_node) = (100, 1);
-    settings.cluster.accounts.password =
-        PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     let show = SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
     let (app, replica) = (&show.house.app, &show.house.app.replica);
     let opens_at_ms = app.now_ms() + 30 * MINUTE_MS;

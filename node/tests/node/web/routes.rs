@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use marquee_config::{ByteSize, Limits, Mail, MailServer, PasswordCost, RateLimit, Settings};
+use marquee_config::{Limits, Mail, MailServer, RateLimit, Settings};
 use marquee_node::accounts::{Role, Roles, SessionId};
 use marquee_node::http::routes;
 use marquee_node::http::routing::{
@@ -230,8 +230,6 @@ async fn guessable_routes_are_rate_limited() {
     for route in routes::ALL.iter().filter(|route| route.rate == RateLimitClass::Guess) {
         let limits = Limits { sign_in, ..Limits::default() };
         let mut settings = Settings { limits, ..Settings::default() };
-        settings.cluster.accounts.password =
-            PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
         // The e-mail recovery routes exist only if a mail server is configured. Nothing listens on this port.
         let server = MailServer { url: "smtp://127.0.0.1:1".to_owned(), ..MailServer::default() };
         settings.cluster.mail =
