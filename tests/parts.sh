@@ -5,22 +5,37 @@
 
 slow_parts=(slow-rust simulate old-release upgrade drills pages lighthouse integrations benchmarks rustdoc book fuzz package container systemd)
 
+# Chromium and the waiting tests run in turn, because beside it their nodes miss timeouts. Chromium is first, because it
+# needs only the binary.
 part_all() {
-  # Chromium starts after the waiting tests, because beside it their nodes miss timeouts.
-  needs rust browser && part_rust && part_browser
+  needs rust browser stripe postfix || return
+  start_computing_lane
+  needs program
+  check "browser tests" browser
+  waiting_lane
 }
 
 part_rust() {
-  needs rust npm_packages stripe postfix build || return
-  beside when_idle check "Rust tests: computing lane" rust computing "${slow_tests[@]/#/--skip=}"
-  beside when_idle check "ledger tests at feature level 0" first_level_ledger
-  check "Rust tests: waiting lane" waiting_rust
-  check "e-mail through Postfix" postfix_mail
+  needs rust npm_packages stripe postfix || return
+  start_computing_lane
+  waiting_lane
 }
 
 part_browser() {
   needs browser build || return
   check "browser tests" browser
+}
+
+start_computing_lane() {
+  if [[ -z "$running_build" ]]; then needs build; fi
+  beside when_idle check "Rust tests: computing lane" rust computing "${slow_tests[@]/#/--skip=}"
+}
+
+waiting_lane() {
+  needs build
+  beside when_idle check "ledger tests at feature level 0" first_level_ledger
+  check "Rust tests: waiting lane" waiting_rust
+  check "e-mail through Postfix" postfix_mail
 }
 
 part_slow_rust() {
@@ -90,7 +105,7 @@ part_integrations() {
 # Checks that the benchmarks still run, at sizes too small for their figures to matter.
 part_benchmarks() {
   needs rust browser python servers postgres build || return
-  check "benchmarks: cargo bench targets" cargo test --workspace --locked --bench '*'
+  check "benchmarks: cargo bench targets" bench_targets
   check "benchmarks: e-mail, gateway limit, analytics" scenes
   check "benchmarks and cluster tests of an on-sale" simulations/speed/run.py "$bin/marquee" --turns 1 --scale 0.01
   check "benchmarks: a chain after years" simulations/speed/chain.py "$bin/marquee" --scale 0.0003
@@ -139,8 +154,23 @@ part_systemd() {
 
 bin="${CARGO_TARGET_DIR:-target}/debug"
 
+# .ci/run starts the tests while it builds them, and names the file to which Cargo writes its JSON messages.
+running_build="${MARQUEE_BUILD_MESSAGES:-}"
+messages="${running_build:-$reports/build-messages.json}"
+
 # Every cargo command selects the whole workspace, so that all of them use the same features and share one build.
-build() { cargo test --workspace --locked --no-run; }
+build() {
+  if [[ -n "$running_build" ]]; then
+    tests/built.py "$messages" wait
+  else
+    cargo test --workspace --locked --no-run --message-format=json-render-diagnostics >"$messages"
+  fi
+}
+
+await_program() { tests/built.py "$messages" wait marquee; }
+
+# Only this check builds the benchmarks, so it also lints them.
+bench_targets() { RUSTC_WRAPPER="$PWD/.ci/clippy-rustc" cargo test --workspace --locked --bench '*'; }
 
 can_partition() {
   ((EUID == 0)) && command -v nft >/dev/null && compgen -G "/usr/lib/*/faketime" >/dev/null &&
@@ -152,13 +182,14 @@ mapfile -t slow_tests < <(grep -v -e '^#' -e '^$' tests/slow.txt)
 # rust LANE ARGUMENT...: runs the selected tests of a lane. Tests that need privileges are marked `#[ignore = "reason"]`.
 rust() {
   local log="tests/output/rust-$1.log" flags=("${@:2}" --skip=seaweedfs) isolated=() status name
+  local harness=(cargo test --workspace --locked --no-fail-fast --config "target.'cfg(all())'.runner = ['tests/lane', '$1']")
+  if [[ "$1" == computing ]]; then harness=(tests/built.py "$messages" test "$PWD/tests/lane" computing); fi
   if can_partition; then
     flags+=(--include-ignored)
     # These tests add network interfaces. Chromium aborts its requests when it sees such a change.
     isolated=(unshare --net sh -c 'ip link set lo up && exec "$@"' sh)
   fi
-  "${isolated[@]}" cargo test --workspace --locked --no-fail-fast \
-    --config "target.'cfg(all())'.runner = ['tests/lane', '$1']" -- "${flags[@]}" 2>&1 | tee "$log"
+  "${isolated[@]}" "${harness[@]}" -- "${flags[@]}" 2>&1 | tee "$log"
   status=$?
   if ((status != 0)); then grep -A 1 --no-group-separator 'panicked at' "$log" | summarize_failures; fi
   while read -r name; do skip "$name"; done < <(sed -n 's/^test \(.*\) \.\.\. ignored,\? *\(.*\)/\1: \2/p' "$log")
@@ -193,8 +224,14 @@ postfix_mail() {
 }
 
 browser() {
-  local log=tests/output/browser.log status
-  npm test --prefix tests/browser --silent | tee "$log"
+  local log=tests/output/browser.log isolated=() status
+  if can_partition; then
+    # Hides changes of the machine's interfaces. With only loopback, Chromium would report that it is offline. The bridge has
+    # no IPv6 address, because that would appear later, as such a change.
+    isolated=(unshare --net sh -c 'ip link set lo up && ip link add lan type bridge && ip link set lan addrgenmode none &&
+      ip address add 192.0.2.1/24 dev lan && ip link set lan up && exec "$@"' sh)
+  fi
+  "${isolated[@]}" npm test --prefix tests/browser --silent | tee "$log"
   status=$?
   if ((status != 0)); then grep -E '^ *(not ok|error:) ' "$log" | summarize_failures; fi
   awk '/^(not )?ok / { sub(/^[^-]*- /, ""); name = $0 } /^  duration_ms:/ { printf "%d s  %s\n", $2 / 1000, name }' "$log" \
