@@ -111,7 +111,7 @@ async fn webhook_deliveries_are_deleted_in_steps() {
 
 #[tokio::test]
 async fn organization_data_is_deleted_before_its_last_owner_leaves() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let replica = &show.house.app.replica;
     let (ann, bob) =
         (show.sign_up("ann@example.com", "Ann").await, show.sign_up("bob@example.com", "Bob").await);

@@ -138,7 +138,7 @@ async fn wait_for_search(show: &SalesFixture, words: &str, id: &str, is_expected
 
 #[tokio::test]
 async fn an_applicant_prepares_within_a_quota_and_nothing_is_public_before_approval() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let seller = Seller::apply(&show).await;
     let (venue, hall) = seller.add_venue().await;
     let draft = seller.ok("POST", "drafts", event_form(0)).await;
@@ -219,7 +219,7 @@ async fn applying_needs_a_confirmed_email_address_and_notifies_the_operators() {
 
 #[tokio::test]
 async fn an_abandoned_application_is_declined_and_then_deleted_with_its_catalog() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (seller, replica) = (Seller::apply(&show).await, &show.house.app.replica);
     let draft = id_of(&seller.ok("POST", "drafts", event_form(0)).await);
     seller.schedule(&draft, &seller.add_venue().await.1, 10, 0).await;
@@ -238,7 +238,7 @@ async fn an_abandoned_application_is_declined_and_then_deleted_with_its_catalog(
 
 #[tokio::test]
 async fn a_venue_that_outlasts_its_deleted_application_is_hidden_until_the_next_cleanup() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let seller = Seller::apply(&show).await;
     let (venue, _hall) = seller.add_venue().await;
     seller.set_status("declined").await;
@@ -256,7 +256,7 @@ async fn a_venue_that_outlasts_its_deleted_application_is_hidden_until_the_next_
 
 #[tokio::test]
 async fn a_missing_record_neither_deletes_a_venue_nor_lifts_its_share_terms() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (seller, replica) = (Seller::apply(&show).await, &show.house.app.replica);
     seller.add_venue().await;
     let lost = OrganizationId(seller.id.0 + 1);
@@ -276,7 +276,7 @@ async fn a_missing_record_neither_deletes_a_venue_nor_lifts_its_share_terms() {
 
 #[tokio::test]
 async fn members_edit_the_halls_and_performances_that_an_operator_added() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (seller, outsider) = (Seller::apply(&show).await, Seller::of_fixture(&show));
     seller.set_status("active").await;
     let event = id_of(&seller.ok("POST", "events", event_form(0)).await);
@@ -298,7 +298,7 @@ async fn members_edit_the_halls_and_performances_that_an_operator_added() {
 
 #[tokio::test]
 async fn deleting_the_applicants_account_declines_the_application() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let seller = Seller::apply(&show).await;
     let (venue, hall) = seller.add_venue().await;
     seller.schedule(&id_of(&seller.ok("POST", "drafts", event_form(0)).await), &hall, 10, 0).await;
@@ -483,7 +483,7 @@ async fn a_freeze_stops_the_sellers_refunds_and_exports_but_not_the_buyers() {
 
 #[tokio::test]
 async fn paid_sales_of_a_signed_up_seller_wait_for_its_connected_account() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let app = &show.house.app;
     app.replica
         .context()
@@ -545,7 +545,7 @@ async fn paid_sales_of_a_signed_up_seller_wait_for_its_connected_account() {
 
 #[tokio::test]
 async fn an_organization_above_its_byte_quota_can_shrink_and_sell_but_not_grow() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     show.house
         .app
         .replica
@@ -570,7 +570,7 @@ async fn an_organization_above_its_byte_quota_can_shrink_and_sell_but_not_grow()
 
 #[tokio::test]
 async fn a_venue_limited_member_changes_nothing_for_other_venues() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let owner = Seller::of_fixture(&show);
     let (venue, hall) = owner.add_venue().await;
     let member = Seller { bearer: show.sign_up("bob@example.com", "Bob").await, ..owner };
@@ -603,7 +603,7 @@ async fn a_venue_limited_member_changes_nothing_for_other_venues() {
 
 #[tokio::test]
 async fn withdrawing_the_organizer_role_ends_clerk_passwords_and_booking_links() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann").await;
     let account = id_of(&call_ok(&show, &ann, "GET", "accounts/me", Value::Null).await).parse().unwrap();
     let seller = Seller {

@@ -50,7 +50,7 @@ pub(crate) async fn wait_for_audit_entries(show: &SalesFixture) {
 
 #[tokio::test]
 async fn audit_log_records_changes_once_and_support_access_to_personal_data() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann").await;
     let [operator, support] = [Role::Operator, Role::Support].map(|role| show.bearer(STRANGER, &[role]));
     let created = call_ok(&show, &ann, "POST", "organizations", json!({"name": "Riverside"})).await;
@@ -100,7 +100,7 @@ async fn audit_log_records_changes_once_and_support_access_to_personal_data() {
 
 #[tokio::test]
 async fn an_organization_is_approved_and_gets_a_team_and_an_api_key() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (ann, bob) =
         (show.sign_up("ann@example.com", "Ann").await, show.sign_up("bob@example.com", "Bob").await);
     let operator = show.bearer(STRANGER, &[Role::Operator]);
@@ -190,7 +190,7 @@ async fn buyers_see_an_organizations_profile_and_logo() {
 
 #[tokio::test]
 async fn an_operator_declines_approves_and_suspends_on_the_pages() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann").await;
     let mut applicant = Browser::new(&show.house);
     applicant.cookies.insert("marquee_access".to_owned(), ann.trim_start_matches("Bearer ").to_owned());
@@ -233,7 +233,7 @@ async fn an_operator_declines_approves_and_suspends_on_the_pages() {
 
 #[tokio::test]
 async fn support_finds_an_account_and_only_operators_change_its_roles_or_end_its_sessions() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann").await;
     let (search, agent) = ("accounts?email=ANN@example.com", show.bearer(STRANGER, &[Role::Support]));
     assert_eq!(call(&show, &ann, "GET", search, Value::Null).await.status, 403);
@@ -268,7 +268,7 @@ async fn support_finds_an_account_and_only_operators_change_its_roles_or_end_its
 
 #[tokio::test]
 async fn an_invited_person_joins_through_pages_and_gets_the_access_of_the_role() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (mut owner, mut bob) = (organizer_browser(&show.house), Browser::new(&show.house));
     let id = OrganizationId::from_owner(ORGANIZER).to_string();
     let own = ("organization", id.as_str());
@@ -343,7 +343,7 @@ async fn an_organizers_own_organization_shares_a_venue_and_is_suspended() {
 
 #[tokio::test]
 async fn a_guest_sells_in_a_shared_hall_and_the_host_runs_the_door() {
-    let mut show = SalesFixture::with_fast_hashing().await;
+    let mut show = SalesFixture::without_webhooks().await;
     let guest = show.sign_up("ann@example.com", "Ann").await;
     let (host, operator) =
         (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Operator]));

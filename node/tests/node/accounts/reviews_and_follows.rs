@@ -43,7 +43,7 @@ async fn move_start_to_past(show: &SalesFixture) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_past_attendees_can_review_an_event() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (ann, bob) = (
         show.sign_up("ann@example.com", "Ann Archer").await,
         show.sign_up("bob@example.com", "Bob Baker").await,
@@ -91,7 +91,7 @@ async fn only_past_attendees_can_review_an_event() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn organizers_answer_reviews_and_support_hides_them() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     buy_a_seat(&show, 0, &ann).await;
     move_start_to_past(&show).await;
@@ -128,7 +128,7 @@ async fn organizers_answer_reviews_and_support_hides_them() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn review_form_keeps_its_input() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     show.sign_up("bob@example.com", "Bob Baker").await;
     buy_a_seat(&show, 0, &ann).await;
@@ -189,7 +189,7 @@ async fn review_form_keeps_its_input() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_deleted_account_leaves_no_review() {
     for uses_page in [false, true] {
-        let show = SalesFixture::with_fast_hashing().await;
+        let show = SalesFixture::without_webhooks().await;
         let ann = show.sign_up("ann@example.com", "Ann Archer").await;
         buy_a_seat(&show, 0, &ann).await;
         move_start_to_past(&show).await;
@@ -219,7 +219,7 @@ async fn a_deleted_account_leaves_no_review() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn events_venues_and_performers_are_followed() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let follow = |what: &str| format!("/v1/accounts/me/follows/{what}");
     let event = follow(&format!("event/{}", show.event));

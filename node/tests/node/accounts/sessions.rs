@@ -359,7 +359,7 @@ async fn access_to_other_accounts_depends_on_role() {
 
 #[tokio::test]
 async fn organizer_with_performances_on_sale_cannot_be_deleted() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let house = &show.house;
     let olga = create_staff_user(house, "olga@example.com", Role::Organizer).await;
     let operator = create_staff_user(house, "operator@example.com", Role::Operator).await;

@@ -237,7 +237,7 @@ async fn unconfirmed_operator_keeps_the_second_factor_after_a_password_reset() {
 
 #[tokio::test]
 async fn customer_enrolls_without_confirmation_if_email_is_disabled() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann").await;
     let (_code, recovery) = enroll(show.house.address, &ann, PASSWORD, show.house.app.now_ms()).await;
     assert_eq!(recovery.len(), 10);

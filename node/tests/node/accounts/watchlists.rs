@@ -9,7 +9,7 @@ use crate::web::pages::{Browser, assert_page, body_text};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shared_list_is_readable_until_its_link_or_account_is_deleted() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let by = [("authorization", ann.as_str())];
     let ask = async |method, path: &str| {

@@ -40,7 +40,7 @@ struct TransferFixture {
 
 impl TransferFixture {
     async fn buy(seats: &[usize]) -> Self {
-        let show = SalesFixture::with_fast_hashing().await;
+        let show = SalesFixture::without_webhooks().await;
         let order = show.book(&show.hold(seats).await, "card_ok").await.json();
         let token = expect_str(&order["token"]).to_owned();
         let path = format!("/v1/tickets/{}", expect_str(&order["tickets"][0]["id"]));
@@ -262,7 +262,7 @@ async fn guest_recipient_gets_a_ticket_token() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn deleting_an_account_keeps_transferred_tickets_and_orders() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (ada, bob) =
         (show.sign_up("ada@example.com", "Ada").await, show.sign_up("bob@example.com", "Bob").await);
     let (ada, bob) = ([("authorization", ada.as_str())], [("authorization", bob.as_str())]);
@@ -307,7 +307,7 @@ fn transfer_link(page: &TestResponse) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn pages_offer_cancel_and_accept_a_transfer() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let order = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     let booking = format!("/bookings/{}", expect_str(&order["id"]));
     let id = expect_str(&order["tickets"][0]["id"]);

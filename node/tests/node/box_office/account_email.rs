@@ -82,7 +82,7 @@ async fn add_records(show: &SalesFixture, clerk: &OfficeClient, order: &str) -> 
 
 #[tokio::test]
 async fn bookings_renewals_and_consent_follow_an_account_and_its_revert() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let app = &show.house.app;
     let (_office, seller, _clerk) = open_till(&show).await;
     let season = Season::new(&show, json!({})).await;

@@ -125,7 +125,7 @@ async fn sell_at_random(
 
 #[tokio::test]
 async fn filters_equal_a_recomputation_from_the_order_export() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, clerk) = open_till(&show).await;
     let mut plays = [show.performance; 2];
     for (index, (title, day)) in [("Hamlet", 1), ("Medea", 2)].into_iter().enumerate() {
@@ -203,7 +203,7 @@ async fn filters_equal_a_recomputation_from_the_order_export() {
 
 #[tokio::test]
 async fn a_shared_email_address_is_listed_with_only_its_last_buyers_details() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, clerk) = open_till(&show).await;
     let family = "family@example.com";
     sell(&show, &clerk, "Ann Lee", family).await;
@@ -229,7 +229,7 @@ async fn a_shared_email_address_is_listed_with_only_its_last_buyers_details() {
 
 #[tokio::test]
 async fn withdrawals_list_every_consent_that_has_ended_and_no_erased_email_address() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, _clerk) = open_till(&show).await;
     let consent =
         |name: &str| json!({"email": format!("{name}@example.com"), "name": name, "marketing_consent": true});

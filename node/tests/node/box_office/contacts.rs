@@ -100,7 +100,7 @@ async fn the_newest_entry_of_each_field_wins_and_only_staff_see_it() {
 
 #[tokio::test]
 async fn a_customer_without_an_email_address_keeps_the_details_of_their_reservation() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (office, seller, clerk) = open_till(&show).await;
     let reservation = json!({
         "selection": {"best_available": {"quantity": 1}}, "name": "Zoë Müller", "phone": "312 555 0100",
@@ -129,7 +129,7 @@ async fn a_customer_without_an_email_address_keeps_the_details_of_their_reservat
 
 #[tokio::test]
 async fn an_imported_subscriber_has_a_page_before_their_first_order() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, clerk) = open_till(&show).await;
     let season = Season::new(&show, json!({})).await;
     let package = season.create(&IMPORTING).await;
@@ -150,7 +150,7 @@ async fn an_imported_subscriber_has_a_page_before_their_first_order() {
 
 #[tokio::test]
 async fn a_picked_regular_without_an_email_address_stays_one_customer() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (office, seller, clerk) = open_till(&show).await;
     let trades = till_path(office, "/trades");
     let first = sell(&show, &clerk, json!({})).await;
@@ -190,7 +190,7 @@ async fn a_picked_regular_without_an_email_address_stays_one_customer() {
 
 #[tokio::test]
 async fn people_who_share_an_email_address_keep_their_own_details() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, clerk) = open_till(&show).await;
     let mut bookings = Vec::new();
     for name in ["Ada King", "Bo King"] {
@@ -214,7 +214,7 @@ async fn people_who_share_an_email_address_keep_their_own_details() {
 
 #[tokio::test]
 async fn a_guest_seller_gets_only_the_name_and_email_address_of_a_pick() {
-    let mut show = SalesFixture::with_fast_hashing().await;
+    let mut show = SalesFixture::without_webhooks().await;
     let (_office, host, clerk) = open_till(&show).await;
     let contact = json!({"phone": "312 555 0100", "note": "Donor"});
     let own = sell(&show, &clerk, json!({"email": "zoe@example.com", "contact": contact})).await;
@@ -253,7 +253,7 @@ async fn a_guest_seller_gets_only_the_name_and_email_address_of_a_pick() {
 
 #[tokio::test]
 async fn a_clerk_reads_addresses_and_notes_only_in_searches_and_up_to_a_limit() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (office, manager, clerk) = open_till(&show).await;
     let contact = json!({"phone": "312 555 0100", "address": "1 Quay", "note": "Aisle"});
     let id = sell(&show, &clerk, json!({"contact": contact})).await;
@@ -290,7 +290,7 @@ async fn a_clerk_reads_addresses_and_notes_only_in_searches_and_up_to_a_limit() 
 
 #[tokio::test]
 async fn suggestions_list_each_buyer_once_and_stop_at_ten() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, _seller, clerk) = open_till(&show).await;
     let mut file = String::from("order,area,price,status,name,email\n1,Floor,15,paid,Anna Maria Evans,\n");
     for number in 2..=13 {

@@ -207,7 +207,7 @@ async fn a_subscriber_without_an_order_gets_a_new_name_and_a_first_email_address
 
 #[tokio::test]
 async fn staff_merge_two_customers_and_move_a_booking() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, clerk) = open_till(&show).await;
     let customer = async |id: &str| seller.get(&format!("bookings/{id}/customer")).await;
     let contact = json!({"phone": "312 555 0100", "note": "Aisle"});
@@ -250,7 +250,7 @@ async fn staff_merge_two_customers_and_move_a_booking() {
 
 #[tokio::test]
 async fn a_relative_who_shares_the_email_address_is_not_renamed_downloaded_or_erased() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, clerk) = open_till(&show).await;
     let here = seller.get(&format!("performances/{}", show.performance)).await;
     let sale = json!({"name": "Ann Lee", "email": "lee@example.com", "contact": {"note": "Aisle"}});
@@ -273,7 +273,7 @@ async fn a_relative_who_shares_the_email_address_is_not_renamed_downloaded_or_er
 
 #[tokio::test]
 async fn actions_cover_the_callers_venues() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, clerk) = open_till(&show).await;
     let annex = open_annex(&seller).await;
     let contact = json!({"note": "Aisle"});
@@ -392,7 +392,7 @@ async fn renew_for(show: &SalesFixture, package: &str, renewal: &str) -> TestRes
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_persons_details_are_only_on_their_page_and_download_until_they_are_erased() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, clerk) = open_till(&show).await;
     let (mut people, season, package) = Box::pin(add_people(&show, &seller, &clerk)).await;
     let mut staff = organizer_browser(&show.house);

@@ -39,7 +39,7 @@ async fn is_found_by_stranger(show: &SalesFixture, words: &str) -> bool {
 
 #[tokio::test]
 async fn similar_names_follow_the_exact_ones_and_stay_out_of_exports() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (office, _seller, clerk) = open_till(&show).await;
     let mut ids = Vec::new();
     for name in ["John Smith", "Jon Smyth", "Jon Novak"] {
@@ -79,7 +79,7 @@ async fn similar_names_follow_the_exact_ones_and_stay_out_of_exports() {
 
 #[tokio::test]
 async fn a_phone_number_finds_its_order_until_it_is_corrected_or_erased() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, seller, clerk) = open_till(&show).await;
     let path =
         Box::pin(add_performance(&show, &json!({"questions": [{"key": "mobile", "label": "Mobile"}]}))).await;
@@ -115,7 +115,7 @@ async fn a_phone_number_finds_its_order_until_it_is_corrected_or_erased() {
 
 #[tokio::test]
 async fn an_imported_subscriber_is_found_before_the_first_order() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_office, _seller, clerk) = open_till(&show).await;
     let season = Season::new(&show, json!({})).await;
     let package = season.create(&IMPORTING).await;
@@ -143,7 +143,7 @@ async fn an_imported_subscriber_is_found_before_the_first_order() {
 
 #[tokio::test]
 async fn the_search_box_opens_a_card_and_keeps_its_code_out_of_urls() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let card = spending::issue(&show, 1_000).await;
     let generated = expect_str(&card["code"]);
     let imported = "6006491234567890";

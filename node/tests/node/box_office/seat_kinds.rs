@@ -202,7 +202,7 @@ async fn renewals_and_the_subscriber_list_mark_the_kinds() {
 
 #[tokio::test]
 async fn staff_list_the_sold_and_reserved_seats_and_the_export_imports_again() {
-    let mut show = Box::pin(SalesFixture::with_fast_hashing()).await;
+    let mut show = Box::pin(SalesFixture::without_webhooks()).await;
     // These seats are sold before the map marks them.
     let mut bookings = Vec::new();
     for seats in [[0, 3].as_slice(), &[2], &[1]] {

@@ -87,7 +87,7 @@ async fn day_picker_lists_each_performance_once_across_time_zones() {
 
 #[tokio::test]
 async fn last_seats_show_on_the_button_and_on_the_home_page() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (mut browser, path) = (Browser::new(&show.house), format!("/events/{}", show.event));
     let home = browser.get("/").await;
     assert!(body_text(&home).contains("event-card"));
@@ -118,7 +118,7 @@ async fn last_seats_show_on_the_button_and_on_the_home_page() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn followed_items_come_first_regardless_of_distance() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (venue, hall) = create_distant_venue(&show).await;
     let far = create_event(&show, "Drums", "Kodō").await;
     create_performance(&show, far, hall, 900).await;
@@ -162,7 +162,7 @@ async fn performer_names_link_to_their_pages_and_images_load() {
 
 #[tokio::test]
 async fn a_sandbox_installation_has_no_demo_page() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let mut browser = Browser::new(&show.house);
     let home = browser.get("/").await;
     assert!(body_text(&home).contains("sandbox-notice") && !body_text(&home).contains("/demo"));

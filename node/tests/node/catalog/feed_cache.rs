@@ -65,7 +65,7 @@ impl<'s> Visitor<'s> {
 
 /// Opens the fixture with a second event, which has one performance.
 async fn open() -> (SalesFixture, EventId, PerformanceId) {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let event = create_event_on_sale(&show, build_event_facts("Quartet", EventKind::Concert, &[], &[])).await;
     wait_for_index(&show, async || true).await;
     let performance = show.house.app.replica.catalog_cache().read().next_performance(event, 0).unwrap().id;

@@ -127,7 +127,7 @@ async fn guest_gets_the_answer_by_email_and_replies_from_any_browser() {
 
 #[tokio::test]
 async fn agents_are_warned_when_an_account_claims_a_guest_buyers_email() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let question = json!({
         "subject": "New address", "message": "Please resend", "email": "ada@example.com", "order_id": booked["id"],
@@ -225,7 +225,7 @@ async fn support_sees_all_conversations_and_organizers_only_their_own() {
 
 #[tokio::test]
 async fn account_conversations_are_listed_exported_and_deleted_with_it() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let signed = [("authorization", &*ann)];
     let question = json!({"subject": "My data", "message": "What do you know?"});
@@ -334,7 +334,7 @@ async fn help_center_shows_the_users_own_bookings() {
 
 #[tokio::test]
 async fn nobody_is_the_agent_in_their_own_conversation() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let bearer = show.bearer(STRANGER, &[Role::Support]);
     let headers = [("authorization", bearer.as_str())];
     let question = json!({"subject": "Refund", "message": "Please", "email": "sam@example.com"});

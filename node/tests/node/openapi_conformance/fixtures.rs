@@ -39,7 +39,7 @@ pub(super) struct ApiFixture {
 
 impl ApiFixture {
     pub(super) async fn open() -> Self {
-        let show = SalesFixture::with_fast_hashing().await;
+        let show = SalesFixture::without_webhooks().await;
         let person = show.sign_up("ann@example.com", "Ann").await;
         let account = show.get("/v1/accounts/me", &[("authorization", &person)]).await.json();
         let account: AccountId = account["id"].as_str().unwrap().parse().unwrap();

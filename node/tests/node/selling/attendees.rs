@@ -80,7 +80,7 @@ async fn the_checkout_requires_names_and_the_tickets_show_them() {
 
 #[tokio::test]
 async fn the_door_follows_a_changed_name_until_the_ticket_is_used() {
-    let show = Box::pin(SalesFixture::with_fast_hashing()).await;
+    let show = Box::pin(SalesFixture::without_webhooks()).await;
     set_policy(&show, json!({"attendee_names": true})).await;
     let (office, seller, clerk) = open_till(&show).await;
     let performance = show.performance.to_string();

@@ -312,7 +312,7 @@ async fn free_seats_count_toward_their_quota_beside_paid_ones() {
 
 #[tokio::test]
 async fn joined_holds_count_as_one_toward_an_accounts_limit() {
-    let show = Box::pin(SalesFixture::with_fast_hashing()).await;
+    let show = Box::pin(SalesFixture::without_webhooks()).await;
     let bearer = show.sign_up("ann@example.com", "Ann").await;
     let ann = [("authorization", bearer.as_str())];
     let path = show.performance_path("holds");

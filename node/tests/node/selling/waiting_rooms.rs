@@ -38,7 +38,7 @@ async fn wait_for_pass(show: &SalesFixture, queue: &str, token: &Value) -> Strin
 
 #[tokio::test]
 async fn a_scheduled_room_admits_in_order_and_requires_a_pass() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let organizer = [("authorization", bearer.as_str())];
     let [room, queue, holds] = ["waiting-room", "queue", "holds"].map(|path| show.performance_path(path));

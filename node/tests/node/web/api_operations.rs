@@ -30,7 +30,7 @@ async fn movies_and_theaters_are_the_same_as_their_events_and_venues() {
 
 #[tokio::test]
 async fn a_list_is_filled_shared_and_deleted() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann").await;
     let lists = async |method, rest: &str| {
         send_ok(&show, &ann, method, &format!("accounts/me/lists{rest}"), Value::Null).await.to_string()

@@ -178,7 +178,7 @@ async fn single_seller_brands_pages_without_a_subject() {
 #[tokio::test]
 async fn operator_names_the_site_of_a_standalone_node() {
     const PATH: &str = "/operator/site";
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let node = &show.house;
     let mut operator = Browser::new(node);
     let token = create_and_sign_in(node, "ops@example.com", Some(Role::Operator)).await;

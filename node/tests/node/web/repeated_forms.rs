@@ -266,7 +266,7 @@ async fn staff_exchange_an_order_and_change_its_buyer() {
 
 #[tokio::test]
 async fn a_customer_follows_an_event_and_exchanges_a_ticket() {
-    let show = Box::pin(SalesFixture::with_fast_hashing()).await;
+    let show = Box::pin(SalesFixture::without_webhooks()).await;
     let mut browser = Browser::new(&show.house);
     let token = create_and_sign_in(&show.house, "ann@example.com", None).await;
     browser.cookies.insert("marquee_access".to_owned(), token);

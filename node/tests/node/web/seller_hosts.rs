@@ -45,7 +45,7 @@ pub(crate) fn seller_url(app: &App, owner: AccountId) -> String {
 }
 
 async fn open_fixture() -> SalesFixture {
-    let fixture = Box::pin(SalesFixture::with_fast_hashing()).await;
+    let fixture = Box::pin(SalesFixture::without_webhooks()).await;
     give_hosts(&fixture.house.app).await;
     fixture
 }

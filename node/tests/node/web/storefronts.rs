@@ -62,7 +62,7 @@ async fn share_a_hall(show: &SalesFixture, host: &Seller<'_>) -> (String, EventI
 
 #[tokio::test]
 async fn former_slugs_keep_working_and_stay_reserved() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (seller, rival) = (Seller::apply(&show).await, Seller::of_fixture(&show));
     assert_eq!(show.house.get(&format!("/s/{}", seller.id)).await.status, 404);
     assert_eq!(set_slug(&seller, "early").await.status, 403);
@@ -109,7 +109,7 @@ async fn an_organizer_without_a_record_has_a_storefront_and_renames_it() {
 
 #[tokio::test]
 async fn records_from_before_storefronts_get_distinct_slugs() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let seller = approved_seller(&show).await.id;
     {
         let (stored, old) = (show.house.app.replica.catalog_cache().read(), CatalogCache::default());
@@ -135,7 +135,7 @@ async fn records_from_before_storefronts_get_distinct_slugs() {
 
 #[tokio::test]
 async fn event_urls_are_distinct_and_survive_a_new_title() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let seller = approved_seller(&show).await;
     let mut posters = Vec::new();
     for title in ["Hamlet", "Hamlet", "Search", "Timetable", "Чайка", "?!"] {
@@ -158,7 +158,7 @@ async fn event_urls_are_distinct_and_survive_a_new_title() {
 
 #[tokio::test]
 async fn a_storefront_shows_nothing_of_other_sellers() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (seller, guest) = (approved_seller(&show).await, Seller::of_fixture(&show));
     let (venue, tale) = share_a_hall(&show, &seller).await;
     // These rank higher, and would fill a page of results.
@@ -188,7 +188,7 @@ async fn a_storefront_shows_nothing_of_other_sellers() {
 
 #[tokio::test]
 async fn cached_pages_follow_suspensions_and_takedowns() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let seller = approved_seller(&show).await;
     let (_venue, tale) = share_a_hall(&show, &seller).await;
     let event_page = path_of_event(&show, tale);
@@ -215,7 +215,7 @@ async fn cached_pages_follow_suspensions_and_takedowns() {
 
 #[tokio::test]
 async fn a_sellers_host_has_its_canonical_urls() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let (_venue, tale) = share_a_hall(&show, &approved_seller(&show).await).await;
     let id = OrganizationId::from_owner(ORGANIZER);
     give_host(&show.house.app, id, "own.test").await;
@@ -235,7 +235,7 @@ async fn a_sellers_host_has_its_canonical_urls() {
 
 #[tokio::test]
 async fn a_single_sellers_storefront_replaces_the_marketplace() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let seller = approved_seller(&show).await;
     let (venue, tale) = share_a_hall(&show, &seller).await;
     let context = show.house.app.replica.context();
@@ -288,7 +288,7 @@ async fn a_single_sellers_storefront_replaces_the_marketplace() {
 
 #[tokio::test]
 async fn only_the_marketplace_labels_promoted_events() {
-    let show = SalesFixture::with_fast_hashing().await;
+    let show = SalesFixture::without_webhooks().await;
     let seller = approved_seller(&show).await;
     let (_venue, tale) = share_a_hall(&show, &seller).await;
     seller.ok("PUT", &format!("events/{tale}/promotion"), Value::Null).await;
