@@ -104,12 +104,12 @@ pub(crate) async fn show_renewal(
         && page_context.app.replica.context().has_gateway()
         && offer.is_open(&page_context.app)
         && !offer.renewal.has_conflicts()
-        && has_same_types(offer, &page_context)?
+        && has_same_types(&offer, &page_context)?
     {
         let secret = Secret(u128::from_be_bytes(random_bytes()));
-        return hold_seats(offer, &page_context, &offer.renewal, None, secret).await;
+        return hold_seats(&offer, &page_context, &offer.renewal, None, secret).await;
     }
-    page_context.render(&build_page(offer, &page_context, None)?)
+    page_context.render(&build_page(&offer, &page_context, None)?)
 }
 
 /// Holds the chosen seats and redirects to the checkout, or releases all seats.
@@ -129,7 +129,7 @@ pub(crate) async fn submit_renewal(
         find_field(&posted.form, &format!("seat-{index}")).unwrap_or_default().clone_into(ticket_type);
     }
     chosen.seats.retain(|(_seat, ticket_type)| !ticket_type.is_empty());
-    hold_seats(offer, &page_context, &chosen, posted.content_idempotency_key(), posted.derive_token()).await
+    hold_seats(&offer, &page_context, &chosen, posted.content_idempotency_key(), posted.derive_token()).await
 }
 
 impl RenewalOffer {
