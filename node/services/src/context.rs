@@ -9,9 +9,9 @@ use marquee_cluster::geo::GeoRouter;
 use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_config::Settings;
+use marquee_config::{Settings, TillDevices};
 use marquee_ledger::command::{Holder, Secret};
-use marquee_ledger::{AccountId, Order, OrganizationId, PerformanceId, RequestKey};
+use marquee_ledger::{AccountId, OfficeId, Order, OrganizationId, PerformanceId, RequestKey, TillId};
 use marquee_replication::NodeId;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::keys::SecretKey;
@@ -22,6 +22,7 @@ use crate::accounts::AccountService;
 use crate::accounts::second_factor::{self, ChangeRequest};
 use crate::catalog::images::ImageService;
 use crate::cluster::HealthBoard;
+use crate::office::staff::MemberKey;
 use crate::organizations::OrganizationService;
 use crate::outbox::Outbox;
 use crate::search::SearchService;
@@ -69,6 +70,17 @@ pub trait NodeServices: Send + Sync {
     fn organizations(&self) -> OrganizationService<'_>;
     /// Returns whether a venue's box office node is offline, so that its seats are sold only at the counter.
     fn is_box_office_only(&self, venue: u32) -> bool;
+    /// Returns whether the directory's change feed has reached this node lately.
+    fn is_directory_current(&self) -> bool;
+    /// Returns the devices configured for a till on this node.
+    fn till_devices(&self, till: TillId) -> Option<&TillDevices>;
+    /// Wakes the workers that sign and print receipts, because a till has a new job.
+    fn wake_till_devices(&self);
+    /// Counts a request with the key of the box office member that has this number.
+    ///
+    /// # Errors
+    /// `rate-limited`.
+    fn count_staff_request(&self, office: OfficeId, member: u64) -> Result<(), Problem>;
     /// Returns the network of an IP address, or `None` if it is exempt from the limits.
     fn limited_network(&self, ip: IpAddr) -> Option<ClientNetwork>;
     /// Counts a sign-up, or another guest request that sends an e-mail or hashes a password.
@@ -113,6 +125,8 @@ pub struct RequestContext {
     pub token: Option<Secret>,
     /// The access token for a ticket or its transfer. It is not verified.
     pub ticket_token: Option<Secret>,
+    /// The key of a box office's clerk, scanner or reseller. It is not verified.
+    pub member_key: Option<MemberKey>,
     /// The seller's host name that received the request; `None` on the platform's hosts.
     pub seller_host: Option<SellerHost>,
     locale: Locale,
@@ -141,6 +155,7 @@ impl RequestContext {
             language: Language::English,
             token: None,
             ticket_token: None,
+            member_key: None,
             seller_host: None,
             locale: Language::English.into(),
             code: None,

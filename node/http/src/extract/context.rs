@@ -9,7 +9,8 @@ use axum::http::request::Parts;
 use marquee_cluster::geo::GeoRouter;
 use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::replica::Replica;
-use marquee_config::Settings;
+use marquee_config::{Settings, TillDevices};
+use marquee_ledger::{OfficeId, TillId};
 use marquee_replication::NodeId;
 use marquee_services::accounts::AccountService;
 use marquee_services::catalog::images::ImageService;
@@ -26,6 +27,7 @@ use marquee_texts::Locale;
 
 use super::{Caller, ClientIp};
 use crate::accounts::second_factor::code_from;
+use crate::office::staff::parse_member_key;
 use crate::selling::guest_tokens::{self, X_ORDER_TOKEN, X_TICKET_TOKEN};
 use crate::web::seller_hosts;
 use crate::{App, Problem};
@@ -41,6 +43,7 @@ impl FromRequestParts<App> for RequestContext {
         let mut context = app.context(&caller).with_ip(ip).with_code(code_from(headers)).with_locale(locale);
         context.token = guest_tokens::from_header(headers, X_ORDER_TOKEN);
         context.ticket_token = guest_tokens::from_header(headers, X_TICKET_TOKEN);
+        context.member_key = parse_member_key(headers);
         context.seller_host = seller_hosts::from_headers(headers);
         Ok(context)
     }
@@ -110,6 +113,18 @@ impl NodeServices for App {
     }
     fn is_box_office_only(&self, venue: u32) -> bool {
         Self::is_box_office_only(self, venue)
+    }
+    fn is_directory_current(&self) -> bool {
+        crate::web::staleness::is_directory_current(self)
+    }
+    fn till_devices(&self, till: TillId) -> Option<&TillDevices> {
+        self.settings.tills.iter().find(|devices| devices.id.parse() == Ok(till))
+    }
+    fn wake_till_devices(&self) {
+        self.devices.wake_workers();
+    }
+    fn count_staff_request(&self, office: OfficeId, member: u64) -> Result<(), Problem> {
+        self.limits.count_staff_request((office.0, member))
     }
     fn limited_network(&self, ip: IpAddr) -> Option<ClientNetwork> {
         self.limits.limited_network(ip)

@@ -3,24 +3,23 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_ledger::office::allotment::{
-    Allotment, AllotmentSeats, AllotmentStatus, AutoAllotmentRule, Branch, SeatShare,
+    AllotmentSeats, AllotmentStatus, AutoAllotmentRule, Branch, SeatShare,
 };
 use marquee_ledger::{AllotmentId, OfficeId, OrderId, PerformanceId, VenueId};
-use marquee_replication::{GroupId, NodeId};
-use marquee_services::office::allotments::{self, Recall};
-use marquee_services::office::read_ledger;
-use marquee_state::accounts::Role;
+use marquee_services::RequestContext;
+use marquee_services::office::allotments::{self, BranchRequest, Recall, VenueAllotment};
+use marquee_services::office::staff_access::NAME_CHARS_MAX;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::fields::{MINUTE_MS, NAME_CHARS_MAX, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
-use super::staff::require_manager;
-use crate::extract::{Caller, Id, IdempotencyKey, Json, PagedList};
+use super::fields::{MINUTE_MS, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
+use crate::extract::{Id, IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::validate_line;
+use crate::selling::kills;
 use crate::selling::selection::SeatResolver;
-use crate::{App, Problem, routes, selling::kills};
+use crate::{App, Problem, routes};
 
 /// Allowed range for how many days before a performance a branch's automatic allotment is made.
 pub(crate) const LEAD_DAYS_RANGE: std::ops::RangeInclusive<u32> = 1..=366;
@@ -212,42 +211,54 @@ impl BranchBody {
     }
 }
 
-impl AllotmentBody {
-    fn new(app: &App, allotment: Allotment) -> Result<Self, Problem> {
-        let written_off = allotment.is_written_off;
-        let Allotment { id, performance, branch, seats, sold, back_ms_before, status, clashes, .. } =
-            allotment;
-        let (tag, lots) = (
-            SeatResolver::for_published(app, performance)?.map.id_prefix(),
-            read_ledger(&app.replica, |ledger| ledger.allotted_seats(performance.office(), id))?,
-        );
-        let status = match status {
-            AllotmentStatus::Allotted => "allotted",
-            AllotmentStatus::Recalled => "recalled",
-            AllotmentStatus::Reclaimed => "reclaimed",
-            AllotmentStatus::Seized => "seized",
-        };
-        // After a write-off, the seat numbers may refer to an earlier seat map.
-        let seat_ids =
-            lots.iter().filter(|_lot| !written_off).map(|lot| tag.seat_id(lot.seat).to_string()).collect();
-        Ok(Self {
-            id,
-            performance_id: performance,
-            branch_id: branch,
-            status,
-            written_off,
-            seats,
+impl From<VenueAllotment> for AllotmentBody {
+    fn from(VenueAllotment { allotment, seat_ids }: VenueAllotment) -> Self {
+        Self {
+            id: allotment.id,
+            performance_id: allotment.performance,
+            branch_id: allotment.branch,
+            status: match allotment.status {
+                AllotmentStatus::Allotted => "allotted",
+                AllotmentStatus::Recalled => "recalled",
+                AllotmentStatus::Reclaimed => "reclaimed",
+                AllotmentStatus::Seized => "seized",
+            },
+            written_off: allotment.is_written_off,
+            seats: allotment.seats,
             seat_ids,
-            sold,
-            back_minutes_before: back_ms_before.map(|ms| ms / MINUTE_MS),
-            clashes,
-        })
+            sold: allotment.sold,
+            back_minutes_before: allotment.back_ms_before.map(|ms| ms / MINUTE_MS),
+            clashes: allotment.clashes,
+        }
     }
+}
 
-    fn load(app: &App, id: AllotmentId) -> Result<axum::Json<Self>, Problem> {
-        let allotment = read_ledger(&app.replica, |ledger| ledger.allotment(id))?
-            .ok_or_else(|| Problem::not_found("allotment"))?;
-        Self::new(app, allotment).map(axum::Json)
+impl BranchForm {
+    fn into_request(self) -> Result<BranchRequest, Problem> {
+        let branch = Branch {
+            name: validate_required_line(&self.name, "/name", NAME_CHARS_MAX)?,
+            limit: self.limit,
+            rule: self.rule.map(|rule| rule.to_rule()).transpose()?,
+        };
+        Ok(BranchRequest { branch, node: self.node })
+    }
+}
+
+impl AllotmentForm {
+    fn to_terms(
+        &self,
+        app: &App,
+        performance: PerformanceId,
+    ) -> Result<(AllotmentSeats, Option<u64>), Problem> {
+        let shop = SeatResolver::for_published(app, performance)?;
+        let block = match (&self.seats, &self.share) {
+            (Some(seats), None) => AllotmentSeats::Seats(kills::parse_seat_ids(shop.map.id_prefix(), seats)?),
+            (None, Some(share)) => AllotmentSeats::Share(share.to_share()?),
+            (None, None) | (Some(_), Some(_)) => {
+                return Err(Problem::invalid("", "specify exactly one of \"seats\" and \"share\""));
+            }
+        };
+        Ok((block, return_lead_ms(self.back_minutes_before)?))
     }
 }
 
@@ -264,10 +275,9 @@ fn return_lead_ms(minutes: Option<u32>) -> Result<Option<u64>, Problem> {
 async fn list_branches(
     State(app): State<App>,
     Id(id): Id<VenueId>,
-    caller: Caller,
+    context: RequestContext,
 ) -> Result<axum::Json<PagedList<BranchBody>>, Problem> {
-    require_manager(&app, &caller, OfficeId::for_venue(id.partition()))?;
-    let all = read_ledger(&app.replica, |ledger| ledger.branches(id.partition()))?.into_iter();
+    let all = allotments::list_branches(&context, id)?.into_iter();
     Ok(axum::Json(PagedList::new(all.map(|branch| BranchBody::new(&app, branch)).collect(), None::<()>)))
 }
 
@@ -283,36 +293,12 @@ async fn list_branches(
 async fn upsert_branch(
     State(app): State<App>,
     Id(venue): Id<VenueId>,
-    caller: Caller,
+    context: RequestContext,
     _harmless_twice: IdempotencyKey,
     Json(form): Json<BranchForm>,
 ) -> Result<axum::Json<BranchBody>, Problem> {
-    let (replica, office) = (&app.replica, OfficeId::for_venue(venue.partition()));
-    require_manager(&app, &caller, office)?;
-    let branch = Branch {
-        name: validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?,
-        limit: form.limit,
-        rule: form.rule.map(|rule| rule.to_rule()).transpose()?,
-    };
-    let usual = allotments::default_branch_group(replica, office.venue(), &branch.name).await?;
-    let view = replica.context().views.current();
-    let group = form.node.map_or(Some(usual), |name| {
-        view.members().find(|node| node.facts.name == name.trim()).map(|node| GroupId(node.id.0))
-    });
-    let group = group.ok_or_else(|| {
-        Problem::not_found("node").with_field_error("/node", "the cluster has no node with this name")
-    })?;
-    if group != usual && view.is_box_office(NodeId(group.0)) {
-        // A box office node may belong to another organizer, so only an operator may choose one.
-        caller.require(Role::Operator)?;
-    }
-    let id = allotments::register_branch(replica, office, group, branch.clone()).await?;
-    if view.office_of(group).is_some_and(|confined| !confined.covers_partition(office.venue())) {
-        caller.require(Role::Operator)?;
-        allotments::entrust_venue(replica, office.venue(), group).await??;
-    }
-    allotments::open_branch(replica, id, branch.name.clone()).await?;
-    Ok(axum::Json(BranchBody::new(&app, (id, branch))))
+    let saved = allotments::save_branch(&context, venue, form.into_request()).await?;
+    Ok(axum::Json(BranchBody::new(&app, saved)))
 }
 
 /// List a performance's allotments
@@ -322,16 +308,11 @@ async fn upsert_branch(
     responses((status = 200, description = "All current and past allotments", body = PagedList<AllotmentBody>)),
 )]
 async fn list_allotments(
-    State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    caller: Caller,
+    context: RequestContext,
 ) -> Result<axum::Json<PagedList<AllotmentBody>>, Problem> {
-    require_manager(&app, &caller, id.office())?;
-    let all = read_ledger(&app.replica, |ledger| ledger.allotments(id))?.into_iter();
-    Ok(axum::Json(PagedList::new(
-        all.map(|allotment| AllotmentBody::new(&app, allotment)).collect::<Result<_, _>>()?,
-        None::<()>,
-    )))
+    let all = allotments::list_allotments(&context, id)?;
+    Ok(axum::Json(PagedList::new(all.into_iter().map(Into::into).collect(), None::<()>)))
 }
 
 /// Allot seats to a branch
@@ -346,24 +327,13 @@ async fn list_allotments(
 async fn allot_seats(
     State(app): State<App>,
     Id(performance): Id<PerformanceId>,
-    caller: Caller,
+    context: RequestContext,
     key: IdempotencyKey,
     Json(form): Json<AllotmentForm>,
 ) -> Result<(StatusCode, axum::Json<AllotmentBody>), Problem> {
-    require_manager(&app, &caller, performance.office())?;
-    let shop = SeatResolver::for_published(&app, performance)?;
-    let block = match (&form.seats, &form.share) {
-        (Some(seats), None) => AllotmentSeats::Seats(kills::parse_seat_ids(shop.map.id_prefix(), seats)?),
-        (None, Some(share)) => AllotmentSeats::Share(share.to_share()?),
-        (None, None) | (Some(_), Some(_)) => {
-            return Err(Problem::invalid("", "specify exactly one of \"seats\" and \"share\""));
-        }
-    };
-    let back_ms_before = return_lead_ms(form.back_minutes_before)?;
-    let id = allotments::allot(&app.replica, key.key(), form.branch_id, performance, block, back_ms_before)
-        .await
-        .map_err(|not_done| shop.error_to_problem(not_done))?;
-    Ok((StatusCode::CREATED, AllotmentBody::load(&app, id)?))
+    let terms = form.to_terms(&app, performance);
+    let allotment = allotments::allot(&context, key.key(), form.branch_id, performance, terms).await?;
+    Ok((StatusCode::CREATED, axum::Json(allotment.into())))
 }
 
 /// Recall an allotment
@@ -375,21 +345,16 @@ async fn allot_seats(
     responses((status = 200, description = "The allotment", body = AllotmentBody)),
 )]
 async fn recall_allotment(
-    State(app): State<App>,
     Id(id): Id<AllotmentId>,
-    caller: Caller,
+    context: RequestContext,
     Json(form): Json<RecallForm>,
 ) -> Result<axum::Json<AllotmentBody>, Problem> {
-    let office = OfficeId::for_venue(id.partition());
-    require_manager(&app, &caller, office)?;
     let how = if form.write_off {
         Recall::WriteOff
     } else if form.accept_loss {
-        tracing::warn!(%id, by = ?caller.account_id(), "seizing an allotment without the branch's confirmation; unreported sales may conflict");
         Recall::Seize
     } else {
         Recall::Request
     };
-    allotments::recall(&app.replica, id, how).await?;
-    AllotmentBody::load(&app, id)
+    Ok(axum::Json(allotments::recall(&context, id, how).await?.into()))
 }

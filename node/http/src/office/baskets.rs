@@ -1,16 +1,15 @@
 //! The `basket` of a till's trade or quote: several performances, packages, gift cards and passes.
 
 use marquee_ledger::basket::MAX_HOLDS;
-use marquee_ledger::cards::{CardCredential, MAX_CARDS_PER_PAYMENT};
 use marquee_ledger::office::till::RequestedSeats;
 use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade};
 use marquee_ledger::{PackageId, PerformanceId, RenewalId};
-use marquee_services::selling::gift_cards::{count_preprinted_code, find_card_for_clerk, parse_code};
+use marquee_services::office::till_baskets::{paying_cards, preprinted_card};
+use marquee_services::selling::gift_cards::parse_code;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::fields::{TEXT_CHARS_MAX, validate_required_line};
-use super::quotes::exchanged_order;
 use super::tills::{ReturnForm, SaleForm, TillContext, till_buyer};
 use crate::selling::contacts::ContactDetailsForm;
 use crate::{Problem, kinds};
@@ -116,10 +115,9 @@ impl TillBasketForm {
             },
             Self::Credit(back) => BasketTrade::Credit(back.into_return()?),
             Self::Exchange(form) => {
-                let (sale, _shop) = form.sale.to_sale(&at.app, &at.key, at.texts)?;
-                let cards = paying_cards(at, &form.gift_cards)?;
+                let sale = form.sale.to_sale(&at.app, &at.key, at.texts)?;
+                let cards = paying_cards(&at.clerk, &form.gift_cards)?;
                 let back = form.back.into_return()?;
-                exchanged_order(&at.app, at.till.office(), Some(back.order), Some(sale.performance))?;
                 BasketTrade::Exchange(Box::new(sale), back, cards)
             }
         })
@@ -128,20 +126,20 @@ impl TillBasketForm {
 
 impl TillBasketSaleForm {
     pub(super) fn to_sale(&self, at: &TillContext) -> Result<BasketSale, Problem> {
-        let TillContext { app, key, texts, .. } = at;
+        let TillContext { app, key, texts, clerk } = at;
         let dates: usize = self.packages.iter().map(|package| package.dates.len().max(1)).sum();
         if self.tickets.len() + dates + self.cards.len() > MAX_HOLDS {
             return Err(Problem::new(kinds::BASKET_LIMIT));
         }
         let mut basket = BasketSale::default();
         for form in &self.tickets {
-            let (sale, _shop) = form.to_sale(app, key, *texts)?;
+            let sale = form.to_sale(app, key, *texts)?;
             basket.items.push(BasketItem::Tickets(sale.performance, sale.places, sale.options));
         }
         for package in &self.packages {
             let mut dates = Vec::new();
             for form in &package.dates {
-                let (sale, _shop) = form.to_sale(app, key, *texts)?;
+                let sale = form.to_sale(app, key, *texts)?;
                 let (RequestedSeats::Free(selection), None) = (sale.places, sale.options) else {
                     return Err(Problem::invalid(
                         "/basket/sale/packages",
@@ -156,44 +154,13 @@ impl TillBasketSaleForm {
             let invalid =
                 |_unknown| Problem::invalid("/basket/sale/cards", "a code has up to 64 letters and digits");
             let code = card.code.as_deref().map(parse_code).transpose().map_err(invalid)?;
-            if let Some(code) = &code {
-                count_preprinted_code(&app.selling, at.till.office().venue(), &at.clerk.name, code)?;
-            }
-            basket.items.push(BasketItem::Card(
-                card.product_id,
-                card.amount,
-                code.map(|code| code.credential("")),
-            ));
+            let credential = code.map(|code| preprinted_card(clerk, &code)).transpose()?;
+            basket.items.push(BasketItem::Card(card.product_id, card.amount, credential));
         }
-        basket.cards = paying_cards(at, &self.gift_cards)?;
+        basket.cards = paying_cards(clerk, &self.gift_cards)?;
         basket.buyer = till_buyer(self.name.as_deref(), self.email.as_deref(), *texts)?;
         basket.contact = self.contact.to_input()?;
         basket.seller = app.selling.seller_name();
         Ok(basket)
     }
-}
-
-/// Applies a form's `customer` to its sale.
-pub(super) async fn pick_customer(
-    at: &TillContext,
-    pick: Option<&str>,
-    sale: &mut BasketSale,
-) -> Result<(), Problem> {
-    let performances: Vec<PerformanceId> = sale.items.iter().flat_map(BasketItem::performances).collect();
-    let customer = at.pick(pick, &performances, &mut sale.buyer, std::mem::take(&mut sale.contact)).await?;
-    sale.customer = customer.id;
-    sale.contact = customer.contact;
-    Ok(())
-}
-
-/// Hashes the codes without a PIN. A wrong one is only counted: the ledger rejects it, unless the request is a retry.
-fn paying_cards(at: &TillContext, entered: &[String]) -> Result<Vec<CardCredential>, Problem> {
-    let mut cards = Vec::new();
-    // One card too many is enough for the ledger to reject the payment.
-    for text in entered.iter().take(MAX_CARDS_PER_PAYMENT + 1) {
-        let code = parse_code(text)?;
-        let _found = find_card_for_clerk(&at.app.selling, at.till.office().venue(), &at.clerk.name, &code)?;
-        cards.push(code.credential(""));
-    }
-    Ok(cards)
 }

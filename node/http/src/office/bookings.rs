@@ -4,50 +4,47 @@ use std::collections::BTreeSet;
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_cluster::queries::lookup::Lookup;
-use marquee_cluster::reports::order_search::Keywords;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
-use marquee_ledger::contact::{ContactDetails, ContactInput};
-use marquee_ledger::contact_records::CustomerRecord;
-use marquee_ledger::customers::CustomerRef;
-use marquee_ledger::office::OfficeRefusal;
-use marquee_ledger::office::member::OfficeRole;
 use marquee_ledger::office::till::{DoorNote, Reservation};
-use marquee_ledger::order::{Buyer, PaymentStatus, TicketStatus};
+use marquee_ledger::order::TicketStatus;
 use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::{Action, DisputeState, Party};
-use marquee_ledger::{Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId};
-use marquee_services::office::customer_picks::{SaleCustomer, format_pick, resolve_pick, venue_owner};
-use marquee_services::office::reservations::{self, CallReason, OpenReservation};
-use marquee_services::office::search::{self, Matches};
-use marquee_services::office::tills::Clerk;
-use marquee_services::office::{door, read_ledger};
-use marquee_services::selling::permissions::CallerCredentials;
+use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId};
+use marquee_services::RequestContext;
+use marquee_services::office::customer_picks::format_pick;
+use marquee_services::office::door;
+use marquee_services::office::reservations::{
+    self, CallReason, ReservationRequest, ReservedSeats, StaffReservation,
+};
+use marquee_services::office::seating::Seating;
+use marquee_services::office::staff_access::NAME_CHARS_MAX;
+use marquee_services::office::staff_orders::{StaffOrder, door_answers, shown_number};
+use marquee_services::office::staff_search::{self, SearchCursors, StaffSearch, StaffSearchResults};
 use marquee_services::selling::remote_records::RemoteRecords;
-use marquee_state::organizations::Resource;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::customers::{DetailsGuard, phone_only};
-use super::door_sync::parse_performances;
-use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
+use super::door_sync::parse_performance_ids;
+use super::fields::{RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::order_lines::{DoorAddOn, DoorAnswer};
 use super::phone_orders::LinkedReservation;
 use super::products::OfficeSubscriber;
 use super::purchases::OfficePurchase;
-use super::quotes::quote_return;
-use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
+use super::staff::OfficePathId;
+use crate::api::display_text;
 use crate::api::timestamps::format_timestamp;
+use crate::catalog::halls::run_blocking;
 use crate::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::validate_line;
 use crate::selling::contacts::{ContactBody, ContactDetailsForm};
+use crate::selling::guest_tokens;
 use crate::selling::purchase_details::PurchaseDetails;
 use crate::selling::purchase_summary::PurchaseSummary;
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
-use crate::{App, Problem, api::display_text, routes, selling::guest_tokens};
+use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -297,26 +294,21 @@ struct ReservationForm {
     until_minutes_before: Option<u32>,
 }
 
-/// Returns the buyer's credentials, which give access to the order's tickets that were not transferred.
-pub(super) const fn buyer_credentials(order: &Order) -> CallerCredentials {
-    CallerCredentials { account: None, token: Some(order.secret), ticket_token: None }
-}
-
 impl OfficeSeat {
-    pub(super) fn new(shop: &SeatResolver, texts: Texts, priced: &PricedSeat) -> Self {
-        let words = display_text::format_line_item(texts, &shop.map, &shop.performance.sale, priced);
+    pub(super) fn new(seating: &Seating, texts: Texts, priced: &PricedSeat) -> Self {
+        let Seating { performance, map } = seating;
+        let words = display_text::format_line_item(texts, map, &performance.sale, priced);
         let id = match priced.place {
-            SeatOrArea::Seat(seat) => shop.map.id_prefix().seat_id(seat),
-            SeatOrArea::Area(area) => shop.map.id_prefix().area_id(area),
+            SeatOrArea::Seat(seat) => map.id_prefix().seat_id(seat),
+            SeatOrArea::Area(area) => map.id_prefix().area_id(area),
         };
         Self {
             place_id: id.to_string(),
             place: words.place,
             kind: words.kind,
-            seat_kind: shop.map.seat_kind(priced.place),
+            seat_kind: map.seat_kind(priced.place),
             price: priced.price,
-            concession: shop
-                .performance
+            concession: performance
                 .sale
                 .concessions
                 .get(usize::from(priced.concession))
@@ -324,84 +316,38 @@ impl OfficeSeat {
                 .unwrap_or_default(),
         }
     }
+
+    pub(super) fn list(seating: &Seating, texts: Texts, seats: &[PricedSeat]) -> Vec<Self> {
+        seats.iter().map(|seat| Self::new(seating, texts, seat)).collect()
+    }
 }
 
 impl OfficeBooking {
-    /// Loads an order with its ticket codes, for a reseller's sale.
-    pub(super) fn load_with_codes(
-        app: &App,
-        office: OfficeId,
-        id: OrderId,
-        texts: Texts,
-    ) -> Result<Self, Problem> {
-        let order = read_ledger(&app.replica, |ledger| ledger.office_order(office, id))?
-            .ok_or(Refusal::UnknownOrder)?;
-        Self::new(app, office, &order, texts, &order.valid_ticket_indices())
-    }
-
-    /// Previews the booking of an exchange that waits for its card payment, for tills that print their own tickets.
-    pub(super) fn of_pending_exchange(
-        app: &App,
-        office: OfficeId,
-        id: OrderId,
-        texts: Texts,
-    ) -> Result<Option<Self>, Problem> {
-        let pending = read_ledger(&app.replica, |ledger| {
-            Ok(ledger.pending_exchange_order(office, id)?.zip(ledger.quote_exchange_void(office, id)?))
-        })?;
-        let Some((order, void)) = pending else { return Ok(None) };
-        let booking = Self::new(app, office, &order, texts, &order.valid_ticket_indices())?;
-        Ok(Some(Self { return_amount: void.lines.amount, ..booking }))
-    }
-
-    /// Includes the codes of the tickets at the indices `disclosed`, as far as the buyer may see them.
-    pub(super) fn new(
-        app: &App,
-        office: OfficeId,
-        order: &Order,
-        texts: Texts,
-        disclosed: &[usize],
-    ) -> Result<Self, Problem> {
-        let shop = SeatResolver::for_published_or_draft(app, order.performance)?;
-        let buyer = buyer_credentials(order);
-        let (note, tickets) = read_ledger(&app.replica, |ledger| {
-            let attendees = ledger.attendees(order.id)?;
-            let mut tickets = Vec::with_capacity(order.tickets.len());
-            for (index, ticket) in (0..=u8::MAX).zip(&order.tickets) {
-                let used = ledger.attendance(order.performance, order.id.ticket(index))?;
-                tickets.push(OfficeTicket {
-                    id: order.id.ticket(index),
-                    place: OfficeSeat::new(&shop, texts, &ticket.place),
-                    name: attendees.ticket_name(order, index.into()).to_owned(),
-                    is_exchanged: order.exchanged_for(usize::from(index)).is_some(),
-                    is_valid: ticket.status == TicketStatus::Valid,
-                    is_printable: order.kind().is_admission()
-                        && order.permits(Action::Reprint, Party::Buyer, usize::from(index), false).is_ok(),
-                    entries: used.entries,
-                    exits: used.exits,
-                    code: disclosed
-                        .contains(&usize::from(index))
-                        .then(|| app.selling.ticket_code(order, index, &shop.performance, &buyer))
-                        .flatten(),
-                });
+    pub(super) fn new(app: &App, found: StaffOrder, texts: Texts) -> Result<Self, Problem> {
+        let order = &found.order;
+        let tickets = (0..=u8::MAX).zip(&order.tickets).zip(found.tickets).map(|((index, ticket), shown)| {
+            OfficeTicket {
+                id: order.id.ticket(index),
+                place: OfficeSeat::new(&found.seating, texts, &ticket.place),
+                name: shown.name,
+                is_exchanged: order.exchanged_for(usize::from(index)).is_some(),
+                is_valid: ticket.status == TicketStatus::Valid,
+                is_printable: order.kind().is_admission()
+                    && order.permits(Action::Reprint, Party::Buyer, usize::from(index), false).is_ok(),
+                entries: shown.entries,
+                exits: shown.exits,
+                code: shown.code,
             }
-            Ok((ledger.door_note(order)?, tickets))
-        })?;
-        let return_amount = |tickets: &[usize]| -> Result<i64, Problem> {
-            if order.awaits_transfer() {
-                return Ok(0);
-            }
-            Ok(quote_return(app, office, order, tickets, 0)?.lines.amount)
-        };
+        });
         let card_product = app
             .replica
             .catalog_cache()
             .read()
             .card_product(order.performance)
             .map(|product| product.name.clone());
-        Ok(Self {
+        let booking = Self {
             id: order.id,
-            number: super::checkins::shown_number(order).to_string(),
+            number: shown_number(order).to_string(),
             performance_id: order.performance,
             card_product,
             name: order.buyer.name.clone(),
@@ -411,9 +357,9 @@ impl OfficeBooking {
                 "online".to_owned()
             },
             currency: order.currency,
-            owed: return_amount(&[])?,
-            return_amount: return_amount(&order.valid_ticket_indices())?,
-            invoice_due: read_invoice_due(app, order)?,
+            owed: found.owed,
+            return_amount: found.return_amount,
+            invoice_due: found.invoice_due,
             awaits_transfer: order.awaits_transfer(),
             payout: match order.payout() {
                 Payout::Gateway => "gateway",
@@ -422,12 +368,12 @@ impl OfficeBooking {
                 Payout::BankTransfer => "bank_transfer",
             },
             is_disputed: order.dispute_state() != DisputeState::Undisputed,
-            taken_by: read_ledger(&app.replica, |ledger| ledger.order_extension(order.id))?.taken_by,
-            note: note.text,
-            answers: DoorAnswer::list(order),
-            add_ons: DoorAddOn::list(&app.selling.sold_extras(order)?),
-            is_blocked: note.is_blocked,
-            tickets,
+            taken_by: found.taken_by,
+            note: found.note.text,
+            answers: DoorAnswer::list(&door_answers(order)),
+            add_ons: DoorAddOn::list(&found.add_ons),
+            is_blocked: found.note.is_blocked,
+            tickets: tickets.collect(),
             purchase: None,
             purchase_details: None,
             invoice_recipient: None,
@@ -436,6 +382,68 @@ impl OfficeBooking {
             email: None,
             contact: None,
             customer: None,
+        };
+        let Some(counter) = found.counter else { return Ok(booking) };
+        let details = PurchaseDetails::load(app, texts, order, RemoteRecords::none(), &|_other| true)?;
+        Ok(Self {
+            purchase: Some(details.money(app, texts)?),
+            purchase_details: Some(OfficePurchase::new(app, texts, details, counter.movable_series)?),
+            invoice_recipient: counter.invoice_recipient,
+            due_at_till: Some(counter.due_at_till),
+            owed_at_till: Some(counter.owed_at_till),
+            email: Some(counter.email),
+            contact: counter.contact.map(Into::into),
+            customer: counter.customer.map(format_pick),
+            ..booking
+        })
+    }
+}
+
+impl BookingSearchQuery {
+    fn into_search(self, limit: usize) -> Result<StaffSearch, Problem> {
+        let listed = self.performance_id.as_deref().map(|ids| parse_performance_ids("performance_id", ids));
+        Ok(StaffSearch {
+            text: self.q,
+            performances: listed.transpose()?.unwrap_or_default(),
+            is_venue_wide: self.all_performances == Some(true),
+            is_per_purchase: self.per_purchase == Some(true),
+            includes_unpaid: self.include_unpaid == Some(true),
+            seat: self.seat_id,
+            is_accessible: self.accessible == Some(true),
+            limit,
+        })
+    }
+}
+
+impl BookingSearchResults {
+    fn new(app: &App, found: StaffSearchResults, texts: Texts) -> Result<Self, Problem> {
+        let mut ids = BTreeSet::new();
+        for matches in [&found.exact, &found.similar] {
+            ids.extend(matches.orders.iter().map(|listed| listed.order.performance));
+            ids.extend(matches.reservations.iter().map(|listed| listed.seats.hold.performance));
+        }
+        let performances = ids.into_iter().filter_map(|id| {
+            let details =
+                app.selling.performance_details_or_draft(id).filter(|details| !details.is_undated())?;
+            Some(MatchedPerformance {
+                id,
+                title: display_text::title_with_formats(texts, &details),
+                hall: details.hall.name.clone(),
+                starts_at: format_timestamp(details.performance.schedule.starts_at_ms),
+            })
+        });
+        let to_booking = |order| OfficeBooking::new(app, order, texts);
+        let to_reservation = |reservation| ReservationBody::new(reservation, texts);
+        let to_subscriber = |(renewal, is_similar)| OfficeSubscriber::new(app, texts, renewal, is_similar);
+        Ok(Self {
+            items: found.exact.orders.into_iter().map(to_booking).collect::<Result<_, _>>()?,
+            reservations: found.exact.reservations.into_iter().map(to_reservation).collect(),
+            similar: found.similar.orders.into_iter().map(to_booking).collect::<Result<_, _>>()?,
+            similar_reservations: found.similar.reservations.into_iter().map(to_reservation).collect(),
+            subscribers: found.subscribers.into_iter().map(to_subscriber).collect(),
+            has_more_subscribers: found.has_more_subscribers,
+            performances: performances.collect(),
+            next: found.next.and_then(encode_cursor),
         })
     }
 }
@@ -451,258 +459,62 @@ impl OfficeBooking {
 async fn search_bookings(
     State(app): State<App>,
     Id(OfficePathId(id)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     Query(sought): Query<BookingSearchQuery>,
     page: Pagination,
 ) -> Result<axum::Json<BookingSearchResults>, Problem> {
-    let staff = who.authorize(&app, id, StaffPermission::Searching)?;
-    if !id.is_venue_office() {
-        return Err(OfficeRefusal::OtherOffice.into());
-    }
-    let is_counter = !matches!(staff.duty, Some(OfficeRole::Scanner { .. }));
-    let has_words = !Keywords::new(sought.q.as_deref().unwrap_or_default()).is_empty();
-    let is_search = sought.seat_id.is_some() || (has_words && sought.accessible != Some(true));
-    let guard = is_counter.then(|| DetailsGuard::new(&staff, id, is_search));
-    let search = move || run_booking_search(&app, id, &sought, &page, texts, guard.as_ref());
-    let found = tokio::task::spawn_blocking(search).await;
-    found.map_err(|panicked| Problem::internal(&panicked))?.map(axum::Json)
-}
-
-/// `guard` is `None` for door staff.
-fn run_booking_search(
-    app: &App,
-    office: OfficeId,
-    sought: &BookingSearchQuery,
-    page: &Pagination,
-    texts: Texts,
-    guard: Option<&DetailsGuard>,
-) -> Result<BookingSearchResults, Problem> {
-    let (mut found, next) = find_matches(app, office, sought, page)?;
-    let mut lookup = Lookup::default();
-    if let Some(text) = sought.q.as_deref().filter(|_text| guard.is_some() && sought.seat_id.is_none())
-        && sought.accessible != Some(true)
-        && sought.all_performances == Some(true)
-        && page.decode_cursor::<search::VenueCursor>()?.is_none()
-    {
-        let listed = next.is_none().then(|| found.orders.iter().map(Order::purchase_id).collect());
-        lookup = search::look_up(&app.replica, office, text, listed)?;
-    }
-    let mut similar = Matches {
-        orders: lookup.orders.into_iter().map(|(_rank, order)| order).collect(),
-        reservations: lookup.reservations.into_iter().map(|(_rank, open)| open).collect(),
+    let cursors = SearchCursors {
+        venue: page.decode_cursor(),
+        list: page.decode_cursor(),
+        order: page.decode_cursor(),
     };
-    let mut ids = BTreeSet::new();
-    for matches in [&mut found, &mut similar] {
-        matches.orders.retain(|order| sought.include_unpaid == Some(true) || !order.awaits_transfer());
-        ids.extend(matches.orders.iter().map(|order| order.performance));
-        ids.extend(matches.reservations.iter().map(|(_id, _customer, hold)| hold.performance));
-    }
-    let performances = ids.into_iter().filter_map(|id| {
-        let showing = app.selling.performance_details_or_draft(id).filter(|showing| !showing.is_undated())?;
-        Some(MatchedPerformance {
-            id,
-            title: display_text::title_with_formats(texts, &showing),
-            hall: showing.hall.name.clone(),
-            starts_at: format_timestamp(showing.performance.schedule.starts_at_ms),
-        })
-    });
-    let to_booking = |order: &Order| -> Result<OfficeBooking, Problem> {
-        let mut booking = OfficeBooking::new(app, order.performance.office(), order, texts, &[])?;
-        if let Some(guard) = guard {
-            let (purchase, billed) = (app.selling.purchase_view(order)?, app.selling.billed_order(order)?);
-            let details = PurchaseDetails::load(app, texts, order, RemoteRecords::none(), &|_other| true)?;
-            booking.purchase = Some(details.money(app, texts)?);
-            booking.purchase_details = Some(OfficePurchase::new(app, texts, details, order)?);
-            if booking.invoice_due > 0 {
-                let invoice = read_ledger(&app.replica, |ledger| ledger.current_document(billed.id))?;
-                booking.invoice_recipient = invoice.map(|invoice| invoice.recipient);
-            }
-            booking.due_at_till = Some(if billed.id == order.id {
-                purchase.due_at_till()
-            } else {
-                app.selling.purchase_view(&billed)?.due_at_till()
-            });
-            booking.owed_at_till = Some(purchase.owed_at_till());
-            let seller = Resource::sale(order).organization(&app.replica.catalog_cache().read());
-            booking.email = Some(order.buyer.email.clone());
-            let record = CustomerRecord::Order(order.id);
-            booking.contact =
-                seller.map(|seller| guard.show_buyer(app, seller, record, &order.buyer)).transpose()?;
-            let is_named = !order.buyer.name.is_empty() || !order.buyer.email.is_empty();
-            let is_known =
-                is_named && !read_ledger(&app.replica, |ledger| ledger.is_erasure_requested(order))?;
-            booking.customer = is_known.then(|| format_pick(CustomerRef::Record(record)));
-        }
-        Ok(booking)
-    };
-    let to_reservation = |open: OpenReservation| {
-        ReservationBody::new(app, open, texts, &|contact| {
-            guard.map(|guard| guard.show(app, contact)).transpose()
-        })
-    };
-    let mut subscribers = Vec::new();
-    for (_rank, found) in lookup.subscribers {
-        let Some(guard) = guard else { break };
-        match OfficeSubscriber::new(app, texts, guard, found) {
-            Ok(subscriber) => subscribers.push(subscriber),
-            Err(problem) if problem.status() == StatusCode::TOO_MANY_REQUESTS => return Err(problem),
-            // A series whose dates are gone cannot be renewed, and must not fail the search.
-            Err(_unrenewable) => {}
-        }
-    }
-    Ok(BookingSearchResults {
-        items: found.orders.iter().map(to_booking).collect::<Result<_, _>>()?,
-        reservations: found.reservations.into_iter().map(to_reservation).collect::<Result<_, _>>()?,
-        similar: similar.orders.iter().map(to_booking).collect::<Result<_, _>>()?,
-        similar_reservations: similar
-            .reservations
-            .into_iter()
-            .map(to_reservation)
-            .collect::<Result<_, _>>()?,
-        subscribers,
-        has_more_subscribers: lookup.has_more_subscribers,
-        performances: performances.collect(),
-        next,
-    })
-}
-
-/// Runs the kind of search that the query asks for, and returns the matches with the next page's cursor.
-fn find_matches(
-    app: &App,
-    office: OfficeId,
-    sought: &BookingSearchQuery,
-    page: &Pagination,
-) -> Result<(Matches, Option<String>), Problem> {
-    let (replica, text) = (&app.replica, sought.q.as_deref().unwrap_or_default());
-    let listed =
-        sought.performance_id.as_deref().map(|ids| parse_performances("performance_id", ids)).transpose()?;
-    let performances: Vec<_> =
-        listed.into_iter().flatten().map(|(id, _rest)| id).filter(|id| id.office() == office).collect();
-    let performance = performances.first().copied();
-    if let Some(seat) = &sought.seat_id {
-        let performance = performance.ok_or_else(|| Problem::not_found("performance"))?;
-        let seat = SeatResolver::for_published(app, performance)?.map.seat_index(seat);
-        return Ok((
-            search::find_by_seat(replica, performance, seat.ok_or_else(|| Problem::not_found("seat"))?)?,
-            None,
-        ));
-    }
-    if sought.accessible == Some(true) {
-        return find_accessible(app, &performances, page);
-    }
-    let is_per_purchase = sought.per_purchase == Some(true) && sought.all_performances == Some(true);
-    let row_of = |order: &Order| if is_per_purchase { order.purchase_id() } else { order.id };
-    let mut numbered = search::find_by_number(replica, office, text)?.unwrap_or_default();
-    // Another system's order number can also be a name, a seat or a phone number, so it does not end the search.
-    let is_exact = numbered.orders.iter().any(|order| !order.is_imported());
-    let is_in_scope =
-        |order: &Order| sought.all_performances == Some(true) || performances.contains(&order.performance);
-    numbered.orders.extend(search::find_by_phone(replica, office, text)?.into_iter().filter(is_in_scope));
-    let mut listed = BTreeSet::new();
-    numbered.orders.retain(|order| listed.insert(row_of(order)));
-    let is_first_page;
-    let (mut found, next) = if sought.all_performances == Some(true) {
-        let cursor: Option<search::VenueCursor> = page.decode_cursor()?;
-        if is_exact {
-            return Ok((numbered, None));
-        }
-        is_first_page = cursor.is_none();
-        let find = if is_per_purchase { search::find_purchases } else { search::find_in_venue };
-        let (found, next) = find(replica, office, performance, text, cursor, page.limit)?;
-        (found, next.and_then(encode_cursor))
-    } else if performances.len() > 1 && !is_exact {
-        let cursor = page.decode_cursor()?;
-        is_first_page = cursor.is_none();
-        let (found, next) = search::find_in_performances(replica, &performances, text, cursor, page.limit)?;
-        (found, next.and_then(encode_cursor))
-    } else {
-        let after = page.decode_cursor::<OrderId>()?;
-        let Some(performance) = performance.filter(|_id| !is_exact) else { return Ok((numbered, None)) };
-        is_first_page = after.is_none();
-        if is_first_page {
-            SeatResolver::for_published(app, performance)?;
-        }
-        let (found, next) = search::find_in_performance(replica, performance, text, after, page.limit)?;
-        (found, next.and_then(encode_cursor))
-    };
-    found.orders.retain(|order| !listed.contains(&row_of(order)));
-    if is_first_page {
-        found.orders = numbered.orders.into_iter().chain(found.orders).collect();
-    }
-    Ok((found, next))
-}
-
-fn find_accessible(
-    app: &App,
-    performances: &[PerformanceId],
-    page: &Pagination,
-) -> Result<(Matches, Option<String>), Problem> {
-    if performances.is_empty() {
-        return Err(Problem::not_found("performance"));
-    }
-    let mut seats = Vec::with_capacity(performances.len());
-    for id in performances {
-        seats.push((*id, SeatResolver::for_published(app, *id)?.map.accessible_seats().collect()));
-    }
-    let (found, next) = search::find_by_seats(&app.replica, &seats, page.decode_cursor()?, page.limit)?;
-    Ok((found, next.and_then(encode_cursor)))
+    let found = staff_search::search_office(&context, id, sought.into_search(page.limit), cursors).await?;
+    run_blocking(move || BookingSearchResults::new(&app, found, texts)).await.map(axum::Json)
 }
 
 impl ReservationBody {
-    /// Describes a reservation that a clerk has just made. The rate limit must not turn that into an error.
-    pub(super) fn created(
-        app: &App,
-        open: OpenReservation,
-        texts: Texts,
-        guard: &DetailsGuard,
-    ) -> Result<Self, Problem> {
-        Self::new(app, open, texts, &|contact| {
-            Ok(Some(guard.show(app, contact.clone()).unwrap_or_else(|_limited| phone_only(contact))))
-        })
-    }
-
-    fn new(
-        app: &App,
-        open: OpenReservation,
-        texts: Texts,
-        show: &dyn Fn(ContactDetails) -> Result<Option<ContactBody>, Problem>,
-    ) -> Result<Self, Problem> {
-        let (id, Reservation { name, phone, .. }, hold) = open;
-        let shop = SeatResolver::for_published(app, hold.performance)?;
-        let showing = app.selling.performance_details(hold.performance);
-        let mut contact =
-            read_ledger(&app.replica, |ledger| ledger.reservation_contact(hold.performance, id))?;
-        let link = read_ledger(&app.replica, |ledger| ledger.payment_link(hold.performance, id))?;
-        let seller =
-            Resource::Performance(hold.performance).organization(&app.replica.catalog_cache().read());
-        // A link's e-mail address can join the reservation to a guest organization's customer, whose note is not for clerks.
-        if link.is_some() && seller != venue_owner(&app.replica, hold.performance.office()) {
-            contact.note.text.clear();
-        }
-        let expires_at_ms = hold.expires_at_ms.max(link.as_ref().map_or(0, |link| link.expires_at_ms));
-        Ok(Self {
+    pub(super) fn new(reservation: StaffReservation, texts: Texts) -> Self {
+        let ReservedSeats { id, hold, seating } = reservation.seats;
+        let package = hold.pricing.as_ref().filter(|_pricing| hold.is_package());
+        Self {
             id,
             performance_id: hold.performance,
-            name,
-            phone: if phone.is_empty() { contact.phone.text.clone() } else { phone },
-            contact: show(contact)?,
-            package_name: hold
-                .pricing
-                .as_ref()
-                .filter(|_pricing| hold.is_package())
-                .map(|pricing| pricing.lines[0].name.clone()),
-            linked: LinkedReservation::list(
-                app,
-                link.as_ref().map_or(&[], |link| link.holds.as_slice()),
-                texts,
-            )?,
-            email: link.map(|link| link.email),
-            expires_at: format_timestamp(expires_at_ms),
-            call_reason: showing
-                .and_then(|showing| CallReason::for_reservation(&showing, id))
-                .map(CallReason::name),
-            places: hold.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect(),
+            name: reservation.name,
+            phone: reservation.phone,
+            contact: reservation.contact.map(Into::into),
+            package_name: package.map(|pricing| pricing.lines[0].name.clone()),
+            linked: reservation.linked.iter().map(|seats| LinkedReservation::new(seats, texts)).collect(),
+            email: reservation.email,
+            expires_at: format_timestamp(reservation.expires_at_ms),
+            call_reason: reservation.call_reason.map(CallReason::name),
+            places: OfficeSeat::list(&seating, texts, &hold.places),
+        }
+    }
+}
+
+impl ReservationForm {
+    fn into_request(
+        self,
+        app: &App,
+        performance: PerformanceId,
+        key: &IdempotencyKey,
+    ) -> Result<ReservationRequest, Problem> {
+        let shop = SeatResolver::for_published(app, performance)?;
+        let contact = self.contact.to_input()?;
+        let phone = self.phone.or_else(|| contact.phone.clone()).unwrap_or_default();
+        let reservation = Reservation {
+            name: validate_required_line(&self.name, "/name", NAME_CHARS_MAX)?,
+            phone: validate_line(&phone, "/phone", NAME_CHARS_MAX)?,
+            until_ms_before: minutes_to_ms(self.until_minutes_before.unwrap_or(30), "/until_minutes_before")?,
+        };
+        let selection = shop.resolve_selection(&self.selection)?;
+        Ok(ReservationRequest {
+            selection,
+            reservation,
+            customer: self.customer,
+            contact,
+            secret: guest_tokens::new_secret(key),
         })
     }
 }
@@ -716,17 +528,13 @@ impl ReservationBody {
     responses((status = 204, description = "The note was saved")),
 )]
 async fn set_door_note(
-    State(app): State<App>,
     Id(id): Id<OrderId>,
-    who: StaffCredentials,
+    context: RequestContext,
     Json(form): Json<DoorNoteForm>,
 ) -> Result<StatusCode, Problem> {
-    let office = OfficeId::for_venue(id.partition());
-    let clerk = who.authorize(&app, office, StaffPermission::Counter)?;
-    let note =
-        DoorNote { text: validate_line(&form.note, "/note", TEXT_CHARS_MAX)?, is_blocked: form.is_blocked };
-    door::set_note(&app.replica, id, note, Clerk { name: clerk.name, permissions: clerk.permissions })
-        .await?;
+    let note = validate_line(&form.note, "/note", TEXT_CHARS_MAX)
+        .map(|text| DoorNote { text, is_blocked: form.is_blocked });
+    door::set_note(&context, id, note).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -741,58 +549,14 @@ async fn set_door_note(
 async fn create_reservation(
     State(app): State<App>,
     Id(performance): Id<PerformanceId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     key: IdempotencyKey,
     Json(form): Json<ReservationForm>,
 ) -> Result<(StatusCode, axum::Json<ReservationBody>), Problem> {
-    let office = performance.office();
-    let guard = DetailsGuard::new(&who.authorize(&app, office, StaffPermission::Counter)?, office, true);
-    let shop = SeatResolver::for_published(&app, performance)?;
-    let mut contact = form.contact.to_input()?;
-    let phone = form.phone.or_else(|| contact.phone.clone()).unwrap_or_default();
-    let mut reservation = Reservation {
-        name: validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?,
-        phone: validate_line(&phone, "/phone", NAME_CHARS_MAX)?,
-        until_ms_before: minutes_to_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?,
-    };
-    let (selection, secret) = (shop.resolve_selection(&form.selection)?, guest_tokens::new_secret(&key));
-    // The phone number belongs in the customer's record, unless it is longer than that allows.
-    let typed = ContactInput::filled(&reservation.phone, "", "");
-    if typed.check().is_ok() {
-        contact.phone = contact.phone.or(typed.phone);
-    }
-    let customer = if let Some(pick) = &form.customer {
-        let mut buyer = Buyer { name: reservation.name.clone(), ..Buyer::default() };
-        let typed_note = contact.note.clone();
-        let mut customer =
-            resolve_pick(&app.replica, key.key(), office, pick, &[performance], &mut buyer, contact).await?;
-        let seller = Resource::Performance(performance).organization(&app.replica.catalog_cache().read());
-        // A reservation shows its customer's note, and a guest organization's notes are not for clerks.
-        if seller != venue_owner(&app.replica, office) {
-            customer.id = None;
-            customer.contact.note = customer.contact.note.and(typed_note);
-        }
-        if customer.id.is_none() {
-            reservation.phone = customer.contact.phone.clone().unwrap_or_default();
-        }
-        customer
-    } else {
-        SaleCustomer::from(contact)
-    };
-    let made = reservations::reserve_for_pick(
-        &app.replica,
-        key.key(),
-        performance,
-        selection,
-        reservation,
-        secret,
-        customer,
-    )
-    .await
-    .map_err(|not_done| shop.error_to_problem(not_done))?
-    .ok_or_else(Problem::hold_expired)?;
-    Ok((StatusCode::CREATED, axum::Json(ReservationBody::created(&app, made, texts, &guard)?)))
+    let request = form.into_request(&app, performance, &key);
+    let made = reservations::reserve(&context, key.key(), performance, request).await?;
+    Ok((StatusCode::CREATED, axum::Json(ReservationBody::new(made, texts))))
 }
 
 /// Release a reservation
@@ -802,23 +566,10 @@ async fn create_reservation(
     responses((status = 204, description = "The seats are back on sale")),
 )]
 async fn release_reservation(
-    State(app): State<App>,
     Id(id): Id<HoldId>,
-    who: StaffCredentials,
+    context: RequestContext,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
-    let office = OfficeId::for_venue(id.partition());
-    who.authorize(&app, office, StaffPermission::Counter)?;
-    reservations::release(&app.replica, key.key(), id).await?;
+    reservations::release(&context, key.key(), id).await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// Returns the debt that a payment on `order` lowers, which another order of its purchase may have.
-fn read_invoice_due(app: &App, order: &Order) -> Result<i64, Problem> {
-    let order = app.selling.billed_order(order)?;
-    if order.payer_id() == order.id || order.payment != PaymentStatus::Invoiced {
-        return Ok(order.receivable());
-    }
-    let payer = read_ledger(&app.replica, |ledger| ledger.order(order.payer_id()))?;
-    Ok(payer.map_or(0, |payer| payer.receivable()))
 }

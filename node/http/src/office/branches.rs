@@ -3,20 +3,19 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::{AllotmentId, OrderId, PerformanceId};
-use marquee_services::office::{allotments, read_ledger};
+use marquee_services::RequestContext;
+use marquee_services::office::allotments::{self, UnsoldSeats};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::bookings::OfficeBooking;
 use super::fields::RequestLanguage;
-use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
+use super::staff::OfficePathId;
 use super::tills::SaleForm;
 use crate::extract::{Id, IdempotencyKey, Json, PagedList, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
@@ -94,26 +93,15 @@ struct VoidSaleForm {
     responses((status = 200, description = "Stock by allotment. One sale can use seats of only one allotment", body = PagedList<BranchStock>)),
 )]
 async fn list_stock(
-    State(app): State<App>,
     Id(OfficePathId(branch)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     Query(of): Query<StockQuery>,
 ) -> Result<axum::Json<PagedList<BranchStock>>, Problem> {
-    who.authorize(&app, branch, StaffPermission::Look)?;
-    if branch.is_venue_office() {
-        return Err(OfficeRefusal::OtherOffice.into());
-    }
-    let shop =
-        of.performance_id.map(|performance| SeatResolver::for_published(&app, performance)).transpose()?;
+    let (stock, seating) = allotments::list_stock(&context, branch, of.performance_id)?;
     let mut items = Vec::new();
-    for (allotment_id, performance_id) in read_ledger(&app.replica, |ledger| ledger.open_allotments(branch))?
-    {
-        if of.performance_id.is_some_and(|wanted| wanted != performance_id) {
-            continue;
-        }
-        let lots = read_ledger(&app.replica, |ledger| ledger.allotted_seats(branch, allotment_id))?;
+    for UnsoldSeats { allotment: allotment_id, performance: performance_id, seats: lots } in stock {
         let seats = lots.iter().enumerate().filter_map(|(nth, lot)| {
-            let map = &shop.as_ref()?.map;
+            let map = &seating.as_ref()?.map;
             let label = map.seat(lot.seat)?;
             Some(StockSeat {
                 id: map.id_prefix().seat_id(lot.seat).to_string(),
@@ -143,13 +131,11 @@ async fn list_stock(
     responses((status = 204, description = "The allotment was released")),
 )]
 async fn return_allotment(
-    State(app): State<App>,
     Id(OfficePathId(branch)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     Json(form): Json<ReturnAllotmentForm>,
 ) -> Result<StatusCode, Problem> {
-    who.authorize(&app, branch, StaffPermission::Look)?;
-    allotments::give_back(&app.replica, branch, form.allotment_id).await?;
+    allotments::give_back(&context, branch, form.allotment_id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -164,17 +150,13 @@ async fn return_allotment(
 async fn sell_as_reseller(
     State(app): State<App>,
     Id(OfficePathId(branch)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     key: IdempotencyKey,
     Json(form): Json<SaleForm>,
 ) -> Result<(StatusCode, axum::Json<OfficeBooking>), Problem> {
-    who.authorize(&app, branch, StaffPermission::Reselling)?;
-    let (sale, shop) = form.to_sale(&app, &key, texts)?;
-    let order = allotments::resell(&app.replica, key.key(), branch, sale)
-        .await
-        .map_err(|not_done| shop.error_to_problem(not_done))?;
-    Ok((StatusCode::CREATED, axum::Json(OfficeBooking::load_with_codes(&app, branch, order, texts)?)))
+    let order = allotments::resell(&context, key.key(), branch, form.to_sale(&app, &key, texts)).await?;
+    Ok((StatusCode::CREATED, axum::Json(OfficeBooking::new(&app, order, texts)?)))
 }
 
 /// Void a reseller's sale
@@ -186,13 +168,11 @@ async fn sell_as_reseller(
     responses((status = 204, description = "Voided; the tickets are cancelled once the venue is notified")),
 )]
 async fn void_reseller_sale(
-    State(app): State<App>,
     Id(OfficePathId(branch)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     key: IdempotencyKey,
     Json(form): Json<VoidSaleForm>,
 ) -> Result<StatusCode, Problem> {
-    who.authorize(&app, branch, StaffPermission::Reselling)?;
-    allotments::void_resale(&app.replica, key.key(), branch, form.booking_id).await?;
+    allotments::void_resale(&context, key.key(), branch, form.booking_id).await?;
     Ok(StatusCode::NO_CONTENT)
 }

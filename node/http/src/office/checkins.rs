@@ -1,38 +1,28 @@
 //! Ticket scans at the door. An invalid code produces a verdict, not an HTTP error.
 
-use std::collections::BTreeMap;
-
-use axum::extract::State;
-use futures_util::future::try_join_all;
 use jiff::Timestamp;
-use marquee_cluster::replica::Failure;
-use marquee_ledger::attendees::Attendees;
-use marquee_ledger::office::OfficeRefusal;
-use marquee_ledger::office::door::{Denial, Scan, ScanResult, ScanUndo, Visitors};
-use marquee_ledger::office::till::DoorNote;
-use marquee_ledger::packages::SeriesTicket;
-use marquee_ledger::pricing::OrderLine;
-use marquee_ledger::{BookingNumber, OfficeId, Order, PerformanceId, Refusal, TicketId};
+use marquee_ledger::office::door::{Denial, Visitors};
+use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::RequestContext;
-use marquee_services::office::{door, old_barcodes, read_ledger, staff};
-use marquee_services::selling::SalesError;
-use marquee_services::selling::codes::TicketClaims;
+use marquee_services::office::check_ins::{self, ScanRequest, ScanVerdict};
+use marquee_services::office::door::denial_name;
+use marquee_services::office::door_tickets::{DoorTicket, ReplacementTicket, TicketHolder};
+use marquee_services::office::seating::Seating;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::bookings::OfficeSeat;
-use super::door_groups::{TicketRun, companion_claims};
+use super::door_groups::TicketRun;
 use super::fields::RequestLanguage;
 use super::order_lines::{DoorAddOn, DoorAnswer};
-use super::staff::{AuthorizedStaff, StaffCredentials, StaffPermission};
 use crate::api::display_text::format_seat_with_kind;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::selling::selection::SeatResolver;
-use crate::{App, Problem, routes, selling::guest_tokens};
+use crate::selling::guest_tokens;
+use crate::{App, Problem, routes};
 
 /// Maximum number of scans in a batch.
 pub(crate) const BATCH_SCANS_MAX: usize = 100;
@@ -188,222 +178,78 @@ impl From<Visitors> for AttendanceBody {
 }
 
 impl TicketHolderInfo {
-    pub(super) fn new(
-        shop: &SeatResolver,
-        order: &Order,
-        attendees: &Attendees,
-        index: u8,
-        note: &DoorNote,
-        extras: &[OrderLine],
-        texts: Texts,
-    ) -> Option<Self> {
-        let ticket = order.tickets.get(usize::from(index))?;
-        let OfficeSeat { place, kind, seat_kind, .. } = OfficeSeat::new(shop, texts, &ticket.place);
-        Some(Self {
-            name: attendees.ticket_name(order, index.into()).to_owned(),
+    pub(super) fn new(seating: &Seating, holder: &TicketHolder, texts: Texts) -> Self {
+        let OfficeSeat { place, kind, seat_kind, .. } = OfficeSeat::new(seating, texts, &holder.seat);
+        Self {
+            name: holder.name.clone(),
             place,
             kind,
             seat_kind,
-            category: ticket.place.category,
-            note: note.text.clone(),
-            answers: DoorAnswer::list(order),
-            add_ons: DoorAddOn::list(extras),
-            group: TicketRun::group_of(order, index),
-        })
-    }
-
-    pub(super) fn remove_personal_data(&mut self) {
-        self.name.clear();
-        self.note.clear();
-        self.answers.clear();
+            category: holder.seat.category,
+            note: holder.note.clone(),
+            answers: DoorAnswer::list(&holder.answers),
+            add_ons: DoorAddOn::list(&holder.add_ons),
+            group: holder.group.iter().map(TicketRun::from).collect(),
+        }
     }
 }
 
 impl ScannedTicket {
-    pub(super) fn load(
-        app: &App,
-        id: TicketId,
-        performance_id: PerformanceId,
-        texts: Texts,
-    ) -> Result<Option<Self>, Problem> {
-        let Some(showing) = app.selling.performance_details_or_draft(performance_id) else { return Ok(None) };
-        let known = read_ledger(&app.replica, |ledger| {
-            ledger
-                .order(id.order())?
-                .map(|order| Ok((ledger.door_note(&order)?, ledger.sold_extras(&order)?, order)))
-                .transpose()
-        })?;
-        let shop = SeatResolver::for_published_or_draft(app, performance_id)?;
-        let attendees = read_ledger(&app.replica, |ledger| ledger.attendees(id.order()))?;
-        let order = known.as_ref().map(|(_note, _extras, order)| order);
-        Ok(Some(Self {
-            id,
-            booking_number: order.map_or_else(|| id.order().into(), shown_number).to_string(),
-            exchanged_for: order.map_or(Ok(None), |order| describe_replacement(app, texts, order, id))?,
-            performance_id,
-            title: showing.event.facts.title.clone(),
-            starts_at: format_timestamp(showing.performance.schedule.starts_at_ms),
-            bearer: known.and_then(|(note, extras, order)| {
-                TicketHolderInfo::new(&shop, &order, &attendees, id.index()?, &note, &extras, texts)
-            }),
-        }))
-    }
-}
-
-/// Follows the exchanges of a ticket, and describes the valid one that has replaced it.
-fn describe_replacement(
-    app: &App,
-    texts: Texts,
-    old: &Order,
-    id: TicketId,
-) -> Result<Option<String>, Problem> {
-    let successor = |order: &Order, index: u8| {
-        order.successors().iter().find_map(|later| {
-            Some((later.order, later.tickets.iter().position(|replaced| *replaced == index)?))
-        })
-    };
-    let mut next = id.index().and_then(|index| successor(old, index));
-    while let Some((order, index)) = next {
-        let Some(new) = read_ledger(&app.replica, |ledger| ledger.order(order))? else { break };
-        // The cast is safe: an order has at most 200 tickets.
-        next = successor(&new, index as u8);
-        if new.valid_ticket_indices().contains(&index)
-            && let Some(details) = app.selling.performance_details_or_draft(new.performance)
-        {
-            let hall = app.selling.seat_map(&details.performance)?;
-            let seat = format_seat_with_kind(texts, &hall, new.tickets[index].place.place);
-            if new.performance == old.performance {
-                return Ok(Some(seat));
-            }
-            let start =
-                texts.format_time(details.performance.schedule.starts_at_ms, &details.zone, app.now_ms());
-            return Ok(Some(format!("{}, {}, {seat}", details.event.facts.title, start.text)));
+    pub(super) fn new(ticket: DoorTicket, texts: Texts, now_ms: u64) -> Self {
+        let performance = &ticket.seating.performance;
+        Self {
+            id: ticket.id,
+            booking_number: ticket.number.to_string(),
+            exchanged_for: ticket.replacement.map(|new| describe_replacement(&new, texts, now_ms)),
+            performance_id: performance.id,
+            title: ticket.title,
+            starts_at: format_timestamp(performance.schedule.starts_at_ms),
+            bearer: ticket.holder.map(|holder| TicketHolderInfo::new(&ticket.seating, &holder, texts)),
         }
     }
-    Ok(None)
 }
 
-/// Returns the number that the buyer knows. The e-mail about a seat move has only that of the purchase.
-pub(super) fn shown_number(order: &Order) -> BookingNumber {
-    BookingNumber::from(if order.is_seat_move() { order.purchase_id() } else { order.id })
-}
-
-pub(super) const fn denial_name(denial: Denial) -> &'static str {
-    match denial {
-        Denial::Used => "used",
-        Denial::Forged => "forged",
-        Denial::NotHere => "not_here",
-        Denial::OtherDate => "other_date",
-        Denial::Unknown => "unknown",
-        Denial::Cancelled => "cancelled",
-        Denial::GivenAway => "given_away",
-        Denial::Blocked => "blocked",
-        Denial::TooEarly => "too_early",
-        Denial::TooLate => "too_late",
-        Denial::OtherGate => "other_gate",
-        Denial::NotInside => "not_inside",
-    }
+fn describe_replacement(new: &ReplacementTicket, texts: Texts, now_ms: u64) -> String {
+    let seat = format_seat_with_kind(texts, &new.map, new.seat);
+    let Some(details) = &new.other_performance else { return seat };
+    let start = texts.format_time(details.performance.schedule.starts_at_ms, &details.zone, now_ms);
+    format!("{}, {}, {seat}", details.event.facts.title, start.text)
 }
 
 impl CheckinResult {
-    const fn refused(denial: Denial, ticket: Option<ScannedTicket>) -> Self {
-        Self {
-            result: "refused",
-            reason: Some(denial_name(denial)),
-            first_at: None,
-            first_gate: None,
-            ticket,
-            count: None,
-            is_inconclusive: false,
-        }
-    }
-}
-
-impl ScanForm {
-    fn claimed_ticket_id(&self) -> Option<TicketId> {
-        claimed_ticket_id(self.code.as_deref(), self.ticket_id)
-    }
-
-    fn old_barcode(&self) -> Option<&str> {
-        self.code.as_deref().map(str::trim).filter(|code| TicketClaims::parse_unverified(code).is_none())
-    }
-
-    fn passed_at_ms(&self) -> Option<u64> {
-        self.at.map(|at| u64::try_from(at.as_millisecond()).unwrap_or(0))
-    }
-
-    fn claims(
-        &self,
-        app: &App,
-        own: Result<TicketClaims, Denial>,
-    ) -> Result<Result<TicketClaims, Denial>, Failure> {
-        match (own, self.companion_id) {
-            (Ok(shown), Some(companion)) => companion_claims(app, shown, companion),
-            (claims, _) => Ok(claims),
-        }
-    }
-
-    fn own_claims(&self, app: &App, office: OfficeId) -> Result<Result<TicketClaims, Denial>, Failure> {
-        let Some(barcode) = self.old_barcode() else {
-            return verified_claims(app, office, self.code.as_deref(), self.ticket_id);
+    fn new(verdict: ScanVerdict, texts: Texts, now_ms: u64) -> Self {
+        let (result, reason) = match verdict.denial {
+            None => (if verdict.is_exit { "left" } else { "admitted" }, None),
+            Some(Denial::Used) => ("used", None),
+            Some(denial) => ("refused", Some(denial_name(denial))),
         };
-        let claims = old_barcodes::find_claims(
-            &app.replica,
-            office,
-            barcode,
-            &self.performance_ids,
-            self.passed_at_ms(),
-        )?;
-        Ok(claims.ok_or_else(|| self.denial_without_ticket()))
-    }
-
-    /// Returns whether another node may have issued the scanned code, whose verified claims are `own`, after this ledger's
-    /// last news. The ledger then cannot judge the other tickets of its booking either.
-    fn has_newer_code(&self, app: &App, own: Option<TicketClaims>) -> Result<bool, Failure> {
-        let own = own.filter(|own| {
-            self.code.as_deref().is_some_and(|code| TicketClaims::names_cluster_key(code.trim()))
-                && self.companion_id.is_none_or(|companion| companion.order() == own.ticket.order())
-        });
-        let Some(own) = own else { return Ok(false) };
-        read_ledger(&app.replica, |ledger| door::is_newer_than_ledger(ledger, &own))
-    }
-
-    /// Only its order can verify a series barcode. The scan may not name that order's venue, and a restore or a takeover
-    /// may have lost the order.
-    fn denial_without_ticket(&self) -> Denial {
-        let is_series = self.old_barcode().and_then(SeriesTicket::first_ticket).is_some();
-        if is_series { Denial::Unknown } else { Denial::Forged }
+        let (first_at, first_gate) =
+            verdict.first.map(|first| (format_timestamp(first.at_ms), first.gate)).unzip();
+        Self {
+            result,
+            reason,
+            first_at,
+            first_gate,
+            ticket: verdict.ticket.map(|ticket| ScannedTicket::new(ticket, texts, now_ms)),
+            count: verdict.count.map(Into::into),
+            is_inconclusive: verdict.is_inconclusive,
+        }
     }
 }
 
-/// A scan whose ticket has been looked up.
-struct ResolvedScan<'f> {
-    form: &'f ScanForm,
-    /// The verified claims of the scanned ticket itself. For a companion, they differ from `claims`.
-    own: Option<TicketClaims>,
-    claims: Result<TicketClaims, Denial>,
-    key: u128,
-    gate: String,
-}
-
-/// Returns the ticket that a request claims to be for, without verifying the code.
-fn claimed_ticket_id(code: Option<&str>, ticket: Option<TicketId>) -> Option<TicketId> {
-    code.map_or(ticket, |code| Some(TicketClaims::parse_unverified(code.trim())?.ticket))
-}
-
-/// Verifies a request's code, or looks up its ticket if it has no code.
-fn verified_claims(
-    app: &App,
-    office: OfficeId,
-    code: Option<&str>,
-    ticket: Option<TicketId>,
-) -> Result<Result<TicketClaims, Denial>, Failure> {
-    Ok(match code {
-        Some(code) => door::verify_ticket_code(app.selling.ticket_keys(), office, code.trim()),
-        None => ticket
-            .map_or(Ok(None), |ticket| current_ticket_claims(app, office, ticket))?
-            .ok_or(Denial::Unknown),
-    })
+impl From<ScanForm> for ScanRequest {
+    fn from(form: ScanForm) -> Self {
+        Self {
+            code: form.code,
+            ticket: form.ticket_id,
+            companion: form.companion_id,
+            gate: form.gate,
+            is_exit: form.is_exit,
+            performances: form.performance_ids,
+            key: form.key,
+            passed_at_ms: form.at.map(|at| u64::try_from(at.as_millisecond()).unwrap_or(0)),
+        }
+    }
 }
 
 /// Check in a ticket
@@ -415,14 +261,14 @@ fn verified_claims(
     responses((status = 200, description = "The verdict", body = CheckinResult)),
 )]
 async fn check_in(
-    State(app): State<App>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     key: IdempotencyKey,
     Json(form): Json<ScanForm>,
 ) -> Result<axum::Json<CheckinResult>, Problem> {
-    let verdict = process_scans(&app, who, &key, &[form], texts).await?.pop();
-    verdict.map(axum::Json).ok_or_else(|| Problem::unexpected(&"no verdict"))
+    let verdict = check_ins::check_in(&context, &[form.into()], guest_tokens::new_secret(&key)).await?.pop();
+    let verdict = verdict.ok_or_else(|| Problem::unexpected(&"no verdict"))?;
+    Ok(axum::Json(CheckinResult::new(verdict, texts, context.now_ms())))
 }
 
 /// Check in several tickets or upload offline scans
@@ -431,8 +277,7 @@ async fn check_in(
     responses((status = 200, description = "The verdict on each scan, in request order", body = PagedList<CheckinResult>)),
 )]
 async fn check_in_batch(
-    State(app): State<App>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     key: IdempotencyKey,
     Json(batch): Json<ScanBatch>,
@@ -440,7 +285,10 @@ async fn check_in_batch(
     if batch.scans.len() > BATCH_SCANS_MAX {
         return Err(Problem::invalid("/scans", &format!("at most {BATCH_SCANS_MAX} scans per request")));
     }
-    Ok(axum::Json(PagedList::new(process_scans(&app, who, &key, &batch.scans, texts).await?, None::<()>)))
+    let scans: Vec<ScanRequest> = batch.scans.into_iter().map(Into::into).collect();
+    let verdicts = check_ins::check_in(&context, &scans, guest_tokens::new_secret(&key)).await?;
+    let items = verdicts.into_iter().map(|verdict| CheckinResult::new(verdict, texts, context.now_ms()));
+    Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
 }
 
 /// Undo a scan
@@ -453,193 +301,12 @@ async fn check_in_batch(
     responses((status = 200, description = "The performance's attendance without the scan", body = AttendanceBody)),
 )]
 async fn undo_check_in(
-    State(app): State<App>,
-    who: StaffCredentials,
     context: RequestContext,
     key: IdempotencyKey,
     Json(form): Json<UndoScanForm>,
 ) -> Result<axum::Json<AttendanceBody>, Problem> {
-    let claimed = claimed_ticket_id(form.code.as_deref(), form.ticket_id)
-        .ok_or_else(|| Problem::invalid("/code", "specify a ticket's \"code\" or \"ticket_id\""))?;
-    let office = OfficeId::for_venue(claimed.partition());
-    let worker = if door::may_undo_any_scan(&context, office) {
-        None
-    } else {
-        Some(who.authorize(&app, office, StaffPermission::Scanning)?)
-    };
-    // Otherwise a clerk could turn any used ticket into an unused one and return it.
-    if form.key.is_none() && worker.is_some() {
-        return Err(Problem::forbidden(
-            "send the \"key\" of your own scan; only the venue's organizer can undo other scans",
-        ));
-    }
-    let TicketClaims { ticket, performance, .. } =
-        verified_claims(&app, office, form.code.as_deref(), form.ticket_id)?
-            .map_err(|_denial| Problem::not_found("ticket"))?;
-    let scan_by = |name: &str| form.key.as_ref().map(|key| scan_idempotency_key(name, key));
-    let result = if let Some(worker) = worker {
-        let undo = ScanUndo { ticket, performance, key: scan_by(&worker.name), by: worker.name };
-        door::undo_scan(&app.replica, key.key(), undo).await?
-    } else {
-        let scan = scan_by(&context.account()?.account.to_string());
-        door::undo_any_scan(&context, key.key(), ticket, performance, scan).await?
-    };
-    Ok(axum::Json(result.count.into()))
-}
-
-/// Decides a batch of scans. Scans of one ticket run in order; different tickets run concurrently.
-async fn process_scans(
-    app: &App,
-    who: StaffCredentials,
-    key: &IdempotencyKey,
-    forms: &[ScanForm],
-    texts: Texts,
-) -> Result<Vec<CheckinResult>, Problem> {
-    if forms.iter().any(|form| form.code.is_none() && form.ticket_id.is_none()) {
-        return Err(Problem::invalid("/code", "specify \"code\" or \"ticket_id\""));
-    }
-    let office = match who {
-        StaffCredentials::Key(key) if !key.office.is_venue_office() => {
-            return Err(OfficeRefusal::OtherOffice.into());
-        }
-        StaffCredentials::Key(key) => Some(key.office),
-        StaffCredentials::Account(_) => {
-            let named = forms
-                .iter()
-                .find_map(ScanForm::claimed_ticket_id)
-                .map(|ticket| OfficeId::for_venue(ticket.partition()))
-                .or_else(|| forms.iter().find_map(|form| Some(form.performance_ids.first()?.office())));
-            named.filter(|office| staff::office_venue(&app.replica, *office).is_some())
-        }
-    };
-    let Some(office) = office else {
-        return Ok(forms
-            .iter()
-            .map(|form| CheckinResult::refused(form.denial_without_ticket(), None))
-            .collect());
-    };
-    let worker = who.authorize(
-        app,
-        office,
-        if forms.iter().all(|form| form.code.is_some()) {
-            StaffPermission::Scanning
-        } else {
-            StaffPermission::Searching
-        },
-    )?;
-    let request = guest_tokens::new_secret(key).0;
-    let mut by_ticket = BTreeMap::<_, Vec<_>>::new();
-    for (nth, form) in (0_u128..).zip(forms) {
-        let own = form.own_claims(app, office)?;
-        let scan = ResolvedScan {
-            form,
-            own: own.ok(),
-            claims: form.claims(app, own)?,
-            key: form.key.as_ref().map_or(request ^ nth, |key| scan_idempotency_key(&worker.name, key)),
-            gate: worker.resolve_gate(form.gate.as_deref())?,
-        };
-        by_ticket.entry(scan.claims.ok().map(|claims| claims.ticket)).or_default().push((nth, scan));
-    }
-    let worker = &worker;
-    let mut deciding = Vec::with_capacity(by_ticket.len());
-    for scans in by_ticket.into_values() {
-        deciding.push(async move {
-            let mut verdicts = Vec::with_capacity(scans.len());
-            for (nth, scan) in scans {
-                verdicts.push((nth, process_scan(app, office, worker, scan, texts).await?));
-            }
-            Ok::<_, Problem>(verdicts)
-        });
-    }
-    let in_order: BTreeMap<_, _> = try_join_all(deciding).await?.into_iter().flatten().collect();
-    Ok(in_order.into_values().collect())
-}
-
-/// Hashes a scan's idempotency key with the scanner's name, so that two scanners that both count from 1 do
-/// not collide.
-fn scan_idempotency_key(worker: &str, key: &str) -> u128 {
-    let mut hash = [0; 16];
-    blake3::Hasher::new()
-        .update(worker.as_bytes())
-        .update(b"\n")
-        .update(key.as_bytes())
-        .finalize_xof()
-        .fill(&mut hash);
-    u128::from_be_bytes(hash)
-}
-
-async fn process_scan(
-    app: &App,
-    office: OfficeId,
-    worker: &AuthorizedStaff,
-    scan: ResolvedScan<'_>,
-    texts: Texts,
-) -> Result<CheckinResult, Problem> {
-    let ResolvedScan { form, own, claims, key, gate } = scan;
-    let may_be_promoted = may_miss_promotion(app);
-    let TicketClaims { ticket, performance, serial, .. } = match claims {
-        Ok(claims) => claims,
-        Err(denial) => {
-            tracing::info!(%office, gate, ?denial, has_passed = form.at.is_some(), "scan rejected: invalid ticket code");
-            let is_inconclusive = may_be_promoted && form.has_newer_code(app, own)?;
-            return Ok(CheckinResult { is_inconclusive, ..CheckinResult::refused(denial, None) });
-        }
-    };
-    let mut shown = ScannedTicket::load(app, ticket, performance, texts)?;
-    // Otherwise a lost scanner could list the guests by guessing barcodes.
-    if form.old_barcode().is_some_and(|barcode| SeriesTicket::first_ticket(barcode).is_none())
-        && !worker.may_search()
-        && let Some(ScannedTicket { bearer: Some(holder), .. }) = &mut shown
-    {
-        holder.remove_personal_data();
-    }
-    if form.at.is_none() && !door::admits_performance(&app.replica, &form.performance_ids, performance) {
-        return Ok(CheckinResult::refused(Denial::OtherDate, shown));
-    }
-    let (passed_at_ms, by) = (form.passed_at_ms(), worker.name.clone());
-    let scan =
-        Scan { key, ticket, performance, serial, gate, is_exit: form.is_exit, passed_at_ms, by, day: None };
-    let ScanResult { denial, first, count } = match door::submit_scan(&app.replica, scan).await {
-        Err(SalesError::Refused(Refusal::UnknownPerformance)) => {
-            return Ok(CheckinResult::refused(Denial::Unknown, shown));
-        }
-        decided => decided?,
-    };
-    let (result, reason) = match denial {
-        None => (if form.is_exit { "left" } else { "admitted" }, None),
-        Some(Denial::Used) => ("used", None),
-        Some(denial) => ("refused", Some(denial_name(denial))),
-    };
-    let (first_at, first_gate) = first.map(|first| (format_timestamp(first.at_ms), first.gate)).unzip();
-    let is_inconclusive = may_be_promoted && form.has_newer_code(app, own)?;
-    Ok(CheckinResult {
-        result,
-        reason,
-        first_at,
-        first_gate,
-        ticket: shown,
-        count: Some(count.into()),
-        is_inconclusive,
-    })
-}
-
-/// Returns whether this node is a box office without current news from the directory. It then cannot know whether its
-/// venues were taken over and sell elsewhere. That lasts a little longer than an outage.
-fn may_miss_promotion(app: &App) -> bool {
-    app.replica.context().views.current().is_box_office(app.geo.local_node_id())
-        && !crate::web::staleness::is_directory_current(app)
-}
-
-/// Returns the ticket id, performance and serial that the ticket's current QR code would contain, for a
-/// check-in without a code.
-fn current_ticket_claims(
-    app: &App,
-    office: OfficeId,
-    ticket: TicketId,
-) -> Result<Option<TicketClaims>, Failure> {
-    let order = read_ledger(&app.replica, |ledger| ledger.office_order(office, ticket.order()))?;
-    Ok(order.and_then(|order| {
-        let serial = order.tickets.get(usize::from(ticket.index()?))?.serial;
-        Some(TicketClaims { ticket, performance: order.performance, serial, starts_at_ms: 0 })
-    }))
+    let UndoScanForm { code, ticket_id, key: scan } = form;
+    let count =
+        check_ins::undo_check_in(&context, key.key(), code.as_deref(), ticket_id, scan.as_deref()).await?;
+    Ok(axum::Json(count.into()))
 }

@@ -1,20 +1,12 @@
 //! The customers that a venue's own box office knows. It reads only this node's data, so it works offline.
 
-use axum::extract::State;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::reports::known_customers::suggest_customers;
-use marquee_ledger::contact::ContactDetails;
-use marquee_ledger::contact_records::CustomerRecord;
-use marquee_ledger::office::OfficeRefusal;
-use marquee_ledger::order::Buyer;
-use marquee_ledger::{OfficeId, OrganizationId};
-use marquee_services::office::customer_picks::{format_pick, venue_owner};
-use marquee_services::selling::contacts::read_local_contact;
+use marquee_services::RequestContext;
+use marquee_services::office::contact_privacy;
+use marquee_services::office::customer_picks::format_pick;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::staff::{AuthorizedStaff, OfficePathId, StaffCredentials, StaffPermission};
-use crate::catalog::halls::run_blocking;
+use super::staff::OfficePathId;
 use crate::extract::{Id, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -54,15 +46,6 @@ struct KnownCustomer {
     is_similar: bool,
 }
 
-/// Decides which contact details one response shows to counter staff.
-pub(super) struct DetailsGuard {
-    office: OfficeId,
-    /// `None` for the venue's manager, whose reads are in the audit log.
-    clerk: Option<String>,
-    /// Whether the request is a search or opens one record.
-    is_search: bool,
-}
-
 /// Find known customers
 ///
 /// Searches the buyers and subscribers of the venue's owner, but not those of its guests. Available only at a venue's own
@@ -73,66 +56,18 @@ pub(super) struct DetailsGuard {
     responses((status = 200, description = "The matching customers", body = KnownCustomers)),
 )]
 async fn find_customers(
-    State(app): State<App>,
     Id(OfficePathId(office)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     Query(search): Query<CustomerSearch>,
 ) -> Result<axum::Json<KnownCustomers>, Problem> {
-    let guard = DetailsGuard::new(&who.authorize(&app, office, StaffPermission::Counter)?, office, true);
-    let owner = venue_owner(&app.replica, office)
-        .filter(|_owner| office.is_venue_office())
-        .ok_or(OfficeRefusal::OtherOffice)?;
     let text = truncate_search(search.q.as_deref().unwrap_or_default().trim());
-    let list = move || -> Result<Vec<KnownCustomer>, Problem> {
-        let mut items = Vec::new();
-        for found in suggest_customers(&app.replica.snapshot()?, owner, office.venue(), &text)? {
-            items.push(KnownCustomer {
-                customer: format_pick(found.customer),
-                name: found.name,
-                email: found.email,
-                contact: guard.show(&app, found.contact)?,
-                is_similar: found.is_similar,
-            });
-        }
-        Ok(items)
-    };
-    Ok(axum::Json(KnownCustomers { items: run_blocking(list).await? }))
-}
-
-impl DetailsGuard {
-    pub(super) fn new(staff: &AuthorizedStaff, office: OfficeId, is_search: bool) -> Self {
-        Self { office, clerk: staff.duty.as_ref().map(|_duty| staff.name.clone()), is_search }
-    }
-
-    /// A clerk gets a postal address and note only for a search, and only up to a rate limit.
-    pub(super) fn show(&self, app: &App, contact: ContactDetails) -> Result<ContactBody, Problem> {
-        match &self.clerk {
-            Some(_clerk) if !self.is_search => return Ok(phone_only(contact)),
-            Some(clerk) => app.selling.count_detail_view(self.office.venue(), clerk, &contact)?,
-            None => {}
-        }
-        Ok(contact.into())
-    }
-
-    /// Shows the details that `seller` has of a record's buyer. The notes of a guest organization are not for clerks.
-    pub(super) fn show_buyer(
-        &self,
-        app: &App,
-        seller: OrganizationId,
-        record: CustomerRecord,
-        buyer: &Buyer,
-    ) -> Result<ContactBody, Problem> {
-        let selection = Selection::new(Some(seller), [record.partition()]);
-        let mut contact = read_local_contact(&app.replica, &selection, record, buyer)?;
-        if venue_owner(&app.replica, self.office) != Some(seller) {
-            contact.note.text.clear();
-        }
-        self.show(app, contact)
-    }
-}
-
-pub(super) fn phone_only(mut contact: ContactDetails) -> ContactBody {
-    contact.address.text.clear();
-    contact.note.text.clear();
-    contact.into()
+    let found = contact_privacy::find_customers(&context, office, text).await?;
+    let items = found.into_iter().map(|found| KnownCustomer {
+        customer: format_pick(found.customer),
+        name: found.name,
+        email: found.email,
+        contact: found.contact.into(),
+        is_similar: found.is_similar,
+    });
+    Ok(axum::Json(KnownCustomers { items: items.collect() }))
 }

@@ -12,7 +12,9 @@ use marquee_ledger::TillId;
 use marquee_ledger::office::till::{ReceiptEvent, Tender};
 use marquee_print::escpos;
 use marquee_services::office::printer::{Printer, PrinterFault};
-use marquee_services::office::{read_ledger, signer, tills};
+use marquee_services::office::receipt_printouts::Printout;
+use marquee_services::office::receipts::{TillReceipt, load_receipt};
+use marquee_services::office::{signer, tills};
 use marquee_texts::{Language, Texts};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -20,8 +22,9 @@ use tokio::sync::watch;
 use utoipa::ToSchema;
 
 use super::receipt_layout::build_printout;
-use super::receipts::{TillReceiptBody, load_receipt};
-use crate::{App, Problem, selling::ticket_pdf};
+use super::receipts::TillReceiptBody;
+use crate::selling::ticket_pdf;
+use crate::{App, Problem};
 
 /// Retry interval for a failed device.
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
@@ -59,7 +62,7 @@ struct DeviceFaults {
 
 impl DeviceMonitor {
     /// Wakes the device workers because a till has a new job.
-    pub(super) fn wake_workers(&self) {
+    pub(crate) fn wake_workers(&self) {
         self.work.send_replace(());
     }
 
@@ -79,18 +82,13 @@ impl DeviceMonitor {
     }
 }
 
-/// Returns the devices configured for a till on this node.
-pub(super) fn configured_devices(app: &App, till: TillId) -> Option<&TillDevices> {
-    app.settings.tills.iter().find(|devices| devices.id.parse() == Ok(till))
-}
-
 /// Returns the numbers of a till's receipts that are waiting to be printed, oldest first.
 ///
 /// # Errors
 /// If reading the state fails.
 pub fn unprinted_receipts(app: &App, till: TillId) -> Result<Vec<u64>, Problem> {
     let first = app.devices.printed_below.lock().get(&till).copied().unwrap_or(0);
-    let jobs = read_ledger(&app.replica, |ledger| ledger.pending_device_jobs(till, first, usize::MAX))?;
+    let jobs = tills::pending_device_jobs(&app.replica, till, first, usize::MAX)?;
     Ok(jobs.into_iter().filter_map(|(number, job)| job.prints.map(|_language| number)).collect())
 }
 
@@ -127,14 +125,6 @@ struct TillWorker<'a> {
     printed_below: u64,
 }
 
-/// Returns whether a card payment is pending for the receipt or for the order on it. The order is checked too
-/// because a partial return moves the amount due to a later receipt.
-fn is_card_payment_pending(app: &App, till: TillId, number: u64) -> Result<bool, Problem> {
-    let tickets = load_receipt(app, till, number)?.0.ticket_order_id();
-    let unpaid = read_ledger(&app.replica, |ledger| ledger.till(till))?.unpaid;
-    Ok(unpaid.iter().any(|due| due.receipt == number || (due.amount > 0 && Some(due.order) == tickets)))
-}
-
 impl TillWorker<'_> {
     async fn run(mut self, worker: &Worker) {
         let (replica, mut work) = (&self.app.replica, self.app.devices.work.subscribe());
@@ -159,9 +149,7 @@ impl TillWorker<'_> {
         let was_silent = std::mem::take(&mut self.troubles.is_signer_silent);
         self.troubles.printer = None;
         let (mut first, mut is_all_printed) = (0, true);
-        while let Some((number, job)) =
-            read_ledger(&app.replica, |ledger| ledger.pending_device_jobs(till, first, 1))?.pop()
-        {
+        while let Some((number, job)) = tills::pending_device_jobs(&app.replica, till, first, 1)?.pop() {
             // Stop if this worker is shutting down. Otherwise the next leader could print the same jobs
             // again.
             if worker.is_draining() {
@@ -171,8 +159,8 @@ impl TillWorker<'_> {
             if let Some(program) =
                 self.devices.signer.as_ref().filter(|_program| job.signs && !self.troubles.is_signer_silent)
             {
-                let receipt =
-                    TillReceiptBody::load(app, till, number, Texts::for_language(Language::English))?;
+                let stored = TillReceipt::load(&app.replica, till, number)?;
+                let receipt = TillReceiptBody::new(app, &stored, Texts::for_language(Language::English))?;
                 match signer::sign(
                     program,
                     &serde_json::to_vec(&receipt).map_err(|error| Problem::internal(&error))?,
@@ -197,7 +185,7 @@ impl TillWorker<'_> {
             }
             if let Some(language) = job.prints
                 && self.troubles.printer.is_none()
-                && !is_card_payment_pending(app, till, number)?
+                && !tills::is_card_payment_pending(&app.replica, till, number)?
             {
                 self.troubles.printer = self.print_receipt(number, Texts::for_tag(&language)).await?;
             }
@@ -212,7 +200,7 @@ impl TillWorker<'_> {
             Ok(printer) => printer,
             Err(fault) => return Ok(Some(fault)),
         };
-        let (receipt, _endorsed) = load_receipt(self.app, self.till, number)?;
+        let receipt = load_receipt(&self.app.replica, self.till, number)?;
         let opens_drawer = self.devices.drawer != CashDrawer::None
             && matches!(
                 receipt.event,
@@ -220,7 +208,8 @@ impl TillWorker<'_> {
                     | ReceiptEvent::Traded { tender: Tender::Cash { .. } | Tender::Split { .. }, .. }
             )
             && self.app.replica.now_ms() < receipt.at_ms + DRAWER_OPEN_WINDOW_MS;
-        let (tickets, slips) = build_printout(self.app, self.till, number, &receipt.clerk, texts)?;
+        let printout = Printout::load(&self.app.replica, self.till, number, &receipt.clerk)?;
+        let (tickets, slips) = build_printout(self.app, &printout, texts)?;
         let bytes =
             ticket_pdf::run_render_job(move || escpos::encode_roll_job(&tickets, &slips, opens_drawer))
                 .await?;

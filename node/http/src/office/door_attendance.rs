@@ -1,19 +1,17 @@
 //! A performance's attendance and scan conflicts, and undoing its scans.
 
-use axum::extract::State;
 use jiff::Timestamp;
+use marquee_ledger::PerformanceId;
 use marquee_ledger::office::door::{GatePassage, UndoneScan};
-use marquee_ledger::read::Reader;
-use marquee_ledger::{FatalError, PerformanceId, Refusal};
 use marquee_services::RequestContext;
-use marquee_services::office::{read_ledger, scan_reset};
+use marquee_services::office::door::denial_name;
+use marquee_services::office::door_attendance::{self, Attendance};
+use marquee_services::office::scan_reset::{self};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::checkins::{AttendanceBody, ScannedTicket, denial_name};
-use super::door_manifest::run_blocking_read;
+use super::checkins::{AttendanceBody, ScannedTicket};
 use super::fields::RequestLanguage;
-use super::staff::{StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
@@ -37,14 +35,9 @@ pub(super) struct AttendanceTotals {
     sold: u32,
 }
 
-impl AttendanceTotals {
-    /// Returns `None` for an unknown performance.
-    pub(super) fn read(ledger: &Reader<'_>, id: PerformanceId) -> Result<Option<Self>, FatalError> {
-        let Some(performance) = ledger.performance(id)? else { return Ok(None) };
-        Ok(Some(Self {
-            count: ledger.visitors_with_conflicts(id)?.into(),
-            sold: performance.seats.booked + performance.areas.iter().map(|area| area.booked).sum::<u32>(),
-        }))
+impl From<Attendance> for AttendanceTotals {
+    fn from(Attendance { visitors, sold }: Attendance) -> Self {
+        Self { count: visitors.into(), sold }
     }
 }
 
@@ -131,13 +124,10 @@ async fn undo_scans(
     responses((status = 200, description = "Totals across all gates", body = AttendanceTotals)),
 )]
 async fn read_attendance(
-    State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    who: StaffCredentials,
+    context: RequestContext,
 ) -> Result<axum::Json<AttendanceTotals>, Problem> {
-    who.authorize(&app, id.office(), StaffPermission::Scanning)?;
-    let totals = read_ledger(&app.replica, |ledger| AttendanceTotals::read(ledger, id))?;
-    Ok(axum::Json(totals.ok_or(Refusal::UnknownPerformance)?))
+    Ok(axum::Json(door_attendance::read_attendance(&context, id)?.into()))
 }
 
 /// List scan conflicts
@@ -150,25 +140,14 @@ async fn read_attendance(
     responses((status = 200, description = "The conflicts, each with all of the ticket's scans", body = PagedList<ScanConflict>)),
 )]
 async fn list_scan_conflicts(
-    State(app): State<App>,
     Id(id): Id<PerformanceId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
 ) -> Result<axum::Json<PagedList<ScanConflict>>, Problem> {
-    who.authorize(&app, id.office(), StaffPermission::Searching)?;
-    run_blocking_read(move || {
-        let mut items = Vec::new();
-        for (ticket, used) in read_ledger(&app.replica, |ledger| ledger.scan_conflicts(id))? {
-            items.push(ScanConflict {
-                ticket: ScannedTicket::load(&app, ticket, id, texts)?,
-                passages: used
-                    .scans()
-                    .into_iter()
-                    .map(|(scan, undone)| GateScan::new(scan, undone))
-                    .collect(),
-            });
-        }
-        Ok(PagedList::new(items, None::<()>))
-    })
-    .await
+    let conflicts = door_attendance::list_conflicts(&context, id).await?;
+    let items = conflicts.into_iter().map(|(ticket, used)| ScanConflict {
+        ticket: ticket.map(|ticket| ScannedTicket::new(ticket, texts, context.now_ms())),
+        passages: used.scans().into_iter().map(|(scan, undone)| GateScan::new(scan, undone)).collect(),
+    });
+    Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
 }

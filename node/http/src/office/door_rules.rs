@@ -1,17 +1,18 @@
 //! Door rules: admission times, re-entry and gate restrictions.
 
-use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_ledger::PerformanceId;
 use marquee_ledger::office::door::AdmissionRules;
 use marquee_ledger::office::till::LATE_SALE_WINDOW_MS;
-use marquee_ledger::{PerformanceId, Refusal};
-use marquee_services::office::{admission_window, door};
+use marquee_services::RequestContext;
+use marquee_services::office::door;
+use marquee_services::office::staff_access::NAME_CHARS_MAX;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::fields::{MINUTE_MS, NAME_CHARS_MAX, minutes_to_ms, validate_required_line};
-use super::staff::{OfficePathId, StaffCredentials, StaffPermission, require_manager};
-use crate::extract::{Caller, Id, Json, Query};
+use super::fields::{MINUTE_MS, minutes_to_ms, validate_required_line};
+use super::staff::OfficePathId;
+use crate::extract::{Id, Json, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
@@ -80,6 +81,41 @@ impl Default for DoorRules {
     }
 }
 
+impl DoorRules {
+    fn into_rules(self) -> Result<AdmissionRules, Problem> {
+        if self.gates.len() > GATES_MAX
+            || self.gates.iter().any(|gate| gate.price_categories.len() > GATES_MAX)
+        {
+            return Err(Problem::invalid(
+                "/gates",
+                &format!("at most {GATES_MAX} gates, and the same number of price categories per gate"),
+            ));
+        }
+        let gates = self.gates.into_iter().enumerate().map(|(nth, gate)| {
+            validate_required_line(&gate.name, &format!("/gates/{nth}/name"), NAME_CHARS_MAX)
+                .map(|name| (name, gate.price_categories))
+        });
+        let closes_ms_after = self
+            .closes_minutes_after
+            .map(|minutes| minutes_to_ms(minutes, "/closes_minutes_after"))
+            .transpose()?;
+        // A client may send back the rules that it has read, with or without a change to the minutes.
+        let follows_end = closes_ms_after.is_none_or(|ms| self.closes_after_end && ms == LATE_SALE_WINDOW_MS);
+        Ok(AdmissionRules {
+            opens_ms_before: self
+                .opens_minutes_before
+                .map(|minutes| minutes_to_ms(minutes, "/opens_minutes_before"))
+                .transpose()?,
+            closes_ms_after: closes_ms_after.unwrap_or(LATE_SALE_WINDOW_MS),
+            entries: self.entries,
+            has_reentry: self.has_reentry,
+            gates: gates.collect::<Result<_, _>>()?,
+            has_default_closing: follows_end,
+            is_per_day: self.is_per_day,
+        })
+    }
+}
+
 impl From<AdmissionRules> for DoorRules {
     fn from(rules: AdmissionRules) -> Self {
         Self {
@@ -105,16 +141,11 @@ impl From<AdmissionRules> for DoorRules {
     responses((status = 200, description = "The rules in effect", body = DoorRules)),
 )]
 async fn read_door_rules(
-    State(app): State<App>,
     Id(OfficePathId(id)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     Query(of): Query<DoorRulesQuery>,
 ) -> Result<axum::Json<DoorRules>, Problem> {
-    who.authorize(&app, id, StaffPermission::Scanning)?;
-    if of.performance_id.is_some_and(|performance| performance.office() != id) {
-        return Err(Refusal::UnknownPerformance.into());
-    }
-    Ok(axum::Json(door::rules(&app.replica, id, of.performance_id)?.into()))
+    Ok(axum::Json(door::read_rules(&context, id, of.performance_id)?.into()))
 }
 
 /// Set the door rules
@@ -124,45 +155,13 @@ async fn read_door_rules(
     responses((status = 204, description = "The rules apply from the next scan")),
 )]
 async fn put_door_rules(
-    State(app): State<App>,
     Id(OfficePathId(id)): Id<OfficePathId>,
-    caller: Caller,
+    context: RequestContext,
     Query(of): Query<DoorRulesQuery>,
     Query(update): Query<DoorRulesUpdateQuery>,
     Json(form): Json<DoorRules>,
 ) -> Result<StatusCode, Problem> {
-    require_manager(&app, &caller, id)?;
-    if form.gates.len() > GATES_MAX || form.gates.iter().any(|gate| gate.price_categories.len() > GATES_MAX) {
-        return Err(Problem::invalid(
-            "/gates",
-            &format!("at most {GATES_MAX} gates, and the same number of price categories per gate"),
-        ));
-    }
-    let gates = form.gates.into_iter().enumerate().map(|(nth, gate)| {
-        validate_required_line(&gate.name, &format!("/gates/{nth}/name"), NAME_CHARS_MAX)
-            .map(|name| (name, gate.price_categories))
-    });
-    let closes_ms_after = form
-        .closes_minutes_after
-        .map(|minutes| minutes_to_ms(minutes, "/closes_minutes_after"))
-        .transpose()?;
-    // A client may send back the rules that it has read, with or without a change to the minutes.
-    let follows_end = closes_ms_after.is_none_or(|ms| form.closes_after_end && ms == LATE_SALE_WINDOW_MS);
-    let rules = AdmissionRules {
-        opens_ms_before: form
-            .opens_minutes_before
-            .map(|minutes| minutes_to_ms(minutes, "/opens_minutes_before"))
-            .transpose()?,
-        closes_ms_after: closes_ms_after.unwrap_or(LATE_SALE_WINDOW_MS),
-        entries: form.entries,
-        has_reentry: form.has_reentry,
-        gates: gates.collect::<Result<_, _>>()?,
-        has_default_closing: follows_end,
-        is_per_day: form.is_per_day,
-    };
-    if of.performance_id.is_none() && update.update_performances == Some(true) {
-        admission_window::update_slots(&app.replica, id, &rules).await?;
-    }
-    door::set_rules(&app.replica, id, of.performance_id, rules).await?;
+    let updates_performances = update.update_performances == Some(true);
+    door::change_rules(&context, id, of.performance_id, form.into_rules(), updates_performances).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -5,17 +5,21 @@
 
 use std::collections::BTreeSet;
 
-use axum::extract::State;
-use marquee_ledger::{OfficeId, OrderId, PerformanceId};
-use marquee_services::office::read_ledger;
+use marquee_ledger::{OrderId, PerformanceId};
+use marquee_services::RequestContext;
+use marquee_services::office::door_attendance;
+use marquee_services::office::door_lists::{KnownVersions, ValidationLists};
+use marquee_services::office::door_names::{NameBatch, names_version};
+use marquee_services::office::door_snapshot::{Door, DoorSnapshot};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::door_attendance::AttendanceTotals;
-use super::door_manifest::{Door, DoorLists, DoorScans, DoorState, KnownVersions, run_blocking_read};
-use super::door_names::{DoorGuest, EncryptedTicketHolder, NameBatch, names_version};
+use super::door_manifest::{DoorLists, DoorScans};
+use super::door_names::{DoorGuest, EncryptedTicketHolder};
 use super::fields::RequestLanguage;
-use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
+use super::staff::OfficePathId;
+use crate::catalog::halls::run_blocking;
 use crate::extract::{Id, PagedList, Pagination, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -145,24 +149,15 @@ impl<'t> SyncToken<'t> {
     responses((status = 200, description = "Totals across all gates", body = PagedList<PerformanceAttendance>)),
 )]
 async fn list_counts(
-    State(app): State<App>,
     Id(OfficePathId(office)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     Query(query): Query<CountsQuery>,
 ) -> Result<axum::Json<PagedList<PerformanceAttendance>>, Problem> {
-    who.authorize(&app, office, StaffPermission::Scanning)?;
-    let requested = parse_performances("performances", &query.performances)?;
-    let items = read_ledger(&app.replica, |ledger| {
-        let mut items = Vec::new();
-        for (performance_id, _known) in
-            requested.into_iter().filter(|(id, _known)| has_door(&app, office, *id))
-        {
-            let totals = AttendanceTotals::read(ledger, performance_id)?;
-            items.extend(totals.map(|totals| PerformanceAttendance { performance_id, totals }));
-        }
-        Ok(items)
-    })?;
-    Ok(axum::Json(PagedList::new(items, None::<()>)))
+    let requested = parse_performance_ids("performances", &query.performances);
+    let counts = door_attendance::list_attendance(&context, office, requested)?.into_iter();
+    let items = counts
+        .map(|(performance_id, totals)| PerformanceAttendance { performance_id, totals: totals.into() });
+    Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
 }
 
 /// Get the changes to several manifests
@@ -175,40 +170,36 @@ async fn list_counts(
     responses((status = 200, description = "One update per performance, in request order", body = PagedList<DoorManifestUpdate>)),
 )]
 async fn list_manifest_updates(
-    State(app): State<App>,
     Id(OfficePathId(office)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     Query(query): Query<ManifestsQuery>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<DoorManifestUpdate>>, Problem> {
-    let gate = who.authorize(&app, office, StaffPermission::Scanning)?.resolve_gate(query.gate.as_deref())?;
-    run_blocking_read(move || {
+    let snapshot = DoorSnapshot::take(context, office, query.gate.as_deref()).await?;
+    run_blocking(move || {
         let requested = parse_performances("performances", &query.performances)?.into_iter().enumerate();
         let requested = requested.skip(page.decode_cursor()?.unwrap_or(0));
-        let state = DoorState::read(&app)?;
         let mut items = Vec::new();
         let mut entries = 0;
-        for (position, (id, token)) in
-            requested.filter(|(_position, (id, _token))| has_door(&app, office, *id))
-        {
+        for (position, (id, token)) in requested.filter(|(_position, (id, _token))| snapshot.has_door(*id)) {
             if items.len() == page.limit || entries >= MANIFEST_ENTRIES_PER_PAGE {
                 return Ok(PagedList::new(items, Some(position)));
             }
-            let door = Door::open(&app, &state, id, texts)?;
+            let door = snapshot.door(id, texts)?;
             let update =
-                manifest_update(&door, &gate, &SyncToken::parse(token).unwrap_or_default(), state.now_ms)?;
+                manifest_update(&door, &SyncToken::parse(token).unwrap_or_default(), snapshot.now_ms)?;
             entries += update.scans.entry_count() + update.lists.as_ref().map_or(0, DoorLists::entry_count);
             items.push(update);
         }
         Ok(PagedList::new(items, None::<()>))
     })
     .await
+    .map(axum::Json)
 }
 
 fn manifest_update(
     door: &Door<'_>,
-    gate: &str,
     known: &SyncToken<'_>,
     now_ms: u64,
 ) -> Result<DoorManifestUpdate, Problem> {
@@ -216,19 +207,19 @@ fn manifest_update(
         old_barcodes: Some(known.old_barcodes),
         series_barcodes: Some(known.series_barcodes),
     };
-    let prepared = door.lists(gate, barcodes)?;
-    let [lists, old_barcodes, series_barcodes] = &prepared.versions();
+    let current = ValidationLists::read(door, barcodes)?;
+    let [lists, old_barcodes, series_barcodes] = &current.versions();
     let rollback_epoch = door.rollback_epoch;
     // A box office that was replaced by a takeover knows nothing of its successor's scans.
     let is_same_history = known.rollback_epoch == rollback_epoch;
     let since_ms = if is_same_history { known.now_ms.saturating_sub(SCAN_OVERLAP_MS) } else { 0 };
     Ok(DoorManifestUpdate {
-        performance_id: door.id(),
+        performance_id: door.seating.performance.id,
         sync_token: SyncToken { now_ms, rollback_epoch, lists, old_barcodes, series_barcodes }.encode(),
         now_ms,
         names_version: names_version(door)?,
-        lists: (known.lists != lists.as_str()).then(|| prepared.complete()),
-        scans: door.scans(since_ms)?,
+        lists: (known.lists != lists.as_str()).then(|| DoorLists::new(door, current)),
+        scans: DoorScans::new(door, &door.attendances(since_ms)?),
     })
 }
 
@@ -242,26 +233,22 @@ fn manifest_update(
     responses((status = 200, description = "The batches, in request order and then in booking order", body = PagedList<DoorNameBatch>)),
 )]
 async fn list_name_batches(
-    State(app): State<App>,
     Id(OfficePathId(office)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     Query(query): Query<NamesQuery>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<DoorNameBatch>>, Problem> {
-    let may_search = who.authorize(&app, office, StaffPermission::Scanning)?.may_search();
-    run_blocking_read(move || {
+    let snapshot = DoorSnapshot::take(context, office, None).await?;
+    run_blocking(move || {
         let (first, resume_after): (usize, Option<OrderId>) = page.decode_cursor()?.unwrap_or_default();
         let requested =
             parse_performances("performances", &query.performances)?.into_iter().enumerate().skip(first);
-        let state = DoorState::read(&app)?;
         let mut items = Vec::new();
         let mut name_count = 0;
         let mut full_batches = 0;
-        for (position, (id, known)) in
-            requested.filter(|(_position, (id, _known))| has_door(&app, office, *id))
-        {
-            let door = Door::open(&app, &state, id, texts)?;
+        for (position, (id, known)) in requested.filter(|(_position, (id, _known))| snapshot.has_door(*id)) {
+            let door = snapshot.door(id, texts)?;
             let mut after = resume_after.filter(|_order| position == first);
             loop {
                 if items.len() == page.limit
@@ -274,9 +261,10 @@ async fn list_name_batches(
                 if !batch.is_empty() {
                     let version = batch.version(&door);
                     let is_known = known.split('.').any(|known| known == version);
-                    let names = (!is_known).then(|| batch.encrypt(&door)).transpose()?;
+                    let names =
+                        (!is_known).then(|| EncryptedTicketHolder::list(&door, &batch)).transpose()?;
                     name_count += names.as_ref().map_or(0, Vec::len);
-                    let guests = if may_search && !is_known { batch.guests(&door) } else { Vec::new() };
+                    let guests = if is_known { Vec::new() } else { DoorGuest::list(&door, &batch) };
                     items.push(DoorNameBatch { performance_id: id, version, names, guests });
                 }
                 after = batch.next;
@@ -289,13 +277,11 @@ async fn list_name_batches(
         Ok(PagedList::new(items, None::<()>))
     })
     .await
+    .map(axum::Json)
 }
 
 /// Splits a query parameter into performance ids, each with the text after its first dot.
-pub(super) fn parse_performances<'t>(
-    parameter: &str,
-    text: &'t str,
-) -> Result<Vec<(PerformanceId, &'t str)>, Problem> {
+fn parse_performances<'t>(parameter: &str, text: &'t str) -> Result<Vec<(PerformanceId, &'t str)>, Problem> {
     let invalid = |reason: &str| Problem::new(kinds::INVALID_QUERY).detail(format!("{parameter}: {reason}"));
     let mut ids = BTreeSet::new();
     let mut requested = Vec::new();
@@ -314,9 +300,7 @@ pub(super) fn parse_performances<'t>(
     Ok(requested)
 }
 
-/// A scanner can still list a performance that was deleted, which must not fail the request for the others.
-fn has_door(app: &App, office: OfficeId, id: PerformanceId) -> bool {
-    let catalog = app.replica.catalog_cache().read();
-    id.office() == office
-        && catalog.performance_or_draft(id).is_some_and(|performance| !performance.is_undated())
+/// Like [`parse_performances`], and returns only the ids.
+pub(super) fn parse_performance_ids(parameter: &str, text: &str) -> Result<Vec<PerformanceId>, Problem> {
+    Ok(parse_performances(parameter, text)?.into_iter().map(|(id, _known)| id).collect())
 }

@@ -2,17 +2,14 @@
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
+use marquee_services::office::office_overview::MINUTES_MAX;
 use marquee_texts::{Language, Texts};
 
 use crate::selling::bookings::validate_line;
 use crate::{App, Problem};
 
-/// Maximum length of the name of a member, gate, branch or customer.
-pub(crate) const NAME_CHARS_MAX: usize = 100;
 /// Maximum length of a reason or note.
 pub(crate) const TEXT_CHARS_MAX: usize = 300;
-/// Maximum duration in minutes: one year.
-pub(crate) const MINUTES_MAX: u32 = 366 * 24 * 60;
 pub(super) const MINUTE_MS: u64 = 60_000;
 
 /// Translations for the request's `Accept-Language`.

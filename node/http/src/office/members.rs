@@ -4,25 +4,24 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_ledger::OfficeId;
-use marquee_ledger::command::Secret;
-use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions, OfficeRole};
 use marquee_print::qr_code::QrMatrix;
+use marquee_services::RequestContext;
+use marquee_services::office::members::{self, EnrolledMember, NewMember, NewRole};
 use marquee_services::office::staff::MemberKey;
-use marquee_services::office::{members, staff};
+use marquee_services::office::staff_access::NAME_CHARS_MAX;
 use marquee_services::organizations::credentials::{Creators, CredentialCreator};
-use marquee_services::{RequestContext, accounts};
 use marquee_state::accounts::passwords::Password;
-use marquee_state::accounts::{EmailAddress, Role};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::fields::{NAME_CHARS_MAX, validate_required_line};
-use super::staff::{IdAndNumber, OfficePathId, StaffCredentials, StaffPermission, require_manager};
+use super::fields::validate_required_line;
+use super::staff::{IdAndNumber, OfficePathId};
 use crate::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::{App, Problem, routes, selling::guest_tokens};
+use crate::selling::guest_tokens;
+use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -160,6 +159,31 @@ pub(super) fn permission_names(
     }
 }
 
+impl MemberForm {
+    fn into_member(self, key: &IdempotencyKey) -> Result<NewMember, Problem> {
+        let name = validate_required_line(&self.name, "/name", NAME_CHARS_MAX)?;
+        let gate = validate_required_line(self.gate.as_ref().unwrap_or(&name), "/gate", NAME_CHARS_MAX)?;
+        let permissions = match (&self.permissions, &self.duty) {
+            (None, _) => ClerkPermissions::default(),
+            (Some(names), MemberRole::Clerk) => parse_permissions(names)?,
+            (Some(_), MemberRole::Scanner | MemberRole::Reseller) => {
+                return Err(Problem::invalid("/permissions", "only a clerk has permissions"));
+            }
+        };
+        let device = |role| NewRole::Device(role, guest_tokens::new_secret(key));
+        let role = match self.duty {
+            MemberRole::Clerk => NewRole::Clerk {
+                email: self.email,
+                password: self.password.as_deref().map(Password::new),
+                username: self.name,
+            },
+            MemberRole::Scanner => device(OfficeRole::Scanner { gate, may_search: self.may_search }),
+            MemberRole::Reseller => device(OfficeRole::Reseller),
+        };
+        Ok(NewMember { name, role, permissions })
+    }
+}
+
 fn parse_permissions(names: &[String]) -> Result<ClerkPermissions, Problem> {
     let parse = |(index, name): (usize, &String)| {
         ClerkPermission::ALL.into_iter().find(|known| known.name() == name.as_str()).ok_or_else(|| {
@@ -213,34 +237,15 @@ async fn add_member(
     State(app): State<App>,
     Id(OfficePathId(office)): Id<OfficePathId>,
     context: RequestContext,
-    caller: Caller,
+
     key: IdempotencyKey,
     Json(form): Json<MemberForm>,
 ) -> Result<(StatusCode, axum::Json<MemberBody>), Problem> {
-    require_manager(&app, &caller, office)?;
-    let name = validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?;
-    let gate = validate_required_line(form.gate.as_ref().unwrap_or(&name), "/gate", NAME_CHARS_MAX)?;
-    let permissions = match (&form.permissions, &form.duty) {
-        (None, _) => ClerkPermissions::default(),
-        (Some(names), MemberRole::Clerk) => parse_permissions(names)?,
-        (Some(_), MemberRole::Scanner | MemberRole::Reseller) => {
-            return Err(Problem::invalid("/permissions", "only a clerk has permissions"));
-        }
-    };
-    let (duty, secret) = match form.duty {
-        MemberRole::Clerk => (build_clerk_role(&app, &form).await?, None),
-        MemberRole::Scanner => {
-            (OfficeRole::Scanner { gate, may_search: form.may_search }, Some(guest_tokens::new_secret(&key)))
-        }
-        MemberRole::Reseller => (OfficeRole::Reseller, Some(guest_tokens::new_secret(&key))),
-    };
-    let (number, creator) =
-        members::enroll(&context, key.key(), office, name.clone(), duty.clone(), permissions, secret).await?;
-    let setup = secret
-        .map(|secret| build_setup_code(&app, MemberKey { office, member: number, secret }))
-        .transpose()?;
-    let permissions = permission_names(Some(&duty), permissions);
-    let (duty, gate, may_search) = describe_role(duty);
+    let EnrolledMember { number, name, role, permissions, creator, invitation } =
+        members::enroll(&context, key.key(), office, form.into_member(&key)).await?;
+    let setup = invitation.map(|invitation| build_setup_code(&app, invitation)).transpose()?;
+    let permissions = permission_names(Some(&role), permissions);
+    let (duty, gate, may_search) = describe_role(role);
     Ok((
         StatusCode::CREATED,
         axum::Json(MemberBody {
@@ -255,32 +260,6 @@ async fn add_member(
             setup,
         }),
     ))
-}
-
-async fn build_clerk_role(app: &App, form: &MemberForm) -> Result<OfficeRole, Problem> {
-    let (mut account, mut password) = (None, None);
-    if let Some(email) = &form.email {
-        let forms = EmailAddress::lookup_forms(email)
-            .map_err(|wrong| Problem::invalid("/email", &wrong.to_string()))?;
-        let known = app.replica.context().account_by_any_email(app.replica.id(), &forms).await?;
-        let known = known.filter(|known| known.roles.contains(Role::BoxOffice));
-        let words = "no account with the role box_office has this e-mail address: ask an operator, or set a password \
-         instead";
-        account =
-            Some(known.ok_or_else(|| Problem::not_found("account").with_field_error("/email", words))?.id);
-    }
-    if let Some(chosen) = form.password.as_deref().map(Password::new) {
-        chosen.validate_for_username(&form.name.to_lowercase()).map_err(accounts::Error::from)?;
-        password =
-            staff::encode_password_hash(&app.passwords.hash(chosen).await.map_err(accounts::Error::from)?);
-    }
-    if account.is_none() && password.is_none() {
-        return Err(Problem::invalid(
-            "/password",
-            "a clerk needs a password or the e-mail address of an account",
-        ));
-    }
-    Ok(OfficeRole::Clerk { account, password })
 }
 
 fn build_setup_code(app: &App, invitation: MemberKey) -> Result<DeviceSetupCode, Problem> {
@@ -300,13 +279,11 @@ fn build_setup_code(app: &App, invitation: MemberKey) -> Result<DeviceSetupCode,
     responses((status = 204, description = "The permissions were saved")),
 )]
 async fn set_permissions(
-    State(app): State<App>,
     IdAndNumber(OfficePathId(id), number): IdAndNumber<OfficePathId>,
-    caller: Caller,
+    context: RequestContext,
     Json(form): Json<PermissionsForm>,
 ) -> Result<StatusCode, Problem> {
-    require_manager(&app, &caller, id)?;
-    members::set_permissions(&app.replica, id, number, parse_permissions(&form.permissions)?).await?;
+    members::set_permissions(&context, id, number, parse_permissions(&form.permissions)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -319,12 +296,10 @@ async fn set_permissions(
     responses((status = 204, description = "The member was removed")),
 )]
 async fn remove_member(
-    State(app): State<App>,
     IdAndNumber(OfficePathId(id), number): IdAndNumber<OfficePathId>,
-    caller: Caller,
+    context: RequestContext,
 ) -> Result<StatusCode, Problem> {
-    require_manager(&app, &caller, id)?;
-    members::remove(&app.replica, id, number).await?;
+    members::dismiss(&context, id, number).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -345,13 +320,11 @@ async fn begin_shift(
     Json(form): Json<ClerkSignInForm>,
 ) -> Result<(StatusCode, axum::Json<MemberKeyBody>), Problem> {
     let name = validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?;
-    let attempt =
-        app.limits.start_auth_attempt(&format!("{office} {}", name.to_lowercase()), address, false)?;
-    let member = attempt.record_result(
-        staff::clerk_by_password(&app.replica, &app.passwords, office, &name, Password::new(&form.password))
-            .await,
-    )?;
-    issue_key(&app, &key, office, member.number, None).await
+    // Extracting the context would reject a request that has an expired token or cookie.
+    let context = app.context(&Caller::Guest(None)).with_ip(address);
+    let password = Password::new(&form.password);
+    let secret = guest_tokens::new_secret(&key);
+    members::begin_shift(&context, key.key(), office, &name, password, secret).await.map(key_response)
 }
 
 /// Set up a device
@@ -368,22 +341,12 @@ async fn set_up_device(
     key: IdempotencyKey,
     Json(form): Json<DeviceSetupForm>,
 ) -> Result<(StatusCode, axum::Json<MemberKeyBody>), Problem> {
-    let invitation =
-        form.code.trim().parse::<MemberKey>().ok().filter(|invitation| invitation.office == office);
-    let invitation = invitation.ok_or(OfficeRefusal::InvitationSpent)?;
-    issue_key(&app, &key, office, invitation.member, Some(invitation.secret)).await
+    let secret = guest_tokens::new_secret(&key);
+    members::set_up_device(&app.replica, key.key(), office, form.code.trim(), secret).await.map(key_response)
 }
 
-async fn issue_key(
-    app: &App,
-    key: &IdempotencyKey,
-    office: OfficeId,
-    member: u64,
-    invitation: Option<Secret>,
-) -> Result<(StatusCode, axum::Json<MemberKeyBody>), Problem> {
-    let issued = MemberKey { office, member, secret: guest_tokens::new_secret(key) };
-    members::issue_key(&app.replica, key.key(), issued, invitation).await?;
-    Ok((StatusCode::CREATED, axum::Json(MemberKeyBody { key: issued.to_string(), office_id: office })))
+fn key_response(issued: MemberKey) -> (StatusCode, axum::Json<MemberKeyBody>) {
+    (StatusCode::CREATED, axum::Json(MemberKeyBody { key: issued.to_string(), office_id: issued.office }))
 }
 
 /// Revoke the current member key
@@ -393,13 +356,9 @@ async fn issue_key(
     responses((status = 204, description = "The key was revoked")),
 )]
 async fn revoke_key(
-    State(app): State<App>,
     Id(OfficePathId(id)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
 ) -> Result<StatusCode, Problem> {
-    who.authorize(&app, id, StaffPermission::Look)?;
-    if let StaffCredentials::Key(key) = who {
-        members::revoke_key(&app.replica, key).await?;
-    }
+    members::revoke_key(&context, id).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -1,6 +1,6 @@
-//! Box office routes. See [the box office ledger](marquee_ledger::office) for the rules.
+//! Box office routes. Their [use cases](marquee_services::office) check permissions and read the ledger.
 //!
-//! - Access: `staff` checks permissions, `members` manages people and devices, and `offices` provides the
+//! - Access: `staff` parses keys and ids, `members` manages people and devices, and `offices` provides the
 //!   data that a till or scanner loads first.
 //! - Counter: `tills`, `quotes`, `bookings`, `receipts`, and the `receipt_layout` that [`devices`] prints.
 //!   `baskets`, `products` and `vouchers` add packages, gift cards and passes.
@@ -26,7 +26,6 @@ mod door_groups;
 mod door_manifest;
 mod door_names;
 pub(crate) mod door_rules;
-mod door_summary;
 mod door_sync;
 pub(crate) mod fields;
 mod members;
@@ -45,7 +44,6 @@ pub(crate) mod staff;
 mod tills;
 mod vouchers;
 
-pub use self::offices::current_performances;
 use crate::App;
 use crate::routing::Routes;
 

@@ -1,12 +1,10 @@
 //! A venue's box office node: its state, its opening and closing, and the offices that it offers to its staff.
 
-use std::collections::BTreeMap;
-
 use axum::extract::State;
 use marquee_ledger::{OfficeId, VenueId};
 use marquee_services::RequestContext;
+use marquee_services::office::clerk_offices::list_hosted_offices;
 use marquee_services::office::nodes::{self, BoxOfficeNodeBody};
-use marquee_services::office::{read_ledger, staff};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -50,27 +48,10 @@ struct LocalOffice {
     responses((status = 200, description = "The box offices, sorted by venue name", body = PagedList<LocalOffice>)),
 )]
 async fn list_local_offices(State(app): State<App>) -> Result<axum::Json<PagedList<LocalOffice>>, Problem> {
-    let mut offices = BTreeMap::<OfficeId, Option<String>>::new();
-    if app.is_box_office() {
-        let context = app.replica.context();
-        let view = context.views.current();
-        let assignments = context.assignments();
-        let own = app.geo.local_node_id();
-        let venues = view.placements().keys().map(|venue| OfficeId::for_venue(*venue));
-        offices
-            .extend(venues.filter(|id| assignments.staff_node(&view, *id) == Some(own)).map(|id| (id, None)));
-        let branches = read_ledger(&app.replica, |ledger| ledger.hosted_branches(own.0 as u32))?;
-        offices.extend(branches.into_iter().map(|(id, name)| (id, Some(name))));
-    }
-    let mut found: Vec<_> = offices
-        .into_iter()
-        .filter_map(|(id, branch)| Some((staff::office_venue(&app.replica, id)?, id, branch)))
-        .collect();
-    found.sort_by(|one, other| one.0.facts.name.cmp(&other.0.facts.name));
-    let items = found.into_iter().map(|(venue, id, branch)| LocalOffice {
-        id,
-        venue: VenueReference::new(&venue),
-        branch,
+    let items = list_hosted_offices(&app)?.into_iter().map(|office| LocalOffice {
+        id: office.id,
+        venue: VenueReference::new(&office.venue),
+        branch: office.branch,
     });
     Ok(axum::Json(PagedList::new(items.collect(), None::<VenueId>)))
 }

@@ -1,24 +1,20 @@
 //! A box office and its performances: the data that a till or scanner loads first.
 
-use axum::extract::State;
-use marquee_cluster::replica::Failure;
-use marquee_ledger::office::till::{LATE_SALE_WINDOW_MS, Till};
-use marquee_ledger::pricing::{PriceList, QuantityLimits, SaleKind, SalesRules};
+use marquee_ledger::office::till::Till;
+use marquee_ledger::pricing::{PriceList, SaleKind};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{Currency, OfficeId, PerformanceId, TillId, VenueId};
-use marquee_services::office::clerk_offices::find_clerk_venues;
-use marquee_services::office::{door, office_level, read_ledger, staff};
-use marquee_state::catalog::entity::Performance;
-use marquee_state::partition::Partition;
+use marquee_ledger::{Currency, OfficeId, PerformanceId, TillId};
+use marquee_services::RequestContext;
+use marquee_services::office::clerk_offices;
+use marquee_services::office::office_overview::{self, OfferedPerformance, OfficeOverview};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::fields::{MINUTE_MS, MINUTES_MAX, RequestLanguage};
-use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
+use super::fields::RequestLanguage;
+use super::staff::OfficePathId;
 use crate::api::references::VenueReference;
 use crate::api::timestamps::format_timestamp;
-use crate::catalog::halls::run_blocking;
-use crate::extract::{Caller, Id, PagedList, Pagination};
+use crate::extract::{Id, PagedList, Pagination};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
@@ -156,40 +152,16 @@ pub(super) struct OfficePrice {
     responses((status = 200, description = "The box offices, sorted by venue creation time", body = PagedList<OfficeSummary>)),
 )]
 async fn list_offices(
-    State(app): State<App>,
-    caller: Caller,
+    context: RequestContext,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<OfficeSummary>>, Problem> {
-    let (claims, after) = (caller.account()?, page.decode_cursor::<VenueId>()?);
-    let mut venues: Vec<_> = app
-        .replica
-        .catalog_cache()
-        .read()
-        .venues_all()
-        .filter(|venue| Some(venue.id) > after)
-        .cloned()
-        .collect();
-    venues.sort_by_key(|venue| venue.id);
-    let mut numbers: Vec<u32> = venues.iter().map(|venue| venue.id.partition()).collect();
-    if app.is_confined_box_office() {
-        numbers.retain(|venue| app.replica.replica_for(Partition::Venue(*venue)).is_some());
-    }
-    let clerk_venues = find_clerk_venues(&app.replica, claims, numbers).await;
-    let (mut items, mut unavailable, mut last) = (Vec::new(), Vec::new(), None);
-    for venue in venues {
-        let number = venue.id.partition();
-        let id = OfficeId::for_venue(number);
-        if clerk_venues.found.contains(&number) || staff::is_office_manager(&app.replica, claims, &venue) {
-            items.push(OfficeSummary { id, venue: VenueReference::new(&venue) });
-        } else if clerk_venues.unavailable.contains(&number) {
-            unavailable.push(id.to_string());
-        }
-        if items.len() == page.limit {
-            last = Some(venue.id);
-            break;
-        }
-    }
-    Ok(axum::Json(PagedList { unavailable, ..PagedList::new(items, last) }))
+    let found = clerk_offices::list_offices(&context, page.decode_cursor(), page.limit).await?;
+    let items = found.venues.iter().map(|venue| OfficeSummary {
+        id: OfficeId::for_venue(venue.id.partition()),
+        venue: VenueReference::new(venue),
+    });
+    let unavailable = found.unavailable.iter().map(ToString::to_string).collect();
+    Ok(axum::Json(PagedList { unavailable, ..PagedList::new(items.collect(), found.next) }))
 }
 
 /// Get a box office
@@ -199,40 +171,28 @@ async fn list_offices(
     responses((status = 200, description = "The box office and your role there", body = OfficeBody)),
 )]
 async fn read_office(
-    State(app): State<App>,
     Id(OfficePathId(id)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
 ) -> Result<axum::Json<OfficeBody>, Problem> {
-    let worker = who.authorize(&app, id, StaffPermission::Look)?;
-    let (mut tills, branches) = read_ledger(&app.replica, |ledger| {
-        Ok((ledger.tills(id)?, ledger.hosted_branches(id.group().unwrap_or(0))?))
-    })?;
-    let branch = branches.into_iter().find_map(|(branch, name)| (branch == id).then_some(name));
-    if branch.is_none() && !id.is_venue_office() {
-        return Err(Problem::not_found("office"));
-    }
-    let next = (1..=u8::MAX)
-        .map(|number| id.till(number))
-        .find(|next| tills.iter().all(|(known, _till)| known != next));
-    tills.extend(next.map(|next| (next, Till::default())));
+    let OfficeOverview { staff, venue, branch, tills } = office_overview::read_office(&context, id)?;
     let listed = |(id, till): (TillId, Till)| TillSummary {
         id,
         number: id.number(),
         is_open: till.session.is_some(),
         receipts: till.receipts,
     };
-    let permissions = super::members::permission_names(worker.duty.as_ref(), worker.permissions);
-    let (duty, gate, may_search) = worker.duty.map_or(("manager", None, true), super::members::describe_role);
+    let permissions = super::members::permission_names(staff.role.as_ref(), staff.permissions);
+    let (duty, gate, may_search) = staff.role.map_or(("manager", None, true), super::members::describe_role);
     Ok(axum::Json(OfficeBody {
         id,
-        venue: VenueReference::new(&*super::staff::office_venue(&app, id)?),
+        venue: VenueReference::new(&venue),
         branch,
-        you: worker.name,
+        you: staff.name,
         duty,
         gate,
         may_search,
         permissions,
-        now_ms: app.replica.now_ms(),
+        now_ms: context.replica().now_ms(),
         tills: tills.into_iter().map(listed).collect(),
     }))
 }
@@ -246,21 +206,18 @@ async fn read_office(
     responses((status = 200, description = "The performances, sorted by start time", body = PagedList<OfficePerformance>)),
 )]
 async fn list_office_performances(
-    State(app): State<App>,
     Id(OfficePathId(id)): Id<OfficePathId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<OfficePerformance>>, Problem> {
-    who.authorize(&app, id, StaffPermission::Look)?;
-    let (reader, after, limit) = (app.clone(), page.decode_cursor()?, page.limit);
-    let dates = run_blocking(move || current_performances(&reader, id, after, limit)).await?;
-    let mut items = Vec::with_capacity(dates.len());
-    for showing in dates.iter().filter_map(|date| app.selling.performance_details(date.1)) {
-        let (performance, map) = (&showing.performance, app.selling.seat_map(&showing.performance)?);
-        let (rules, remaining) = offered_at(&app, id, performance)?;
+    let (offered, next) =
+        office_overview::list_performances(&context, id, page.decode_cursor(), page.limit).await?;
+    let mut items = Vec::with_capacity(offered.len());
+    for OfferedPerformance { details, map, rules, remaining, admission, free } in offered {
+        let performance = &details.performance;
         let list = PriceList { rules: &rules, ..performance.price_list() };
-        let (sale, now_ms) = (&performance.sale, app.replica.now_ms());
+        let (sale, now_ms) = (&performance.sale, context.replica().now_ms());
         let add_ons = list.rules.add_ons.iter().map(|add_on| OfficeAddOn {
             key: add_on.key.clone(),
             name: add_on.name.clone(),
@@ -276,12 +233,11 @@ async fn list_office_performances(
                 amount: list.ticket_price(price.amount, now_ms, SaleKind::Counter),
             })
         });
-        let admission = door::rules(&app.replica, id, Some(performance.id))?;
         let closes_at_ms = performance.schedule.starts_at_ms.saturating_add(admission.closes_ms_after);
         items.push(OfficePerformance {
             id: performance.id,
-            title: crate::api::display_text::title_with_formats(texts, &showing),
-            hall: showing.hall.name.clone(),
+            title: crate::api::display_text::title_with_formats(texts, &details),
+            hall: details.hall.name.clone(),
             starts_at: format_timestamp(performance.schedule.starts_at_ms),
             ends_at: performance.schedule.known_end_ms().map(format_timestamp),
             admission_closes_at: (!admission.has_default_closing).then(|| format_timestamp(closes_at_ms)),
@@ -291,79 +247,11 @@ async fn list_office_performances(
             prices: prices.collect(),
             add_ons: add_ons.collect(),
             donation: list.rules.donation.as_ref().map(|donation| donation.name.clone()),
-            accepts_payment_link: app.selling.accepts_payment_link(&[performance.id]),
+            accepts_payment_link: context.selling().accepts_payment_link(&[performance.id]),
             has_accessible_seats: map.accessible_seats().next().is_some(),
-            has_seats: showing.has_seats(),
-            free: if id.is_venue_office() { free_tickets(&app, performance) } else { None },
+            has_seats: details.has_seats(),
+            free,
         });
     }
-    Ok(axum::Json(PagedList::new(items, dates.last().filter(|_last| dates.len() == page.limit))))
-}
-
-/// Counts hidden ticket types and wheelchair spaces too, because a till sells them.
-fn free_tickets(app: &App, performance: &Performance) -> Option<u32> {
-    let hidden = &performance.rules().hidden_concessions;
-    let available = app.replica.availability_with_code(performance, hidden, app.replica.now_ms());
-    Some(available.left()?.saturating_add(available.wheelchair_spaces()))
-}
-
-/// Returns the rules by which an office sells now, and the remaining quantities.
-fn offered_at(
-    app: &App,
-    office: OfficeId,
-    performance: &Performance,
-) -> Result<(SalesRules, QuantityLimits), Failure> {
-    let limits = app.replica.catalog_cache().read().quantity_limits(performance.id).clone();
-    if limits.is_empty() || !office.is_venue_office() {
-        return Ok((limits.branch_rules(performance.rules()), QuantityLimits::default()));
-    }
-    let stock = read_ledger(&app.replica, |ledger| ledger.stock(performance.id))?;
-    let (mut rules, remaining) = (performance.rules().clone(), stock.unwrap_or_default().remaining());
-    rules.tiers.retain(|tier| remaining.tier(&tier.name) != Some(0));
-    Ok((rules, remaining))
-}
-
-/// Returns the starts and ids of up to `limit` performances that an office lists, following `after`. It can
-/// read the door rules of a year of past performances, so call it on a blocking thread. The caller authorizes the request.
-pub fn current_performances(
-    app: &App,
-    office: OfficeId,
-    after: Option<(u64, PerformanceId)>,
-    limit: usize,
-) -> Result<Vec<(u64, PerformanceId)>, Problem> {
-    let (now_ms, level) = (app.replica.now_ms(), office_level(&app.replica, office));
-    let venue = super::staff::office_venue(app, office)?.id;
-    let longest_ms =
-        app.replica.snapshot()?.sales_index()?.longest_admission_ms(office.venue()).map_err(Failure::from)?;
-    // Until the index is built, assume the longest rule that can be set.
-    let longest_ms = longest_ms.unwrap_or(u64::from(MINUTES_MAX) * MINUTE_MS);
-    // The unfinished performances already include those of the day before.
-    let since_ms = now_ms.saturating_sub(longest_ms.saturating_sub(LATE_SALE_WINDOW_MS));
-    let candidates: Vec<_> = {
-        let catalog = app.replica.catalog_cache().read();
-        catalog
-            .unfinished_at_venue(venue, since_ms)
-            .filter(|performance| Some((performance.schedule.starts_at_ms, performance.id)) > after)
-            .filter(|performance| catalog.is_published(performance))
-            .map(|performance| (performance.id, performance.schedule))
-            .collect()
-    };
-    Ok(read_ledger(&app.replica, |ledger| {
-        let mut listed = Vec::new();
-        for (id, schedule) in &candidates {
-            let starts_at_ms = schedule.starts_at_ms;
-            // A closed performance stays for a day, so that staff can review its attendance and conflicts.
-            let listed_until_ms = schedule.default_closing_ms(level).max(starts_at_ms + LATE_SALE_WINDOW_MS);
-            if now_ms <= listed_until_ms
-                || now_ms
-                    <= starts_at_ms.saturating_add(ledger.door_rules(office, Some(*id))?.closes_ms_after)
-            {
-                listed.push((starts_at_ms, *id));
-            }
-            if listed.len() == limit {
-                break;
-            }
-        }
-        Ok(listed)
-    })?)
+    Ok(axum::Json(PagedList::new(items, next)))
 }

@@ -1,6 +1,5 @@
 //! Order lines, tax and checkout answers as tills and doors show them.
 
-use marquee_ledger::Order;
 use marquee_ledger::pricing::{LineKind, OrderLine, Percent, TaxTotal};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -106,19 +105,13 @@ impl ReceiptTax {
 }
 
 impl DoorAnswer {
-    pub(super) fn list(order: &Order) -> Vec<Self> {
-        let answers = order.details.iter().flat_map(|details| &details.answers);
-        let shown = answers.filter(|given| given.is_shown_at_door);
-        shown.map(|given| Self { question: given.label.clone(), answer: given.answer.clone() }).collect()
+    pub(super) fn list(answers: &[(String, String)]) -> Vec<Self> {
+        answers.iter().cloned().map(|(question, answer)| Self { question, answer }).collect()
     }
 }
 
 impl DoorAddOn {
-    pub(super) fn list(extras: &[OrderLine]) -> Vec<Self> {
-        let add_on = |line: &OrderLine| {
-            let LineKind::AddOn { quantity, .. } = line.kind else { return None };
-            Some(Self { name: line.name.clone(), quantity })
-        };
-        extras.iter().filter_map(add_on).collect()
+    pub(super) fn list(add_ons: &[(String, u16)]) -> Vec<Self> {
+        add_ons.iter().cloned().map(|(name, quantity)| Self { name, quantity }).collect()
     }
 }

@@ -2,30 +2,25 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_ledger::office::phone_orders::{LINK_MINUTES_MAX, PaymentLinkRequest, PhoneOrder, link_token};
-use marquee_ledger::office::till::Tender;
-use marquee_ledger::office::till_basket::{BasketTrade, TillBasket};
+use marquee_ledger::office::phone_orders::{LINK_MINUTES_MAX, PhoneOrder, link_token};
 use marquee_ledger::packages::Renewal;
-use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{HoldId, OfficeId, PackageId, PerformanceId, RenewalId};
-use marquee_services::office::{phone_orders, read_ledger};
+use marquee_ledger::{HoldId, PackageId, PerformanceId, RenewalId};
+use marquee_services::RequestContext;
+use marquee_services::office::phone_orders::{self, BasketLinkRequest};
+use marquee_services::office::reservations::ReservedSeats;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::baskets::{TillBasketSaleForm, pick_customer};
+use super::baskets::TillBasketSaleForm;
 use super::bookings::{OfficeSeat, ReservationBody};
-use super::customers::DetailsGuard;
 use super::fields::{RequestLanguage, minutes_to_ms};
-use super::products::own_venue;
-use super::staff::{StaffCredentials, StaffPermission};
 use super::tills::TillContext;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::guest_tokens;
-use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 
 const DEFAULT_MINUTES: u32 = 24 * 60;
@@ -121,18 +116,12 @@ struct PaymentLinkBody {
 }
 
 impl LinkedReservation {
-    /// Lists those of a link's `holds` that can still be paid.
-    pub(super) fn list(app: &App, holds: &[HoldId], texts: Texts) -> Result<Vec<Self>, Problem> {
-        let mut linked = Vec::new();
-        for &id in holds {
-            let Some(hold) = read_ledger(&app.replica, |ledger| ledger.hold(id))? else { continue };
-            let shop = SeatResolver::for_published_or_draft(app, hold.performance)?;
-            if shop.performance.status != PerformanceStatus::Cancelled {
-                let places = hold.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect();
-                linked.push(Self { id, performance_id: hold.performance, places });
-            }
+    pub(super) fn new(ReservedSeats { id, hold, seating }: &ReservedSeats, texts: Texts) -> Self {
+        Self {
+            id: *id,
+            performance_id: hold.performance,
+            places: OfficeSeat::list(seating, texts, &hold.places),
         }
-        Ok(linked)
     }
 }
 
@@ -160,16 +149,16 @@ impl PaymentLinkBody {
 async fn send_payment_link(
     State(app): State<App>,
     Id(id): Id<HoldId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     key: IdempotencyKey,
     Json(form): Json<PaymentLinkForm>,
 ) -> Result<axum::Json<PaymentLinkBody>, Problem> {
-    let clerk = who.authorize(&app, OfficeId::for_venue(id.partition()), StaffPermission::Counter)?;
-    let minutes = validate_minutes(form.expires_in_minutes)?;
-    let email = form.email.trim().to_owned();
-    let request = PaymentLinkRequest::new(id, email, clerk.name, minutes, guest_tokens::new_secret(&key));
-    let (order, is_queued) = phone_orders::send_payment_link(&app, key.key(), request, texts.tag()).await?;
+    let minutes = validate_minutes(form.expires_in_minutes);
+    let email = form.email.trim();
+    let secret = guest_tokens::new_secret(&key);
+    let (order, is_queued) =
+        phone_orders::send_payment_link(&context, key.key(), id, email, minutes, secret, texts.tag()).await?;
     Ok(axum::Json(PaymentLinkBody::new(&app, id, &order, is_queued)))
 }
 
@@ -185,20 +174,18 @@ async fn send_basket_link(
     at: TillContext,
     Json(form): Json<TillPaymentLinkForm>,
 ) -> Result<(StatusCode, axum::Json<TillPhoneOrder>), Problem> {
-    let minutes = validate_minutes(form.expires_in_minutes)?;
-    let until_ms_before = minutes_to_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?;
-    let mut sale = form.sale.to_sale(&at)?;
-    pick_customer(&at, form.sale.customer.as_deref(), &mut sale).await?;
-    let guard = DetailsGuard::new(&at.clerk, at.till.office(), true);
-    let email = sale.buyer.email.clone();
-    let trade = BasketTrade::PaymentLink { sale, minutes, until_ms_before };
-    let TillContext { app, till, clerk, key, texts } = at;
-    let mut basket = TillBasket::new(till, trade, Tender::Card, guest_tokens::new_secret(&key), clerk.name);
-    basket.expected = form.expected;
-    let (id, order, is_queued) =
-        phone_orders::send_basket_link(&app, key.key(), basket, &email, texts.tag()).await?;
-    let link = PaymentLinkBody::new(&app, id, &order, is_queued);
-    let reservation = ReservationBody::created(&app, (id, order.reservation, order.hold), texts, &guard)?;
+    let request = BasketLinkRequest {
+        minutes: validate_minutes(form.expires_in_minutes)?,
+        until_ms_before: minutes_to_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?,
+        sale: form.sale.to_sale(&at)?,
+        customer: form.sale.customer,
+        expected: form.expected,
+        secret: guest_tokens::new_secret(&at.key),
+    };
+    let (reservation, order, is_queued) =
+        phone_orders::send_basket_link(&at.clerk, at.key.key(), request).await?;
+    let link = PaymentLinkBody::new(&at.app, reservation.seats.id, &order, is_queued);
+    let reservation = ReservationBody::new(reservation, at.texts);
     Ok((StatusCode::CREATED, axum::Json(TillPhoneOrder { reservation, link })))
 }
 
@@ -214,12 +201,9 @@ async fn send_renewal_link(
     at: TillContext,
     Json(TillRenewalLinkForm { package_id, renewal_id }): Json<TillRenewalLinkForm>,
 ) -> Result<axum::Json<PaymentLinkBody>, Problem> {
-    if package_id.partition() != own_venue(&at)? {
-        return Err(Problem::not_found("renewal"));
-    }
     let cause = guest_tokens::new_secret(&at.key);
     let (renewal, until_ms, is_queued) =
-        phone_orders::send_renewal_link(&at.app, at.key.key(), package_id, renewal_id, cause).await?;
+        phone_orders::send_renewal_link(&at.clerk, at.key.key(), package_id, renewal_id, cause).await?;
     Ok(axum::Json(PaymentLinkBody {
         url: format!("{}{}", at.app.shop_url(), renewal_path(&renewal)),
         email: renewal.buyer.email,

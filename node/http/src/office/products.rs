@@ -1,34 +1,25 @@
 //! A till's lookups of packages, renewals and cards. They read only this node's data, so they work offline.
 
-use marquee_cluster::queries::lookup::SubscriberMatch;
-use marquee_cluster::reports::order_search::Keywords;
 use marquee_ledger::card_products::CardProductKind;
-use marquee_ledger::cards::{CardRefusal, CardState, CardStatus};
+use marquee_ledger::cards::CardState;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::ids::CardId;
-use marquee_ledger::office::OfficeRefusal;
-use marquee_ledger::packages::{Package, PackageKind, PackageOffer, Renewal};
+use marquee_ledger::packages::{PackageKind, PackageOffer, Renewal};
 use marquee_ledger::{Currency, PackageId, PerformanceId, RenewalId};
-use marquee_services::office::{office_level, read_ledger, search};
-use marquee_services::selling::gift_cards::{find_card_for_clerk, parse_code};
+use marquee_services::office::staff_access::NAME_CHARS_MAX;
+use marquee_services::office::till_products::{self, OpenRenewal};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::customers::DetailsGuard;
-use super::fields::NAME_CHARS_MAX;
 use super::offices::OfficePrice;
-use super::staff::office_venue;
 use super::tills::TillContext;
 use crate::api::display_text::format_seat_with_kind;
 use crate::api::timestamps::format_timestamp;
-use crate::catalog::halls::run_blocking;
 use crate::extract::{Json, PagedList, Pagination, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::contacts::ContactBody;
-use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
@@ -166,18 +157,9 @@ pub(super) struct TillBalance {
     responses((status = 200, description = "The products", body = TillProducts)),
 )]
 async fn list_till_products(at: TillContext) -> Result<axum::Json<TillProducts>, Problem> {
-    let venue = own_venue(&at)?;
-    let TillContext { app, till, texts, .. } = at;
-    let now_ms = app.replica.now_ms();
-    let level = office_level(&app.replica, till.office());
+    let on_sale = till_products::list_products(&at.clerk)?;
     let mut packages = Vec::new();
-    for package in read_ledger(&app.replica, |ledger| ledger.packages(venue))? {
-        let has_renewals = package.accepts_renewals(now_ms);
-        if !has_renewals && package.check_on_sale(now_ms).is_err() {
-            continue;
-        }
-        let PackageOffer { package, dates, prices, .. } =
-            read_ledger(&app.replica, |ledger| ledger.package_offer_at_level(level, package, now_ms))?;
+    for (PackageOffer { package, dates, prices, .. }, has_renewals) in on_sale.packages {
         let min_events = if let PackageKind::Choice { min_events } = package.definition.kind {
             Some(min_events)
         } else {
@@ -185,7 +167,7 @@ async fn list_till_products(at: TillContext) -> Result<axum::Json<TillProducts>,
         };
         let prices = prices.into_iter().map(|price| OfficePrice {
             price_category: price.category,
-            concession_name: texts.word("concession", &price.ticket_type),
+            concession_name: at.texts.word("concession", &price.ticket_type),
             concession: price.ticket_type,
             amount: price.amount / i64::from(min_events.unwrap_or(1)),
         });
@@ -199,12 +181,8 @@ async fn list_till_products(at: TillContext) -> Result<axum::Json<TillProducts>,
             prices: prices.collect(),
         });
     }
-    packages.retain(|package| !package.prices.is_empty());
-    let venue = office_venue(&app, till.office())?.id;
     let mut cards = Vec::new();
-    for (id, product) in
-        app.replica.catalog_cache().read().card_products(venue).filter(|found| found.1.is_on_sale)
-    {
+    for (id, product) in on_sale.cards {
         let price = product.price(None).unwrap_or(0);
         let (min, max, suggested) = if let CardProductKind::GiftCard { suggested, min, max } = &product.kind {
             (*min, *max, suggested.clone())
@@ -234,36 +212,16 @@ async fn find_till_renewals(
     Query(RenewalSearch { package_id, q }): Query<RenewalSearch>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<TillRenewal>>, Problem> {
-    let venue = own_venue(&at)?;
-    let words: String = q.unwrap_or_default().chars().take(NAME_CHARS_MAX).collect();
-    let package = read_ledger(&at.app.replica, |ledger| ledger.package(package_id))?;
-    let package = package
-        .filter(|package| package.id.partition() == venue)
-        .ok_or_else(|| Problem::not_found("package"))?;
-    let guard = DetailsGuard::new(&at.clerk, at.till.office(), !Keywords::new(&words).is_empty());
-    let replica = at.app.replica.clone();
-    let after = page.decode_cursor::<RenewalId>()?;
-    let limit = page.limit;
+    let words = q.unwrap_or_default().chars().take(NAME_CHARS_MAX).collect();
     let found =
-        run_blocking(move || Ok(search::find_open_renewals(&replica, package_id, &words, after, limit)?))
-            .await?;
-    let next = found.last().map(|last| last.id).filter(|_id| found.len() == limit);
-    let items =
-        found.into_iter().map(|renewal| TillRenewal::new(&at.app, at.texts, &guard, &package, renewal));
-    Ok(axum::Json(PagedList::new(items.collect::<Result<_, _>>()?, next)))
+        till_products::find_renewals(&at.clerk, package_id, words, page.decode_cursor(), page.limit).await?;
+    let next = found.last().map(|last| last.renewal.id).filter(|_id| found.len() == page.limit);
+    let items = found.into_iter().map(|renewal| TillRenewal::new(at.texts, renewal));
+    Ok(axum::Json(PagedList::new(items.collect(), next)))
 }
 
 impl TillRenewal {
-    fn new(
-        app: &App,
-        texts: Texts,
-        guard: &DetailsGuard,
-        package: &Package,
-        renewal: Renewal,
-    ) -> Result<Self, Problem> {
-        let performance =
-            package.definition.performances.last().ok_or_else(|| Problem::not_found("package"))?;
-        let map = SeatResolver::for_published_or_draft(app, *performance)?.map;
+    fn new(texts: Texts, OpenRenewal { renewal, map, contact, .. }: OpenRenewal) -> Self {
         let seat = |(place, concession): (SeatOrArea, String)| {
             let id = match place {
                 SeatOrArea::Seat(seat) => map.id_prefix().seat_id(seat),
@@ -277,35 +235,25 @@ impl TillRenewal {
             }
         };
         let Renewal { id, buyer, seats, .. } = renewal;
-        Ok(Self {
+        Self {
             id,
-            contact: guard.show_buyer(
-                app,
-                package.seller,
-                CustomerRecord::Renewal(package.id, id),
-                &buyer,
-            )?,
+            contact: contact.into(),
             name: if buyer.name.is_empty() { buyer.email.clone() } else { buyer.name },
             email: buyer.email,
             seats: seats.into_iter().map(seat).collect(),
-        })
+        }
     }
 }
 
 impl OfficeSubscriber {
-    pub(super) fn new(
-        app: &App,
-        texts: Texts,
-        guard: &DetailsGuard,
-        found: SubscriberMatch,
-    ) -> Result<Self, Problem> {
-        Ok(Self {
+    pub(super) fn new(app: &App, texts: Texts, found: OpenRenewal, is_similar: bool) -> Self {
+        Self {
             accepts_payment_link: app.selling.accepts_payment_link(&found.package.definition.performances),
-            renewal: TillRenewal::new(app, texts, guard, &found.package, found.renewal)?,
             package_id: found.package.id,
-            package_name: found.package.definition.name,
-            is_similar: found.is_similar,
-        })
+            package_name: found.package.definition.name.clone(),
+            renewal: TillRenewal::new(texts, found),
+            is_similar,
+        }
     }
 }
 
@@ -321,12 +269,7 @@ async fn check_balance_at_till(
     at: TillContext,
     Json(form): Json<TillBalanceForm>,
 ) -> Result<axum::Json<TillBalance>, Problem> {
-    let venue = own_venue(&at)?;
-    let state = find_card_for_clerk(&at.app.selling, venue, &at.clerk.name, &parse_code(&form.code)?)??;
-    if state.status != CardStatus::Active {
-        return Err(CardRefusal::Unusable(state.status).into());
-    }
-    Ok(axum::Json(state.into()))
+    Ok(axum::Json(till_products::check_balance(&at.clerk, &form.code)?.into()))
 }
 
 impl From<CardState> for TillBalance {
@@ -340,9 +283,4 @@ impl From<CardState> for TillBalance {
             expires_at: state.card.expires_at_ms.map(format_timestamp),
         }
     }
-}
-
-pub(super) fn own_venue(at: &TillContext) -> Result<u32, OfficeRefusal> {
-    let office = at.till.office();
-    if office.is_venue_office() { Ok(office.venue()) } else { Err(OfficeRefusal::OtherOffice) }
 }

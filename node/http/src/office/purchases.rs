@@ -2,8 +2,8 @@
 
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::commerce::{OwedRefund, owed_refunds};
-use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId};
-use marquee_services::office::read_ledger;
+use marquee_ledger::packages::MovableSeries;
+use marquee_ledger::{BookingNumber, OrderId, PerformanceId};
 use marquee_texts::Texts;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -79,7 +79,7 @@ impl OfficePurchase {
         app: &App,
         texts: Texts,
         mut purchase: PurchaseDetails,
-        order: &Order,
+        series: Option<MovableSeries>,
     ) -> Result<Self, Problem> {
         let orders = purchase.orders();
         let linked = app.selling.subscription_orders(&orders)?;
@@ -94,18 +94,13 @@ impl OfficePurchase {
             outline: outline(texts, &purchase),
             state_text: purchase.leading_item().state_text(texts).into_owned(),
             items: purchase.items.iter().map(|item| OfficePurchaseItem::new(texts, item, &owed)).collect(),
-            seat_move: OfficeSeatMove::load(app, order)?,
+            seat_move: series.map_or(Ok(None), |series| OfficeSeatMove::new(app, &series))?,
         })
     }
 }
 
 impl OfficeSeatMove {
-    fn load(app: &App, order: &Order) -> Result<Option<Self>, Problem> {
-        if !order.is_package() {
-            return Ok(None);
-        }
-        let found = read_ledger(&app.replica, |ledger| ledger.movable_series(order.id, app.now_ms()))?;
-        let Some(series) = found else { return Ok(None) };
+    fn new(app: &App, series: &MovableSeries) -> Result<Option<Self>, Problem> {
         let performance_ids: Vec<PerformanceId> = series.dates.iter().map(|date| date.performance).collect();
         let map = SeatResolver::for_published_or_draft(app, performance_ids[0])?.map;
         let mut renewal_performance_ids = series.kept_dates.clone();

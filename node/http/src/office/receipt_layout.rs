@@ -1,69 +1,66 @@
 //! The printed content of till receipts.
 
+use marquee_ledger::cards::CardState;
 use marquee_ledger::office::payments::{PaymentTotals, SPLIT_METHOD};
 use marquee_ledger::office::till::{Receipt, ReceiptEvent, Session, Tender};
 use marquee_ledger::quote::Payout;
-use marquee_ledger::{AccountId, Currency, TillId};
+use marquee_ledger::{AccountId, Currency, Order};
 use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
 use marquee_print::ticket::PrintableBooking;
-use marquee_services::office::read_ledger;
+use marquee_services::NodeServices as _;
+use marquee_services::office::receipt_printouts::{PrintedItem, Printout};
+use marquee_services::office::receipts::ReceiptTickets;
+use marquee_services::office::staff_access::require_venue;
+use marquee_services::office::staff_orders::buyer_credentials;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_texts::Texts;
 
-use super::bookings::{OfficeSeat, buyer_credentials};
-use super::devices::configured_devices;
+use super::bookings::OfficeSeat;
 use super::order_lines::{ReceiptItem, ReceiptTax};
-use super::receipts::{ReceiptLinesBody, ReceiptTickets, TillBasketBody, TillReceiptBody, load_receipt};
+use super::receipts::{ReceiptLinesBody, TillBasketBody, TillReceiptBody};
 use super::vouchers::{card_payment_lines, card_voucher, move_series_tickets};
 use crate::api::start_text::format_start;
-use crate::{App, Problem, selling::ticket_pdf};
+use crate::selling::ticket_pdf;
+use crate::{App, Problem};
 
 /// Returns a receipt's valid tickets and its slip. A ticket handout prints only the tickets, unless the slip has
-/// to explain that some have new codes. Any receipt of a basket prints the whole basket, with its vouchers.
-/// `clerk` is the name of the person who gets the printout.
+/// to explain that some have new codes. A basket prints with its vouchers.
 pub(super) fn build_printout(
     app: &App,
-    till: TillId,
-    number: u64,
-    clerk: &str,
+    printout: &Printout,
     texts: Texts,
 ) -> Result<(Vec<PrintableBooking>, Vec<ReceiptPrintout>), Problem> {
-    let extension = |number| read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, number));
-    let numbers =
-        extension(number)?.map_or(number..=number, |basket| basket.first_receipt..=basket.last_receipt);
-    let (receipt, _endorsed) = load_receipt(app, till, *numbers.end())?;
-    let is_handout = matches!(receipt.event, ReceiptEvent::HandedOut { .. });
+    let is_handout = matches!(printout.receipt.receipt.event, ReceiptEvent::HandedOut { .. });
     let mut sheets = Vec::new();
     let mut slips = Vec::new();
     let mut has_new_codes = false;
-    for number in numbers {
-        if let Some(card) = extension(number)?.and_then(|extension| extension.issued) {
-            slips.extend(card_voucher(app, till, &receipt, clerk, card, texts)?);
-            continue;
-        }
-        let tickets = ReceiptTickets::load(app, till, &load_receipt(app, till, number)?.0)?;
-        let Some(ReceiptTickets { order, unchanged }) = tickets else { continue };
+    for item in &printout.items {
+        let (ReceiptTickets { order, unchanged }, barcodes) = match item {
+            PrintedItem::Tickets(tickets, barcodes) => (&**tickets, barcodes),
+            PrintedItem::Voucher(card, code) => {
+                slips.push(card_voucher(app, printout.receipt.till, card, code.as_deref(), texts)?);
+                continue;
+            }
+        };
         let mut sheet = ticket_pdf::build_ticket_sheet(
             app,
-            &order,
+            order,
             RemoteRecords::none(),
             None,
-            &buyer_credentials(&order),
+            &buyer_credentials(order),
             texts,
         )?;
         let indices = (0..=u8::MAX).filter(|index| unchanged.contains(&usize::from(*index)));
         let ids: Vec<String> = indices.map(|index| order.id.ticket(index).to_string()).collect();
         has_new_codes |= sheet.tickets.iter().any(|ticket| !ids.contains(&ticket.id));
         sheet.tickets.retain(|ticket| ids.contains(&ticket.id));
-        if order.is_package() && !is_handout {
-            move_series_tickets(app, &order, &mut sheet, &mut slips)?;
-        }
+        move_series_tickets(order, barcodes, &mut sheet, &mut slips);
         sheets.extend(Some(sheet).filter(|sheet| !sheet.tickets.is_empty()));
     }
     if !sheets.is_empty() && !has_new_codes && is_handout {
         return Ok((sheets, slips));
     }
-    let mut slip = layout_receipt(app, till, &receipt, texts)?;
+    let mut slip = layout_receipt(app, printout, texts)?;
     slip.lines.extend(has_new_codes.then(|| PrintoutLine::Text(texts.t("slip-new-codes").into_owned())));
     slips.push(slip);
     Ok((sheets, slips))
@@ -71,67 +68,49 @@ pub(super) fn build_printout(
 
 /// Returns the text key and the amount of the line that explains why the amount at the till
 /// differs from the tickets' price, if it does.
-fn difference_line(
-    app: &App,
-    till: TillId,
-    traded: &ReceiptLinesBody,
-) -> Result<Option<(&'static str, i64)>, Problem> {
+fn difference_line(order: Option<&Order>, traded: &ReceiptLinesBody) -> Option<(&'static str, i64)> {
     let difference = traded.price - traded.amount - traded.by_cards;
-    if difference == 0 {
-        return Ok(None);
-    }
-    let key = match read_ledger(&app.replica, |ledger| ledger.office_order(till.office(), traded.booking_id))?
-    {
+    let key = match order {
         None => "slip-exchange-voided",
         Some(_) if difference < 0 => "slip-owed",
         Some(order) if order.payout() == Payout::BankTransfer => "slip-invoice-settled",
         Some(_) => "slip-elsewhere",
     };
-    Ok(Some((key, difference)))
+    (difference != 0).then_some((key, difference))
 }
 
 /// Returns the seller's text for a donation among the sold items.
-fn donation_note_lines(
-    app: &App,
-    till: TillId,
-    sold: &ReceiptLinesBody,
-) -> Result<Vec<PrintoutLine>, Problem> {
-    if !sold.items.iter().any(ReceiptItem::is_donation) {
-        return Ok(Vec::new());
-    }
-    let order = read_ledger(&app.replica, |ledger| ledger.office_order(till.office(), sold.booking_id))?;
-    let note = order.map(|order| app.selling.donation_note(&order)).unwrap_or_default();
-    Ok(note.lines().map(|line| PrintoutLine::Text(line.to_owned())).collect())
+fn donation_note_lines(app: &App, order: Option<&Order>, sold: &ReceiptLinesBody) -> Vec<PrintoutLine> {
+    let order = order.filter(|_order| sold.items.iter().any(ReceiptItem::is_donation));
+    let note = order.map(|order| app.selling.donation_note(order)).unwrap_or_default();
+    note.lines().map(|line| PrintoutLine::Text(line.to_owned())).collect()
 }
 
 /// Names the seller of a receipt's tickets. A return and a sale on one receipt can have two.
-fn seller_names(app: &App, till: TillId, receipt: &Receipt) -> Result<String, Problem> {
+fn seller_names(app: &App, printout: &Printout) -> String {
     let mut names = Vec::new();
-    if let ReceiptEvent::Traded { sold, returned, .. } = &receipt.event {
+    if let ReceiptEvent::Traded { sold, returned, .. } = &printout.receipt.receipt.event {
         for traded in returned.iter().chain(sold) {
-            let order = read_ledger(&app.replica, |ledger| ledger.office_order(till.office(), traded.order))?;
+            let order = printout.orders.get(&traded.order);
             if let Some(details) = app.selling.performance_details_or_draft(traded.performance) {
-                names.push(app.selling.legal_seller(&details, order.as_ref()).name);
+                names.push(app.selling.legal_seller(&details, order).name);
             }
         }
     }
     names.dedup();
-    Ok(if names.is_empty() { app.settings().cluster.seller.name.clone() } else { names.join(", ") })
+    if names.is_empty() { app.settings().cluster.seller.name.clone() } else { names.join(", ") }
 }
 
-fn layout_receipt(
-    app: &App,
-    till: TillId,
-    receipt: &Receipt,
-    texts: Texts,
-) -> Result<ReceiptPrintout, Problem> {
-    let body = TillReceiptBody::load(app, till, receipt.number, texts)?;
-    let venue = super::staff::office_venue(app, till.office())?;
+fn layout_receipt(app: &App, printout: &Printout, texts: Texts) -> Result<ReceiptPrintout, Problem> {
+    let till = printout.receipt.till;
+    let receipt = &printout.receipt.receipt;
+    let body = TillReceiptBody::new(app, &printout.receipt, texts)?;
+    let venue = require_venue(&app.replica, till.office())?;
     let zone = app.replica.catalog_cache().read().time_zone(venue.id);
     let money = |amount| texts.money(amount, receipt.currency);
     let pair = |key: &str, value: String| PrintoutLine::Pair(texts.t(key).into_owned(), value);
     let title = texts.word("slip-kind", body.kind);
-    let sellers = Some(seller_names(app, till, receipt)?).filter(|names| *names != venue.facts.name);
+    let sellers = Some(seller_names(app, printout)).filter(|names| *names != venue.facts.name);
     let mut lines = vec![
         PrintoutLine::Heading(venue.facts.name.clone()),
         PrintoutLine::Text(marquee_formats::calendar::format_street_address(&venue.facts)),
@@ -165,10 +144,11 @@ fn layout_receipt(
         }
         lines.push(pair("printed-booking", traded.booking_number.clone()));
         lines.extend(item_lines(traded, sign, is_comp, receipt.currency, texts));
+        let order = printout.orders.get(&traded.booking_id);
         if sign > 0 {
-            lines.extend(donation_note_lines(app, till, traded)?);
+            lines.extend(donation_note_lines(app, order, traded));
         }
-        lines.extend(difference_line(app, till, traded)?.map(|(key, amount)| pair(key, money(amount))));
+        lines.extend(difference_line(order, traded).map(|(key, amount)| pair(key, money(amount))));
         lines.extend((traded.used > 0).then(|| pair("slip-used", traded.used.to_string())));
         lines.extend(tax_lines(&traded.tax, sign, receipt.currency, texts));
         lines.push(PrintoutLine::Rule);
@@ -177,7 +157,7 @@ fn layout_receipt(
         lines.extend(closing_tax_lines(session, &body, texts));
         lines.extend(closing_summary_lines(session, &body, receipt.amount, texts));
     } else {
-        lines.extend(payment_lines(app, receipt, &body, texts)?);
+        lines.extend(payment_lines(receipt, &body, &printout.balances, texts));
     }
     lines.extend(body.change.map(|change| pair("slip-change", money(change))));
     // Omit account ids, which mean nothing to a customer.
@@ -201,7 +181,7 @@ fn layout_receipt(
     ]);
     lines.extend(Some(body.clerk).filter(is_name).map(|clerk| pair("slip-clerk", clerk)));
     let unsigned = || {
-        configured_devices(app, till)?
+        app.till_devices(till)?
             .signer
             .as_ref()
             .map(|_program| PrintoutLine::Text(texts.t("slip-unsigned").into_owned()))
@@ -214,11 +194,11 @@ fn layout_receipt(
 
 /// Lists the total of a receipt or its basket, and the means of payment.
 fn payment_lines(
-    app: &App,
     receipt: &Receipt,
     body: &TillReceiptBody,
+    balances: &[CardState],
     texts: Texts,
-) -> Result<Vec<PrintoutLine>, Problem> {
+) -> Vec<PrintoutLine> {
     let (amount, totals, tender, cards) = match body.basket {
         Some(TillBasketBody { amount, cash, card, rounding, tender, ref cards, .. }) => {
             (amount, PaymentTotals { cash, card, rounding }, Some(tender), cards)
@@ -229,7 +209,7 @@ fn payment_lines(
     let paid = |method: &str, amount| PrintoutLine::Pair(texts.word("slip-tender", method), money(amount));
     let total = amount + cards.iter().map(|part| part.1).sum::<i64>();
     let mut lines = vec![PrintoutLine::Total(texts.t("slip-total").into_owned(), money(total))];
-    lines.extend(card_payment_lines(app, cards, texts)?);
+    lines.extend(card_payment_lines(balances, cards, texts));
     if totals.rounding != 0 {
         lines.push(PrintoutLine::Pair(texts.t("slip-rounding").into_owned(), money(totals.rounding)));
     }
@@ -241,7 +221,7 @@ fn payment_lines(
         Some(tender) => lines.push(paid(tender, amount + extra_cash)),
         None => {}
     }
-    Ok(lines)
+    lines
 }
 
 /// Lists the order lines with their discounts, or only the tickets if the order has no lines. `sign` is -1 for a return.

@@ -1,45 +1,42 @@
 //! Till receipts: listing, printing, export and settling card payments.
 
-use std::collections::BTreeSet;
-
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
-use marquee_cluster::replica::Failure;
 use marquee_formats::csv_escape::escape_formulas;
 use marquee_formats::{amount, csv_table};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::office::payments::{PaymentTotals, SPLIT_METHOD};
-use marquee_ledger::office::till::{
-    Receipt, ReceiptAnnotations, ReceiptEvent, ReceiptLines, Session, Tender,
-};
-use marquee_ledger::office::till_basket::ReceiptExtension;
+use marquee_ledger::office::till::{ReceiptEvent, ReceiptLines, Session, Tender};
 use marquee_ledger::pricing::{TaxTotal, tax_totals};
-use marquee_ledger::{BookingNumber, Currency, Order, OrderId, OrganizationId, PerformanceId, TillId};
+use marquee_ledger::{BookingNumber, Currency, OrderId, OrganizationId, PerformanceId, TillId};
 use marquee_print::receipt;
+use marquee_services::RequestContext;
 use marquee_services::branding::Branding;
-use marquee_services::office::read_ledger;
+use marquee_services::office::receipt_printouts::print_receipt;
+use marquee_services::office::receipts::{self, ClosingSums, IssuedReceipt, TillReceipt};
 use marquee_services::office::reports::Reversals;
+use marquee_services::office::seating::Seating;
+use marquee_services::office::staff_access::require_venue;
 use marquee_services::office::tills::{self, CardSettlement};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::bookings::{OfficeBooking, OfficeSeat};
-use super::devices::configured_devices;
 use super::fields::RequestLanguage;
 use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::products::TillBalance;
 use super::receipt_layout::build_printout;
-use super::staff::{IdAndNumber, StaffCredentials, StaffPermission, office_venue};
-use super::vouchers::load_card;
+use super::staff::IdAndNumber;
 use crate::api::timestamps::format_timestamp;
+use crate::catalog::halls::run_blocking;
 use crate::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::selling::selection::SeatResolver;
-use crate::{App, Problem, routes, selling::ticket_pdf};
+use crate::selling::ticket_pdf;
+use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -194,28 +191,6 @@ pub(super) struct ReceiptLinesBody {
     pub(super) by_cards: i64,
 }
 
-/// The tickets that a receipt hands out. Every response and printout of a receipt gets its codes through this.
-pub(super) struct ReceiptTickets {
-    pub(super) order: Order,
-    /// Indices of the valid tickets that still have the code that the receipt was issued with. A newer code needs a
-    /// new hand-out, which the order's history records.
-    pub(super) unchanged: Vec<usize>,
-}
-
-impl ReceiptTickets {
-    /// Returns `None` for a receipt without a sale or hand-out.
-    pub(super) fn load(app: &App, till: TillId, receipt: &Receipt) -> Result<Option<Self>, Failure> {
-        let Some(id) = receipt.ticket_order_id() else { return Ok(None) };
-        let order = read_ledger(&app.replica, |ledger| ledger.office_order(till.office(), id))?;
-        Ok(order.map(|order| {
-            let mut unchanged = order.valid_ticket_indices();
-            unchanged
-                .retain(|index| !order.has_new_code_since(*index, (till, receipt.number), receipt.at_ms));
-            Self { order, unchanged }
-        }))
-    }
-}
-
 /// The totals of a till session, in minor units.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TillSession)]
@@ -286,18 +261,15 @@ impl TillSessionBody {
 }
 
 impl TillReceiptBody {
-    pub(super) fn load(app: &App, till: TillId, number: u64, texts: Texts) -> Result<Self, Problem> {
-        let mut body = Self::load_alone(app, till, number, texts)?;
-        let extension = read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, number))?;
-        let is_last =
-            |extension: &ReceiptExtension| extension.last_receipt == number && body.kind != "exchange";
-        let Some(first_receipt) = extension.filter(is_last).map(|extension| extension.first_receipt) else {
+    pub(super) fn new(app: &App, stored: &TillReceipt, texts: Texts) -> Result<Self, Problem> {
+        let mut body = Self::without_basket(app, stored, texts)?;
+        let Some(first_receipt) = stored.basket.first().map(|first| first.receipt.number) else {
             return Ok(body);
         };
         let mut basket = TillBasketBody { first_receipt, ..TillBasketBody::default() };
-        for other in first_receipt..=number {
-            let part = Self::load_alone(app, till, other, texts)?;
-            if other == first_receipt || part.amount != 0 {
+        for part in &stored.basket {
+            let part = Self::without_basket(app, part, texts)?;
+            if part.number == first_receipt || part.amount != 0 {
                 basket.tender = part.tender.unwrap_or_default();
             }
             basket.amount += part.amount;
@@ -307,7 +279,7 @@ impl TillReceiptBody {
             basket.gift_cards += part.gift_cards.unwrap_or(0);
             basket.parts.extend(part.sold.or(part.returned));
             basket.cards.extend(part.cards);
-            basket.signatures.extend(part.signature.filter(|_signature| other < number));
+            basket.signatures.extend(part.signature.filter(|_signature| part.number < body.number));
         }
         if basket.cash != 0 && basket.card != 0 {
             basket.tender = SPLIT_METHOD;
@@ -316,34 +288,28 @@ impl TillReceiptBody {
         Ok(body)
     }
 
-    fn load_alone(app: &App, till: TillId, number: u64, texts: Texts) -> Result<Self, Problem> {
-        let extension = read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, number))?;
-        let cards = extension.map(|extension| extension.cards).unwrap_or_default();
-        let gift_cards: i64 = cards.iter().map(|part| part.1).sum();
-        let (receipt, ReceiptAnnotations { card, signature }) = load_receipt(app, till, number)?;
-        let hash = HEXLOWER.encode(&receipt.hash());
-        let PaymentTotals { cash, card: by_card, rounding } = receipt.payment_totals();
-        let is_exchange_pending = is_exchange_pending(app, till, &receipt)?;
-        let paid_order = receipt.paid_order_id();
-        let Receipt { session, at_ms, clerk, currency, amount, event, .. } = receipt;
+    fn without_basket(app: &App, stored: &TillReceipt, texts: Texts) -> Result<Self, Problem> {
+        let TillReceipt { receipt, annotations, .. } = stored;
+        let gift_cards: i64 = stored.cards.iter().map(|part| part.1).sum();
+        let PaymentTotals { cash, card, rounding } = receipt.payment_totals();
         let body = Self {
-            till_id: till,
-            number,
-            session,
-            at: format_timestamp(at_ms),
-            clerk,
+            till_id: stored.till,
+            number: receipt.number,
+            session: receipt.session,
+            at: format_timestamp(receipt.at_ms),
+            clerk: receipt.clerk.clone(),
             kind: "opening",
-            currency,
-            amount,
+            currency: receipt.currency,
+            amount: receipt.amount,
             cash,
-            card: by_card,
+            card,
             rounding,
             gift_cards: (gift_cards != 0).then_some(gift_cards),
             gift_cards_sold: None,
             reversals: None,
             balances: Vec::new(),
             basket: None,
-            cards,
+            cards: stored.cards.clone(),
             tender: None,
             change: None,
             note: String::new(),
@@ -353,44 +319,44 @@ impl TillReceiptBody {
             tax: Vec::new(),
             resellers: None,
             difference: None,
-            card_due: tills::card_amount_due(&app.replica, till, number)?,
-            is_exchange_pending,
-            card_approval: card,
-            signature,
-            hash,
+            card_due: stored.card_due,
+            is_exchange_pending: stored.is_exchange_pending,
+            card_approval: annotations.card.clone(),
+            signature: annotations.signature.clone(),
+            hash: HEXLOWER.encode(&receipt.hash()),
             booking: None,
         };
-        Ok(match event {
+        Ok(match &receipt.event {
             ReceiptEvent::Opened => body,
-            ReceiptEvent::Moved { reason } => Self { kind: "movement", note: reason, ..body },
+            ReceiptEvent::Moved { reason } => Self { kind: "movement", note: reason.clone(), ..body },
             ReceiptEvent::HandedOut { order } => {
-                Self { kind: "handout", note: BookingNumber::from(order).to_string(), ..body }
+                Self { kind: "handout", note: BookingNumber::from(*order).to_string(), ..body }
             }
-            ReceiptEvent::Closed { session: sums } => body.into_closing(app, sums)?,
+            ReceiptEvent::Closed { session: sums } => body.into_closing(*sums, &stored.closing),
             ReceiptEvent::Traded { sold, returned, reason, tender } => {
-                let (change, note) = match &tender {
+                let (change, note) = match tender {
                     Tender::Cash { given } | Tender::Split { given, .. } => {
                         (given.map(|given| given - cash - rounding), "")
                     }
                     Tender::Card => (None, ""),
                     Tender::Invoice { to: note } | Tender::Free { reason: note } => (None, note.as_str()),
                 };
-                if let Some(order) = paid_order {
+                if let Some(order) = receipt.paid_order_id() {
                     let note = BookingNumber::from(order).to_string();
                     return Ok(Self { kind: "payment", tender: Some(tender.method()), change, note, ..body });
                 }
-                let notes: Vec<&str> =
-                    [&reason, note].into_iter().filter(|words| !words.is_empty()).collect();
-                let kind = match (&sold, &returned) {
+                let notes: Vec<&str> = [reason, note].into_iter().filter(|words| !words.is_empty()).collect();
+                let kind = match (sold, returned) {
                     (Some(_), Some(_)) => "exchange",
                     (Some(_), None) => "sale",
                     (None, _) => "return",
                 };
-                let returned_tax = read_ledger(&app.replica, |ledger| ledger.returned_tax(till, number))?;
-                let sold =
-                    sold.map(|lines| ReceiptLinesBody::new(app, &lines, None, gift_cards.max(0), texts));
-                let returned = returned.map(|lines| {
-                    ReceiptLinesBody::new(app, &lines, returned_tax, (-gift_cards).max(0), texts)
+                let returned_tax = stored.returned_tax.clone();
+                let sold = sold
+                    .as_ref()
+                    .map(|lines| ReceiptLinesBody::new(app, lines, None, gift_cards.max(0), texts));
+                let returned = returned.as_ref().map(|lines| {
+                    ReceiptLinesBody::new(app, lines, returned_tax, (-gift_cards).max(0), texts)
                 });
                 Self {
                     kind,
@@ -405,54 +371,33 @@ impl TillReceiptBody {
         })
     }
 
-    fn into_closing(self, app: &App, sums: Session) -> Result<Self, Failure> {
-        read_ledger(&app.replica, |ledger| {
-            let (tax, sold) = ledger.receipts_takings(self.till_id, sums.first_receipt, self.number)?;
-            let returned = ledger.reseller_returns(self.till_id, sums.first_receipt, self.number)?;
-            let paid = ledger.receipts_paid_by_cards(self.till_id, sums.first_receipt, self.number)?;
-            let back = Reversals::of_session(ledger, self.till_id, sums.first_receipt, self.number)?;
-            Ok(Self {
-                kind: "closing",
-                reversals: (back != Reversals::default()).then_some(TillReversals {
-                    voided: back.voided,
-                    returned: back.returned,
-                    returned_cards: back.cards,
-                    paid_out: back.paid_out,
-                }),
-                sums: Some(TillSessionBody::new(self.session, sums)),
-                tax: ReceiptTax::list(&tax),
-                resellers: (returned != 0).then_some(-returned),
-                gift_cards: (paid != 0).then_some(paid),
-                gift_cards_sold: (sold != 0).then_some(sold),
-                difference: Some(self.amount - sums.drawer_balance()),
-                ..self
-            })
-        })
+    fn into_closing(self, sums: Session, closing: &ClosingSums) -> Self {
+        let back = closing.reversals;
+        let unless_zero = |amount: i64| (amount != 0).then_some(amount);
+        Self {
+            kind: "closing",
+            reversals: (back != Reversals::default()).then_some(TillReversals {
+                voided: back.voided,
+                returned: back.returned,
+                returned_cards: back.cards,
+                paid_out: back.paid_out,
+            }),
+            sums: Some(TillSessionBody::new(self.session, sums)),
+            tax: ReceiptTax::list(&closing.tax),
+            resellers: unless_zero(-closing.reseller_returns),
+            gift_cards: unless_zero(closing.paid_by_gift_cards),
+            gift_cards_sold: unless_zero(closing.gift_cards_sold),
+            difference: Some(self.amount - sums.drawer_balance()),
+            ..self
+        }
     }
 
-    pub(super) fn load_with_booking(
-        app: &App,
-        till: TillId,
-        number: u64,
-        texts: Texts,
-    ) -> Result<Self, Problem> {
-        let (office, receipt) = (till.office(), load_receipt(app, till, number)?.0);
-        let booking = match (ReceiptTickets::load(app, till, &receipt)?, receipt.ticket_order_id()) {
-            (Some(tickets), _) => {
-                Some(OfficeBooking::new(app, office, &tickets.order, texts, &tickets.unchanged)?)
-            }
-            (None, Some(order)) => OfficeBooking::of_pending_exchange(app, office, order, texts)?,
-            (None, None) => None,
-        };
-        let mut body = Self { booking, ..Self::load(app, till, number, texts)? };
-        if !body.is_exchange_pending {
-            let parts = body.basket.as_ref().map_or(&body.cards, |basket| &basket.cards);
-            let cards: BTreeSet<CardId> = parts.iter().map(|part| part.0).collect();
-            for card in cards {
-                body.balances.push(load_card(app, card)?.into());
-            }
-        }
-        Ok(body)
+    pub(super) fn with_booking(app: &App, issued: IssuedReceipt, texts: Texts) -> Result<Self, Problem> {
+        Ok(Self {
+            booking: issued.order.map(|order| OfficeBooking::new(app, order, texts)).transpose()?,
+            balances: issued.balances.into_iter().map(Into::into).collect(),
+            ..Self::new(app, &issued.receipt, texts)?
+        })
     }
 
     const CSV_COLUMNS: [&str; 23] = [
@@ -538,7 +483,7 @@ impl ReceiptLinesBody {
         by_cards: i64,
         texts: Texts,
     ) -> Result<Self, Problem> {
-        let shop = SeatResolver::for_published_or_draft(app, lines.performance)?;
+        let seating = Seating::published_or_draft(app, lines.performance)?;
         let mut items = ReceiptItem::list(&lines.lines);
         if let Some(product) = app.replica.catalog_cache().read().card_product(lines.performance) {
             for item in items.iter_mut().filter(|item| item.is_ticket()) {
@@ -550,7 +495,7 @@ impl ReceiptLinesBody {
             booking_id: lines.order,
             booking_number: BookingNumber::from(lines.order).to_string(),
             performance_id: lines.performance,
-            places: lines.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect(),
+            places: OfficeSeat::list(&seating, texts, &lines.places),
             items,
             tax: ReceiptTax::list(&tax.unwrap_or_else(|| tax_totals(&lines.lines))),
             price: lines.price(),
@@ -559,20 +504,6 @@ impl ReceiptLinesBody {
             by_cards,
         })
     }
-}
-
-fn is_exchange_pending(app: &App, till: TillId, receipt: &Receipt) -> Result<bool, Failure> {
-    let Some(order) = receipt.ticket_order_id() else { return Ok(false) };
-    Ok(read_ledger(&app.replica, |ledger| ledger.quote_exchange_void(till.office(), order))?.is_some())
-}
-
-pub(super) fn load_receipt(
-    app: &App,
-    till: TillId,
-    number: u64,
-) -> Result<(Receipt, ReceiptAnnotations), Problem> {
-    read_ledger(&app.replica, |ledger| ledger.till_receipt(till, number))?
-        .ok_or_else(|| Problem::not_found("receipt"))
 }
 
 /// List a till's receipts
@@ -584,21 +515,13 @@ pub(super) fn load_receipt(
 async fn list_receipts(
     State(app): State<App>,
     Id(till): Id<TillId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<TillReceiptBody>>, Problem> {
-    who.authorize(&app, till.office(), StaffPermission::Counter)?;
-    let last = page.decode_cursor()?.map_or(u64::MAX, |cursor: u64| cursor.saturating_sub(1));
-    let numbers = read_ledger(&app.replica, |ledger| ledger.receipt_numbers(till, last, page.limit + 1))?;
-    let has_more = numbers.len() > page.limit;
-    let items = numbers
-        .into_iter()
-        .take(page.limit)
-        .map(|number| TillReceiptBody::load(&app, till, number, texts))
-        .collect::<Result<Vec<_>, _>>()?;
-    let next = items.last().map(|last| last.number).filter(|_number| has_more);
-    Ok(axum::Json(PagedList::new(items, next)))
+    let (found, next) = receipts::list_receipts(&context, till, page.decode_cursor(), page.limit)?;
+    let items = found.iter().map(|receipt| TillReceiptBody::new(&app, receipt, texts));
+    Ok(axum::Json(PagedList::new(items.collect::<Result<_, _>>()?, next)))
 }
 
 /// Download a receipt and its tickets as PDF
@@ -613,12 +536,11 @@ async fn list_receipts(
 async fn download_receipt_pdf(
     State(app): State<App>,
     IdAndNumber(till, number): IdAndNumber<TillId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
 ) -> Result<Response, Problem> {
-    let clerk = who.authorize(&app, till.office(), StaffPermission::Counter)?.name;
-    let (tickets, slips) = build_printout(&app, till, number, &clerk, texts)?;
-    let owner = OrganizationId::from_owner(office_venue(&app, till.office())?.stamp.owner);
+    let (tickets, slips) = build_printout(&app, &print_receipt(&context, till, number)?, texts)?;
+    let owner = OrganizationId::from_owner(require_venue(&app.replica, till.office())?.stamp.owner);
     ticket_pdf::run_render_job(move || receipt::render_roll_pdf(&tickets, &slips))
         .await
         .map(|bytes| ticket_pdf::pdf_response(&Branding::for_seller(&app.selling, owner), bytes))
@@ -636,34 +558,23 @@ async fn download_receipt_pdf(
 async fn export_session_csv(
     State(app): State<App>,
     IdAndNumber(till, last): IdAndNumber<TillId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
 ) -> Result<Response, Problem> {
-    who.authorize(&app, till.office(), StaffPermission::Counter)?;
-    let session = load_receipt(&app, till, last)?.0.session;
-    let written = tokio::task::spawn_blocking(move || {
-        let mut lines = Vec::new();
-        let mut has_cards = false;
-        let mut up_to = last;
-        while let Some(number) =
-            read_ledger(&app.replica, |ledger| ledger.receipt_numbers(till, up_to, 1))?.pop()
-        {
-            up_to = number - 1;
-            let body = TillReceiptBody::load_alone(&app, till, number, texts)?;
-            if body.session != session {
-                break;
-            }
-            has_cards |= !body.cards.is_empty();
-            lines.push(body.into_csv_row());
+    let (session, found) = receipts::list_session(&context, till, last).await?;
+    let table = run_blocking(move || {
+        let mut records = vec![TillReceiptBody::CSV_COLUMNS.map(str::to_owned)];
+        for receipt in &found {
+            records.push(TillReceiptBody::without_basket(&app, receipt, texts)?.into_csv_row());
         }
-        lines.push(TillReceiptBody::CSV_COLUMNS.map(str::to_owned));
-        let records = lines.into_iter().rev();
+        let records = records.into_iter();
+        let has_cards = found.iter().any(|receipt| !receipt.cards.is_empty());
         let table = if has_cards {
             csv_table::serialize_records(records)
         } else {
             csv_table::serialize_records(records.map(|[columns @ .., _gift_cards]: [String; 23]| columns))
         };
-        Ok::<_, Problem>(format!("\u{feff}{table}"))
+        Ok(format!("\u{feff}{table}"))
     });
     let headers = [
         (header::CONTENT_TYPE, "text/csv; charset=utf-8".to_owned()),
@@ -672,7 +583,7 @@ async fn export_session_csv(
             format!("attachment; filename=\"till-{}-session-{session}.csv\"", till.number()),
         ),
     ];
-    Ok((headers, written.await.map_err(|panicked| Problem::internal(&panicked))??).into_response())
+    Ok((headers, table.await?).into_response())
 }
 
 /// Settle a receipt's card payment
@@ -685,29 +596,17 @@ async fn export_session_csv(
     responses((status = 200, description = "The result of the payment", body = CardPaymentResult)),
 )]
 async fn settle_card_payment(
-    State(app): State<App>,
     IdAndNumber(till, number): IdAndNumber<TillId>,
-    who: StaffCredentials,
+    context: RequestContext,
     _harmless_twice: IdempotencyKey,
     Json(form): Json<SettleCardForm>,
 ) -> Result<axum::Json<CardPaymentResult>, Problem> {
-    let clerk = who.authorize(&app, till.office(), StaffPermission::Counter)?.name;
-    let terminal = configured_devices(&app, till).and_then(|devices| devices.terminal);
-    let confirmed_by = form.is_confirmed.then_some(clerk);
-    let settlement = tills::settle_card_payment(&app.replica, till, number, confirmed_by, terminal).await?;
-    let result = match settlement.ok_or_else(|| Problem::not_found("receipt"))? {
-        CardSettlement::Approved
-            if is_exchange_pending(&app, till, &load_receipt(&app, till, number)?.0)? =>
-        {
-            "void_required"
-        }
-        CardSettlement::Approved => {
-            app.devices.wake_workers();
-            "approved"
-        }
+    let result = match tills::settle_card_payment(&context, till, number, form.is_confirmed).await? {
+        CardSettlement::Approved => "approved",
         CardSettlement::Declined => "declined",
         CardSettlement::Silent => "silent",
         CardSettlement::Void => "void",
+        CardSettlement::VoidRequired => "void_required",
     };
     Ok(axum::Json(CardPaymentResult { result }))
 }
@@ -721,11 +620,9 @@ async fn settle_card_payment(
     responses((status = 204, description = "The receipt was removed from the queue")),
 )]
 async fn skip_print(
-    State(app): State<App>,
     IdAndNumber(till, number): IdAndNumber<TillId>,
-    who: StaffCredentials,
+    context: RequestContext,
 ) -> Result<StatusCode, Problem> {
-    who.authorize(&app, till.office(), StaffPermission::Counter)?;
-    tills::mark_printed(&app.replica, till, number).await?;
+    tills::skip_print(&context, till, number).await?;
     Ok(StatusCode::NO_CONTENT)
 }

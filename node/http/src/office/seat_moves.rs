@@ -2,19 +2,16 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_ledger::history::Actor;
-use marquee_ledger::office::member::ClerkPermission;
-use marquee_ledger::{OfficeId, OrderId, Refusal};
-use marquee_services::organizations::shares::lacks_refund_consent;
-use marquee_services::selling::use_cases;
+use marquee_ledger::OrderId;
+use marquee_services::RequestContext;
+use marquee_services::office::till_products;
 
 use super::fields::RequestLanguage;
-use super::staff::{StaffCredentials, StaffPermission};
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::seat_moves::{SeatMoveForm, describe_refusal};
-use crate::{App, Problem, kinds, routes};
+use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::BOOKING_TILL_SEAT_MOVE, routes!(move_subscriber_at_till))
@@ -32,18 +29,12 @@ pub(super) fn router(app: &App) -> Routes {
 async fn move_subscriber_at_till(
     State(app): State<App>,
     Id(id): Id<OrderId>,
-    who: StaffCredentials,
+    context: RequestContext,
     RequestLanguage(texts): RequestLanguage,
     key: IdempotencyKey,
     Json(form): Json<SeatMoveForm>,
 ) -> Result<StatusCode, Problem> {
-    let clerk = who.authorize(&app, OfficeId::for_venue(id.partition()), StaffPermission::Counter)?;
-    clerk.permissions.require(ClerkPermission::Refund).map_err(Refusal::from)?;
-    if lacks_refund_consent(&app.replica, id)? {
-        return Err(Problem::new(kinds::GUEST_CONSENT_REQUIRED));
-    }
-    let by = Actor::Clerk { name: clerk.name, receipt: None };
-    use_cases::move_subscriber_as(&app, key.key(), id, &form.seats, by)
+    till_products::move_subscriber(&context, key.key(), id, &form.seats)
         .await?
         .map_err(|refusal| describe_refusal(&app, texts, &refusal))?;
     Ok(StatusCode::NO_CONTENT)

@@ -3,36 +3,33 @@
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use marquee_ledger::commerce::TillSettlement;
-use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
-use marquee_ledger::office::till::{Operation, RequestedSeats, Return, Sale, Tender, TillTransaction};
-use marquee_ledger::office::till_basket::{BasketTrade, TillBasket};
+use marquee_ledger::office::till::{Operation, RequestedSeats, Return, Sale, Tender};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
-use marquee_services::office::customer_picks::{SaleCustomer, resolve_pick};
-use marquee_services::office::tills::{self, Clerk};
-use marquee_services::office::{read_ledger, till_baskets};
-use marquee_services::organizations::shares::{lacks_refund_consent, withheld_permissions};
-use marquee_services::selling::gift_cards::explain_used_card;
+use marquee_services::office::receipts::IssuedReceipt;
+use marquee_services::office::staff_access::{NAME_CHARS_MAX, TillClerk};
+use marquee_services::office::till_baskets::{self, BasketRequest};
+use marquee_services::office::till_operations::{self, TransactionRequest};
+use marquee_services::{NodeServices as _, RequestContext};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::baskets::{TillBasketForm, pick_customer};
-use super::devices::{DeviceFault, configured_devices, unprinted_receipts};
-use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
-use super::quotes::{TillAddOnForm, exchanged_order, sale_options};
+use super::baskets::TillBasketForm;
+use super::devices::{DeviceFault, unprinted_receipts};
+use super::fields::{RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
+use super::quotes::{TillAddOnForm, sale_options};
 use super::receipts::{TillReceiptBody, TillSessionBody};
-use super::staff::{AuthorizedStaff, StaffCredentials, StaffPermission};
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::{validate_contact, validate_line};
 use crate::selling::contacts::ContactDetailsForm;
+use crate::selling::guest_tokens;
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
-use crate::{App, Problem, kinds, routes, selling::guest_tokens};
+use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -243,13 +240,8 @@ pub(super) struct ReturnForm {
 }
 
 impl SaleForm {
-    /// Converts the form into a ledger sale. Also returns the `SeatResolver` that maps seat indexes back to ids.
-    pub(super) fn to_sale(
-        &self,
-        app: &App,
-        key: &IdempotencyKey,
-        texts: Texts,
-    ) -> Result<(Sale, SeatResolver), Problem> {
+    /// Converts the form into a ledger sale.
+    pub(super) fn to_sale(&self, app: &App, key: &IdempotencyKey, texts: Texts) -> Result<Sale, Problem> {
         let shop = SeatResolver::for_published(app, self.performance_id)?;
         let places = match (&self.selection, self.reservation_id) {
             (Some(selection), None) => RequestedSeats::Free(shop.resolve_selection(selection)?),
@@ -262,17 +254,14 @@ impl SaleForm {
             }
         };
         let buyer = till_buyer(self.name.as_deref(), self.email.as_deref(), texts)?;
-        Ok((
-            Sale {
-                performance: self.performance_id,
-                places,
-                buyer,
-                secret: guest_tokens::new_secret(key),
-                seller: app.selling.seller_name(),
-                options: sale_options(self.promo_code.as_deref(), &self.add_ons, self.donation)?,
-            },
-            shop,
-        ))
+        Ok(Sale {
+            performance: self.performance_id,
+            places,
+            buyer,
+            secret: guest_tokens::new_secret(key),
+            seller: app.selling.seller_name(),
+            options: sale_options(self.promo_code.as_deref(), &self.add_ons, self.donation)?,
+        })
     }
 }
 
@@ -297,8 +286,7 @@ pub(super) fn till_buyer(name: Option<&str>, email: Option<&str>, texts: Texts) 
 /// An authorized clerk at the till in the path.
 pub(super) struct TillContext {
     pub(super) app: App,
-    pub(super) till: TillId,
-    pub(super) clerk: AuthorizedStaff,
+    pub(super) clerk: TillClerk,
     pub(super) key: IdempotencyKey,
     pub(super) texts: Texts,
 }
@@ -310,15 +298,11 @@ impl axum::extract::FromRequestParts<App> for TillContext {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let Id(till) = Id::<TillId>::from_request_parts(parts, app).await?;
-        let clerk = StaffCredentials::from_request_parts(parts, app).await?.authorize(
-            app,
-            till.office(),
-            StaffPermission::Counter,
-        )?;
+        let context = RequestContext::from_request_parts(parts, app).await?;
         let RequestLanguage(texts) = RequestLanguage::from_request_parts(parts, app).await?;
+        let clerk = TillClerk::authorize(context, till, texts.tag())?;
         Ok(Self {
             app: app.clone(),
-            till,
             clerk,
             key: IdempotencyKey::from_request_parts(parts, app).await?,
             texts,
@@ -327,76 +311,29 @@ impl axum::extract::FromRequestParts<App> for TillContext {
 }
 
 impl TillContext {
-    /// Builds the command for a request's `basket`, which must be its only trade.
+    /// Converts a request's `basket`, which must be its only trade.
     pub(super) fn basket(
         &self,
         form: TillBasketForm,
         tender: Tender,
         has_other_trade: bool,
-    ) -> Result<TillBasket, Problem> {
+    ) -> Result<BasketRequest, Problem> {
         if has_other_trade {
             return Err(Problem::invalid("/basket", "cannot be combined with \"sale\" or \"return\""));
         }
-        let secret = guest_tokens::new_secret(&self.key);
-        let mut basket =
-            TillBasket::new(self.till, form.into_trade(self)?, tender, secret, self.clerk.name.clone());
-        basket.permissions = self.clerk.permissions;
-        basket.job = tills::device_job(configured_devices(&self.app, self.till), self.texts.tag());
-        Ok(basket)
+        Ok(BasketRequest {
+            transaction: form.into_trade(self)?,
+            tender,
+            secret: guest_tokens::new_secret(&self.key),
+        })
     }
 
-    /// Prepares a sale for its picked customer, if it has one.
-    pub(super) async fn pick(
-        &self,
-        pick: Option<&str>,
-        performances: &[PerformanceId],
-        buyer: &mut Buyer,
-        contact: ContactInput,
-    ) -> Result<SaleCustomer, Problem> {
-        let Some(pick) = pick else { return Ok(contact.into()) };
-        let office = self.till.office();
-        resolve_pick(&self.app.replica, self.key.key(), office, pick, performances, buyer, contact).await
+    async fn submit_operation(self, operation: Operation) -> ReceiptResponse {
+        self.respond(till_operations::operate(&self.clerk, self.key.key(), operation).await?)
     }
 
-    async fn submit_operation(self, operation: Operation, shop: Option<SeatResolver>) -> ReceiptResponse {
-        self.submit_for_customer(operation, shop, SaleCustomer::default()).await
-    }
-
-    async fn submit_for_customer(
-        self,
-        operation: Operation,
-        shop: Option<SeatResolver>,
-        customer: SaleCustomer,
-    ) -> ReceiptResponse {
-        let Self { app, till, clerk, key, texts } = self;
-        let clerk = Clerk { name: clerk.name, permissions: clerk.permissions };
-        let job = tills::device_job(configured_devices(&app, till), texts.tag());
-        let result =
-            tills::submit_for_pick(&app.replica, key.key(), till, clerk, operation.clone(), job, customer)
-                .await;
-        let result = result.map_err(|error| match &shop {
-            Some(shop) => shop.error_to_problem(error),
-            None => error.into(),
-        });
-        if result.as_ref().is_err_and(|problem| problem.code() == "permission-required")
-            && !withheld_permissions(&app.replica, till.office(), &operation)?.is_empty()
-        {
-            return Err(Problem::new(kinds::GUEST_CONSENT_REQUIRED));
-        }
-        let returned = if let Operation::Trade(trade) = &operation {
-            trade.back.as_ref().map(|back| back.order)
-        } else {
-            None
-        };
-        let number = result.map_err(|problem| explain_used_card(&app.replica, returned, false, problem))?;
-        app.devices.wake_workers();
-        if let Operation::Trade(trade) = &operation
-            && matches!(trade.tender, Tender::Invoice { .. })
-            && till.office().is_venue_office()
-        {
-            app.selling.invoice_till_sale(till, number).await?;
-        }
-        Ok((StatusCode::CREATED, axum::Json(TillReceiptBody::load_with_booking(&app, till, number, texts)?)))
+    fn respond(&self, issued: IssuedReceipt) -> ReceiptResponse {
+        Ok((StatusCode::CREATED, axum::Json(TillReceiptBody::with_booking(&self.app, issued, self.texts)?)))
     }
 }
 
@@ -407,10 +344,11 @@ impl TillContext {
     responses((status = 200, description = "The till's session and device status", body = TillBody)),
 )]
 async fn read_till(at: TillContext) -> Result<axum::Json<TillBody>, Problem> {
-    let TillContext { app, till: id, texts, .. } = at;
-    let till = read_ledger(&app.replica, |ledger| ledger.till(id))?;
-    let unpaid = till.unpaid.iter().map(|unpaid| TillReceiptBody::load(&app, id, unpaid.receipt, texts));
-    let devices = configured_devices(&app, id);
+    let TillContext { app, clerk, texts, .. } = at;
+    let id = clerk.till();
+    let (till, unpaid) = till_operations::read_till(&clerk)?;
+    let unpaid = unpaid.iter().map(|receipt| TillReceiptBody::new(&app, receipt, texts));
+    let devices = app.till_devices(id);
     Ok(axum::Json(TillBody {
         id,
         number: id.number(),
@@ -445,7 +383,7 @@ async fn open_till(at: TillContext, Json(form): Json<OpenTillForm>) -> ReceiptRe
             ));
         }
     };
-    at.submit_operation(operation, None).await
+    at.submit_operation(operation).await
 }
 
 /// Pay cash in or out
@@ -457,10 +395,10 @@ async fn open_till(at: TillContext, Json(form): Json<OpenTillForm>) -> ReceiptRe
     responses((status = 201, description = "The receipt", body = TillReceiptBody)),
 )]
 async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> ReceiptResponse {
-    at.submit_operation(
-        Operation::Move(form.amount, validate_required_line(&form.reason, "/reason", TEXT_CHARS_MAX)?),
-        None,
-    )
+    at.submit_operation(Operation::Move(
+        form.amount,
+        validate_required_line(&form.reason, "/reason", TEXT_CHARS_MAX)?,
+    ))
     .await
 }
 
@@ -487,54 +425,33 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
 )]
 async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) -> ReceiptResponse {
     let contact = form.sale.as_ref().map(|sale| sale.contact.to_input()).transpose()?.unwrap_or_default();
-    let pick = match &form.basket {
+    let customer = match &form.basket {
         Some(TillBasketForm::Sale(sale)) => sale.customer.clone(),
         Some(_) | None => form.sale.as_ref().and_then(|sale| sale.customer.clone()),
     };
-    let (mut sale, shop) =
-        form.sale.map(|sale| sale.to_sale(&at.app, &at.key, at.texts)).transpose()?.unzip();
+    let sale = form.sale.map(|sale| sale.to_sale(&at.app, &at.key, at.texts)).transpose()?;
     let note = validate_line(&form.note.unwrap_or_default(), "/note", TEXT_CHARS_MAX)?;
     let needs_note = (sale.is_some() || matches!(form.basket, Some(TillBasketForm::Sale(_))))
         && matches!(form.tender, TenderType::Invoice | TenderType::Free);
     let note = if needs_note { validate_required_line(&note, "/note", TEXT_CHARS_MAX)? } else { note };
     let tender = form.tender.to_tender(form.card, form.given, note)?;
     if let Some(basket) = form.basket {
-        let mut basket = at.basket(basket, tender, sale.is_some() || form.back.is_some())?;
-        basket.expected = form.expected;
-        if let BasketTrade::Sale(sale) = &mut basket.trade {
-            pick_customer(&at, pick.as_deref(), sale).await?;
-        }
-        let number =
-            till_baskets::submit_basket(&at.app.selling, &at.app.replica, at.key.key(), basket).await?;
-        at.app.devices.wake_workers();
-        let receipt = TillReceiptBody::load_with_booking(&at.app, at.till, number, at.texts)?;
-        if let (Some(basket), TenderType::Invoice) = (&receipt.basket, form.tender) {
-            for number in basket.first_receipt..=number {
-                at.app.selling.invoice_till_sale(at.till, number).await?;
-            }
-        }
-        return Ok((StatusCode::CREATED, axum::Json(receipt)));
+        let request = at.basket(basket, tender, sale.is_some() || form.back.is_some())?;
+        let issued =
+            till_baskets::submit_basket(&at.clerk, at.key.key(), request, customer.as_deref(), form.expected)
+                .await?;
+        return at.respond(issued);
     }
-    // A branch reports no receipts, so the recipient can reach the venue's invoice only as the buyer's name.
-    if let (Some(sale), Tender::Invoice { to }) = (&mut sale, &tender)
-        && !at.till.office().is_venue_office()
-    {
-        let name = &mut sale.buyer.name;
-        *name = if to.contains(name.as_str()) { to.clone() } else { format!("{to} ({name})") };
-    }
-    let customer = match sale.as_mut().filter(|_sale| !form.is_exchange) {
-        Some(sale) => at.pick(pick.as_deref(), &[sale.performance], &mut sale.buyer, contact).await?,
-        None => SaleCustomer::default(),
+    let request = TransactionRequest {
+        sale,
+        customer,
+        contact,
+        back: form.back.map(ReturnForm::into_return).transpose(),
+        tender,
+        expected: form.expected,
+        is_exchange: form.is_exchange,
     };
-    let back = form.back.map(ReturnForm::into_return);
-    let trade = Box::new(TillTransaction { sale, back: back.transpose()?, tender, expected: form.expected });
-    if !form.is_exchange {
-        return at.submit_for_customer(Operation::Trade(trade), shop, customer).await;
-    }
-    let (order, performance) =
-        (trade.back.as_ref().map(|back| back.order), trade.sale.as_ref().map(|sale| sale.performance));
-    exchanged_order(&at.app, at.till.office(), order, performance)?;
-    at.submit_operation(Operation::Exchange(trade), shop).await
+    at.respond(till_operations::record_transaction(&at.clerk, at.key.key(), request).await?)
 }
 
 /// Settle a booking's balance
@@ -549,28 +466,14 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
     responses((status = 201, description = "The receipt", body = TillReceiptBody)),
 )]
 async fn settle_at_till(at: TillContext, Json(form): Json<TillSettlementForm>) -> ReceiptResponse {
-    let TillContext { app, till, clerk, key, texts } = at;
     let tender = match form.tender {
         SettlementTender::Cash => Tender::Cash { given: form.given },
         SettlementTender::Card => Tender::Card,
     };
-    let order = match read_ledger(&app.replica, |ledger| ledger.order(form.booking_id))? {
-        Some(named) if form.amount > 0 => app.selling.billed_order(&named)?.id,
-        Some(_) | None => form.booking_id,
-    };
-    let settlement = TillSettlement::new(till, order, form.amount, tender, clerk.name, clerk.permissions);
-    let devices = configured_devices(&app, till);
-    let result = tills::submit_settlement(&app.replica, key.key(), settlement, devices, texts.tag())
-        .await
-        .map_err(Problem::from);
-    if result.as_ref().is_err_and(|problem| problem.code() == "permission-required")
-        && lacks_refund_consent(&app.replica, form.booking_id)?
-    {
-        return Err(Problem::new(kinds::GUEST_CONSENT_REQUIRED));
-    }
-    let number = result?;
-    app.devices.wake_workers();
-    Ok((StatusCode::CREATED, axum::Json(TillReceiptBody::load(&app, till, number, texts)?)))
+    let receipt =
+        till_operations::settle_balance(&at.clerk, at.key.key(), form.booking_id, form.amount, tender)
+            .await?;
+    Ok((StatusCode::CREATED, axum::Json(TillReceiptBody::new(&at.app, &receipt, at.texts)?)))
 }
 
 /// Print a booking's tickets
@@ -584,7 +487,7 @@ async fn settle_at_till(at: TillContext, Json(form): Json<TillSettlementForm>) -
     responses((status = 201, description = "The receipt, with the booking and its codes", body = TillReceiptBody)),
 )]
 async fn hand_out_tickets(at: TillContext, Json(form): Json<TicketPickupForm>) -> ReceiptResponse {
-    at.submit_operation(Operation::HandOut(form.booking_id), None).await
+    at.submit_operation(Operation::HandOut(form.booking_id)).await
 }
 
 /// Close a till
@@ -594,5 +497,5 @@ async fn hand_out_tickets(at: TillContext, Json(form): Json<TicketPickupForm>) -
     responses((status = 201, description = "The receipt, with the session's totals and the cash difference", body = TillReceiptBody)),
 )]
 async fn close_till(at: TillContext, Json(form): Json<CloseTillForm>) -> ReceiptResponse {
-    at.submit_operation(Operation::Close(form.counted), None).await
+    at.submit_operation(Operation::Close(form.counted)).await
 }

@@ -1,38 +1,27 @@
 //! The printed forms of gift cards, passes and series barcodes at a till.
 
-use std::collections::BTreeMap;
-
-use marquee_ledger::cards::{CardOrigin, CardState, CardStatus};
+use marquee_ledger::cards::{CardOrigin, CardState};
 use marquee_ledger::ids::CardId;
-use marquee_ledger::office::till::Receipt;
-use marquee_ledger::{Order, TillId};
+use marquee_ledger::{Order, TicketId, TillId};
 use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
 use marquee_print::ticket::PrintableBooking;
-use marquee_services::office::read_ledger;
+use marquee_services::office::staff_access::require_venue;
 use marquee_texts::Texts;
 
-use super::staff::office_venue;
 use crate::{App, Problem};
-
-/// The time after a card's payment during which its code can be printed.
-const CODE_PRINT_WINDOW_MS: u64 = 10 * 60_000;
 
 /// Replaces the sheet's tickets that have a series barcode with one line each on that barcode's voucher.
 pub(super) fn move_series_tickets(
-    app: &App,
     order: &Order,
+    barcodes: &[(TicketId, String)],
     sheet: &mut PrintableBooking,
     vouchers: &mut Vec<ReceiptPrintout>,
-) -> Result<(), Problem> {
-    for (index, _ticket) in (0..=u8::MAX).zip(&order.tickets) {
-        let id = order.id.ticket(index).to_string();
-        let barcode = read_ledger(&app.replica, |ledger| ledger.series_barcode(order, index))?;
-        let Some((barcode, position)) = barcode.zip(sheet.tickets.iter().position(|ticket| ticket.id == id))
-        else {
-            continue;
-        };
+) {
+    for (id, barcode) in barcodes {
+        let id = id.to_string();
+        let Some(position) = sheet.tickets.iter().position(|ticket| ticket.id == id) else { continue };
         let ticket = sheet.tickets.remove(position);
-        let code = PrintoutLine::Code(barcode);
+        let code = PrintoutLine::Code(barcode.clone());
         let date = PrintoutLine::Text(format!("{} · {}", sheet.when, sheet.event));
         if let Some(voucher) = vouchers.iter_mut().find(|voucher| voucher.lines.contains(&code)) {
             voucher.lines.push(date);
@@ -47,88 +36,57 @@ pub(super) fn move_series_tickets(
         lines.extend([code, date]);
         vouchers.push(ReceiptPrintout { title, language: sheet.language.clone(), lines });
     }
-    Ok(())
 }
 
-/// Returns the voucher of a card that was issued by the trade whose last receipt is `receipt`. A preprinted card needs none.
+/// Returns the voucher of a new card. Without a `code`, it explains that the code is withheld.
 pub(super) fn card_voucher(
     app: &App,
     till: TillId,
-    receipt: &Receipt,
-    clerk: &str,
-    card: CardId,
+    state: &CardState,
+    code: Option<&str>,
     texts: Texts,
-) -> Result<Option<ReceiptPrintout>, Problem> {
-    let state = load_card(app, card)?;
-    let Some(code) = state.card.code_for_buyer().filter(|_code| state.status == CardStatus::Active) else {
-        return Ok(None);
-    };
-    let title = card_title(&state, texts);
+) -> Result<ReceiptPrintout, Problem> {
+    let title = card_title(state, texts);
     let language = texts.tag().to_owned();
-    if !may_print_code(app, till, receipt, clerk)? {
+    let Some(code) = code else {
         let lines = vec![
             PrintoutLine::Heading(format!("{title} …{}", state.card.suffix())),
             PrintoutLine::Text(texts.t("slip-code-withheld").into_owned()),
         ];
-        return Ok(Some(ReceiptPrintout { title, language, lines }));
-    }
-    let venue = office_venue(app, till.office())?;
+        return Ok(ReceiptPrintout { title, language, lines });
+    };
+    let venue = require_venue(&app.replica, till.office())?;
     let zone = app.replica.catalog_cache().read().time_zone(venue.id);
     let mut lines = vec![
         PrintoutLine::Heading(title.clone()),
-        balance_line(&state, texts),
-        PrintoutLine::Code(code.reveal()),
-        PrintoutLine::Heading(code.reveal()),
+        balance_line(state, texts),
+        PrintoutLine::Code(code.to_owned()),
+        PrintoutLine::Heading(code.to_owned()),
         PrintoutLine::Text(texts.with("slip-valid-at", "venue", &venue.facts.name)),
     ];
     let expiry =
         state.card.expires_at_ms.map(|at_ms| texts.format_time(at_ms.saturating_sub(1), &zone, 0).text);
     lines.extend(expiry.map(|time| PrintoutLine::Pair(texts.t("slip-valid-until").into_owned(), time)));
     lines.extend(app.is_test_mode().then(|| PrintoutLine::Text(texts.t("test-mode-sale").into_owned())));
-    Ok(Some(ReceiptPrintout { title, language, lines }))
-}
-
-/// A code is as good as cash, so only the clerk who sold it can print it, while the customer is still at the open till.
-fn may_print_code(app: &App, till: TillId, receipt: &Receipt, clerk: &str) -> Result<bool, Problem> {
-    let current = read_ledger(&app.replica, |ledger| ledger.till(till))?;
-    let basket = read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, receipt.number))?;
-    let confirmed_at_ms = basket.and_then(|basket| basket.confirmed_at_ms);
-    Ok(receipt.clerk == clerk
-        && current.session.is_some()
-        && current.sessions == receipt.session
-        && is_in_print_window(receipt.at_ms, confirmed_at_ms, app.replica.now_ms()))
-}
-
-/// A terminal payment can be confirmed long after its receipt, and the card is not valid before.
-fn is_in_print_window(receipt_at_ms: u64, confirmed_at_ms: Option<u64>, now_ms: u64) -> bool {
-    now_ms < confirmed_at_ms.unwrap_or(receipt_at_ms) + CODE_PRINT_WINDOW_MS
+    Ok(ReceiptPrintout { title, language, lines })
 }
 
 /// Lists each card's sum of `parts`, with its current balance.
 pub(super) fn card_payment_lines(
-    app: &App,
+    balances: &[CardState],
     parts: &[(CardId, i64)],
     texts: Texts,
-) -> Result<Vec<PrintoutLine>, Problem> {
-    let mut sums = BTreeMap::<CardId, i64>::new();
-    for (card, amount) in parts {
-        *sums.entry(*card).or_default() += amount;
-    }
+) -> Vec<PrintoutLine> {
     let mut lines = Vec::new();
-    for (card, amount) in sums {
-        let state = load_card(app, card)?;
-        let label = format!("{} …{}", card_title(&state, texts), state.card.suffix());
+    for state in balances {
+        let amount = parts.iter().filter(|part| part.0 == state.card.id).map(|part| part.1).sum();
+        let label = format!("{} …{}", card_title(state, texts), state.card.suffix());
         lines.extend([
             PrintoutLine::Pair(label, texts.money(amount, state.card.currency)),
-            balance_line(&state, texts),
+            balance_line(state, texts),
         ]);
     }
-    Ok(lines)
-}
-
-pub(super) fn load_card(app: &App, id: CardId) -> Result<CardState, Problem> {
-    read_ledger(&app.replica, |ledger| ledger.card(id, app.replica.now_ms()))?
-        .ok_or_else(|| Problem::not_found("card"))
+    lines
 }
 
 fn card_title(state: &CardState, texts: Texts) -> String {
@@ -141,18 +99,4 @@ fn balance_line(state: &CardState, texts: Texts) -> PrintoutLine {
         Some(visits) => format!("{}: {visits}", texts.t("slip-visits")),
         None => format!("{}: {}", texts.t("slip-balance"), texts.money(state.available, state.card.currency)),
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::is_in_print_window;
-
-    #[test]
-    fn a_code_prints_for_ten_minutes_after_its_payment() {
-        let minute = |count: u64| count * 60_000;
-        for (confirmed_at_ms, end_ms) in [(None, minute(15)), (Some(minute(30)), minute(40))] {
-            assert!(is_in_print_window(minute(5), confirmed_at_ms, end_ms - 1));
-            assert!(!is_in_print_window(minute(5), confirmed_at_ms, end_ms));
-        }
-    }
 }

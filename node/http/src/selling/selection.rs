@@ -1,14 +1,12 @@
-//! Seat selections in requests: converts seat ids for the ledger, and converts the ledger's errors back to
-//! ids.
+//! Seat selections in requests: converts seat ids for the ledger.
 
 use std::fmt;
 use std::sync::Arc;
 
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, Selection};
+use marquee_services::selling::SalesService;
 use marquee_services::selling::hall::HallMap;
-use marquee_services::selling::use_cases::seat_problem;
-use marquee_services::selling::{SalesError, SalesService};
 use marquee_state::catalog::entity::Performance;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{MapAccess, Visitor};
@@ -327,11 +325,6 @@ impl SeatResolver {
             Problem::new(kinds::UNKNOWN_PRICE)
                 .with_field_error(pointer(), format!("choose one of: {}", public.join(", ")))
         })
-    }
-
-    /// Converts a ledger error into a problem, with seat and area indexes replaced by their ids.
-    pub(crate) fn error_to_problem(&self, error: SalesError) -> Problem {
-        seat_problem(&self.selling, self.performance.id, error)
     }
 }
 

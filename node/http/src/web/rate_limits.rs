@@ -14,7 +14,6 @@ use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderName};
 use marquee_config::RateLimit;
-use marquee_services::accounts as service;
 pub use marquee_services::selling::unpaid_limit::ClientNetwork;
 
 pub(crate) use self::allowances::Allowance;
@@ -358,17 +357,6 @@ impl<'l> AuthAttempt<'l> {
         }
     }
 
-    /// Records the result of the attempt. Only wrong credentials count against the limits.
-    ///
-    /// # Errors
-    /// The error in `result`.
-    pub fn record_result<T>(mut self, result: Result<T, service::Error>) -> Result<T, Problem> {
-        if !matches!(result, Err(service::Error::CredentialsWrong | service::Error::PasswordWrong)) {
-            self.return_tokens();
-        }
-        Ok(result?)
-    }
-
     pub(crate) fn return_tokens(&mut self) {
         self.taken.drain(..).for_each(|(buckets, who)| buckets.return_token(who));
     }
@@ -418,27 +406,26 @@ mod tests {
         let limits = marquee_config::Limits { sign_in, ..marquee_config::Limits::default() };
         let limits = RateLimiter::new(&limits, &[]);
         let address = |last: u8| IpAddr::from([192, 0, 2, last]);
-        let is_let = |who: &str, last, is_known, error: Option<service::Error>| {
+        let is_let = |who: &str, last, is_known, is_wrong: bool| {
             let attempt = limits.start_auth_attempt(who, address(last), is_known);
-            attempt.map(|attempt| _ = attempt.record_result(error.map_or(Ok(()), Err))).is_ok()
+            attempt.map(|mut attempt| (!is_wrong).then(|| attempt.return_tokens())).is_ok()
         };
-        let wrong = || Some(service::Error::CredentialsWrong);
         assert!(
-            (0..99).all(|nth| is_let(&format!("{nth}"), 1, false, None)),
+            (0..99).all(|nth| is_let(&format!("{nth}"), 1, false, false)),
             "successful sign-ins are not limited"
         );
-        assert!(is_let("ann", 2, false, wrong()) && is_let("ann", 2, false, wrong()));
-        assert!(!is_let("ann", 2, false, None), "repeated failures are blocked");
+        assert!(is_let("ann", 2, false, true) && is_let("ann", 2, false, true));
+        assert!(!is_let("ann", 2, false, false), "repeated failures are blocked");
         assert!(
-            is_let("bob", 2, false, None) && is_let("ann", 3, false, None),
+            is_let("bob", 2, false, false) && is_let("ann", 3, false, false),
             "other accounts and networks are not blocked"
         );
         // An attacker with many networks hits the per-account limit, but cannot lock out Ann's known browser.
-        let tries = (4..99).filter(|last| is_let("ann", *last, false, wrong())).count();
-        assert_eq!((tries, is_let("ann", 100, false, None)), (8, false));
-        assert!(is_let("ann", 100, true, wrong()) && is_let("ann", 101, true, wrong()));
-        assert!(!is_let("ann", 102, true, None), "a known browser is limited too");
-        let many = (0..99).filter(|nth| is_let(&format!("{nth}"), 103, false, wrong())).count();
+        let tries = (4..99).filter(|last| is_let("ann", *last, false, true)).count();
+        assert_eq!((tries, is_let("ann", 100, false, false)), (8, false));
+        assert!(is_let("ann", 100, true, true) && is_let("ann", 101, true, true));
+        assert!(!is_let("ann", 102, true, false), "a known browser is limited too");
+        let many = (0..99).filter(|nth| is_let(&format!("{nth}"), 103, false, true)).count();
         assert_eq!(many, 10, "a network that tries many accounts is limited");
     }
 

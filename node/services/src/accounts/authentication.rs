@@ -167,7 +167,7 @@ pub(crate) fn email_variants(email: &str) -> Result<(Vec<EmailAddress>, String),
 }
 
 /// Runs a password check within the sign-in limits. Only a wrong password counts against them.
-pub(super) async fn limit_guesses<T>(
+pub(crate) async fn limit_guesses<T>(
     context: &RequestContext,
     subject: &str,
     is_known_browser: bool,

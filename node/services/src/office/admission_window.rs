@@ -82,7 +82,11 @@ impl AdmissionWindow {
 
 /// Passes a venue's `new` rules on to its unfinished performances whose rules differ from the venue's only in the
 /// window. They keep their window. Call it before storing the venue's rules, so that a retry finds the remaining ones.
-pub async fn update_slots(replica: &Replica, office: OfficeId, new: &AdmissionRules) -> Result<(), Problem> {
+pub(super) async fn update_slots(
+    replica: &Replica,
+    office: OfficeId,
+    new: &AdmissionRules,
+) -> Result<(), Problem> {
     let Some(venue) = staff::office_venue(replica, office) else { return Ok(()) };
     let now_ms = replica.now_ms();
     let performances: Vec<PerformanceId> = {

@@ -4,29 +4,30 @@ use marquee_cluster::queries::customer_lookup::FindPersonQuery;
 use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::queries::people::PersonQuery;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_compile_once::compile_once;
 use marquee_ledger::contact::{ContactDetails, ContactInput};
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::customers::{
     CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef, MAX_LISTED_RECORDS, is_same_text,
 };
+use marquee_ledger::office::till_basket::{BasketItem, BasketSale};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{CustomerId, OfficeId, OrganizationId, PerformanceId, RequestKey};
 use marquee_state::organizations::Resource;
 
 use super::read_ledger;
 use super::staff::office_venue;
+use super::staff_access::TillClerk;
 use crate::Problem;
 use crate::selling::contacts::submit_commands;
 use crate::selling::customer_actions::parse_reference;
 
 /// The customer of a sale or reservation, as its command names them.
 #[derive(Debug, Default)]
-pub struct SaleCustomer {
+pub(super) struct SaleCustomer {
     /// The customer to link.
-    pub id: Option<CustomerId>,
+    pub(super) id: Option<CustomerId>,
     /// The details to replace.
-    pub contact: ContactInput,
+    pub(super) contact: ContactInput,
 }
 
 /// A picked person as the ledger knows them.
@@ -58,8 +59,7 @@ pub fn format_pick(reference: CustomerRef) -> String {
 }
 
 /// Returns the organization that owns an office's venue.
-#[must_use]
-pub fn venue_owner(replica: &Replica, office: OfficeId) -> Option<OrganizationId> {
+pub(super) fn venue_owner(replica: &Replica, office: OfficeId) -> Option<OrganizationId> {
     office_venue(replica, office).map(|venue| OrganizationId::from_owner(venue.stamp.owner))
 }
 
@@ -68,8 +68,7 @@ pub fn venue_owner(replica: &Replica, office: OfficeId) -> Option<OrganizationId
 ///
 /// # Errors
 /// `invalid` at `/customer` if the office does not know the customer.
-#[compile_once]
-pub async fn resolve_pick(
+pub(super) async fn resolve_pick(
     replica: &Replica,
     key: Option<RequestKey>,
     office: OfficeId,
@@ -130,6 +129,37 @@ pub async fn resolve_pick(
         }
     }
     Ok(contact.into())
+}
+
+impl TillClerk {
+    /// Prepares a sale for its picked customer, if it has one.
+    pub(super) async fn pick(
+        &self,
+        key: Option<RequestKey>,
+        pick: Option<&str>,
+        performances: &[PerformanceId],
+        buyer: &mut Buyer,
+        contact: ContactInput,
+    ) -> Result<SaleCustomer, Problem> {
+        let Some(pick) = pick else { return Ok(contact.into()) };
+        resolve_pick(self.context.replica(), key, self.till.office(), pick, performances, buyer, contact)
+            .await
+    }
+
+    /// Like [`pick`](Self::pick), for a basket.
+    pub(super) async fn pick_for_basket(
+        &self,
+        key: Option<RequestKey>,
+        pick: Option<&str>,
+        sale: &mut BasketSale,
+    ) -> Result<(), Problem> {
+        let performances: Vec<PerformanceId> = sale.items.iter().flat_map(BasketItem::performances).collect();
+        let customer =
+            self.pick(key, pick, &performances, &mut sale.buyer, std::mem::take(&mut sale.contact)).await?;
+        sale.customer = customer.id;
+        sale.contact = customer.contact;
+        Ok(())
+    }
 }
 
 impl Picked {

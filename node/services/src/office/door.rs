@@ -12,15 +12,15 @@ use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::read::Reader;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{FatalError, OfficeId, OrderId, PerformanceId, RequestKey, TicketId};
+use marquee_ledger::{FatalError, OfficeId, OrderId, PerformanceId, Refusal, RequestKey, TicketId};
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::program_day;
 use marquee_state::organizations::{Permission, Resource};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::digest::{SHA256, digest};
 
-use super::tills::Clerk;
-use super::{office_level, read_ledger, staff, submit_action};
+use super::staff_access::{StaffPermission, authorize, require_manager, require_venue};
+use super::{Parsed, admission_window, office_level, read_ledger, staff, submit_action};
 use crate::selling::codes::{TicketClaims, TicketKeys};
 use crate::selling::{SalesError, unexpected_outcome};
 use crate::{Problem, RequestContext};
@@ -28,6 +28,37 @@ use crate::{Problem, RequestContext};
 /// A scanner that is not assigned to specific performances accepts tickets for those that start within this
 /// time before or after now, and for those that are running.
 pub(super) const ADMISSION_WINDOW_MS: u64 = 12 * 3_600_000;
+
+/// Like [`rules`], for staff who may scan.
+pub fn read_rules(
+    context: &RequestContext,
+    office: OfficeId,
+    performance: Option<PerformanceId>,
+) -> Result<AdmissionRules, Problem> {
+    authorize(context, office, StaffPermission::Scanning)?;
+    if performance.is_some_and(|performance| performance.office() != office) {
+        return Err(Refusal::UnknownPerformance.into());
+    }
+    Ok(rules(context.replica(), office, performance)?)
+}
+
+/// Like [`set_rules`], for the venue's manager. With `updates_performances`, the venue's default rules also reach the
+/// performances whose own rules differ only in the admission window.
+#[compile_once]
+pub async fn change_rules(
+    context: &RequestContext,
+    office: OfficeId,
+    performance: Option<PerformanceId>,
+    rules: Parsed<AdmissionRules>,
+    updates_performances: bool,
+) -> Result<(), Problem> {
+    require_manager(context, office)?;
+    let rules = rules?;
+    if performance.is_none() && updates_performances {
+        admission_window::update_slots(context.replica(), office, &rules).await?;
+    }
+    Ok(set_rules(context.replica(), office, performance, rules).await?)
+}
 
 /// Returns the door rules in effect for a performance, or the venue's default rules for `None`.
 pub fn rules(
@@ -52,18 +83,43 @@ pub async fn set_rules(
 
 /// Replaces an order's note for door staff, which may block its tickets.
 pub async fn set_note(
-    replica: &Replica,
+    context: &RequestContext,
     order: OrderId,
-    note: DoorNote,
-    clerk: Clerk,
-) -> Result<(), SalesError> {
+    note: Parsed<DoorNote>,
+) -> Result<(), Problem> {
     let office = OfficeId::for_venue(order.partition());
-    let command = DeskCommand::SetNote { order, note, clerk: clerk.name, permissions: clerk.permissions };
-    submit_action(replica, None, office, OfficeCommand::Desk(command)).await.map(drop)
+    let staff = authorize(context, office, StaffPermission::Counter)?;
+    let command =
+        DeskCommand::SetNote { order, note: note?, clerk: staff.name, permissions: staff.permissions };
+    submit_action(context.replica(), None, office, OfficeCommand::Desk(command)).await?;
+    Ok(())
+}
+
+/// Returns a denial's name in the API.
+#[must_use]
+pub const fn denial_name(denial: Denial) -> &'static str {
+    match denial {
+        Denial::Used => "used",
+        Denial::Forged => "forged",
+        Denial::NotHere => "not_here",
+        Denial::OtherDate => "other_date",
+        Denial::Unknown => "unknown",
+        Denial::Cancelled => "cancelled",
+        Denial::GivenAway => "given_away",
+        Denial::Blocked => "blocked",
+        Denial::TooEarly => "too_early",
+        Denial::TooLate => "too_late",
+        Denial::OtherGate => "other_gate",
+        Denial::NotInside => "not_inside",
+    }
 }
 
 /// Verifies a ticket code and returns its claims, if it belongs to this office's venue.
-pub fn verify_ticket_code(keys: &TicketKeys, office: OfficeId, code: &str) -> Result<TicketClaims, Denial> {
+pub(super) fn verify_ticket_code(
+    keys: &TicketKeys,
+    office: OfficeId,
+    code: &str,
+) -> Result<TicketClaims, Denial> {
     let said = TicketClaims::parse_unverified(code).ok_or(Denial::Forged)?;
     if said.ticket.partition() != office.venue() || said.performance.office() != office {
         return Err(Denial::NotHere);
@@ -75,7 +131,7 @@ pub fn verify_ticket_code(keys: &TicketKeys, office: OfficeId, code: &str) -> Re
 
 /// Returns whether a code describes a sale, payment or transfer that the ledger has not recorded. Branch sales do not
 /// count, because the ledger decides those by their allotment.
-pub fn is_newer_than_ledger(ledger: &Reader<'_>, claims: &TicketClaims) -> Result<bool, FatalError> {
+pub(super) fn is_newer_than_ledger(ledger: &Reader<'_>, claims: &TicketClaims) -> Result<bool, FatalError> {
     let id = claims.ticket.order();
     let Some(order) = ledger.order(id)? else {
         let allotments = ledger.allotments(claims.performance)?;
@@ -87,8 +143,11 @@ pub fn is_newer_than_ledger(ledger: &Reader<'_>, claims: &TicketClaims) -> Resul
 
 /// Returns whether a scanner accepts tickets for `performance`. The performance must be in `named`, or be one
 /// of today's performances if `named` is empty. On a day without performances, any is accepted.
-#[must_use]
-pub fn admits_performance(replica: &Replica, named: &[PerformanceId], performance: PerformanceId) -> bool {
+pub(super) fn admits_performance(
+    replica: &Replica,
+    named: &[PerformanceId],
+    performance: PerformanceId,
+) -> bool {
     if !named.is_empty() {
         return named.contains(&performance);
     }
@@ -114,8 +173,7 @@ pub fn admits_performance(replica: &Replica, named: &[PerformanceId], performanc
 
 /// Returns the starts of `count` consecutive program days in `zone`, in Unix milliseconds. The first is the day that
 /// contains `at_ms`.
-#[must_use]
-pub fn day_starts_ms(zone: &TimeZone, at_ms: u64, count: usize) -> Vec<u64> {
+pub(super) fn day_starts_ms(zone: &TimeZone, at_ms: u64, count: usize) -> Vec<u64> {
     std::iter::successors(Some(program_day::at(zone, at_ms)), |day| day.tomorrow().ok())
         .take(count)
         .map(|day| program_day::start_ms(zone, day).unwrap_or(0))
@@ -123,8 +181,7 @@ pub fn day_starts_ms(zone: &TimeZone, at_ms: u64, count: usize) -> Vec<u64> {
 }
 
 /// Returns the time zone of a performance's venue, or UTC if this node does not know the performance.
-#[must_use]
-pub fn venue_time_zone(replica: &Replica, performance: PerformanceId) -> TimeZone {
+pub(super) fn venue_time_zone(replica: &Replica, performance: PerformanceId) -> TimeZone {
     let catalog = replica.catalog_cache().read();
     catalog.performance_or_draft(performance).map_or(TimeZone::UTC, |known| catalog.time_zone(known.venue))
 }
@@ -155,8 +212,7 @@ pub async fn undo_any_scan(
     performance: PerformanceId,
     scan: Option<u128>,
 ) -> Result<ScanResult, Problem> {
-    let venue = staff::office_venue(context.replica(), performance.office())
-        .ok_or_else(|| Problem::not_found("office"))?;
+    let venue = require_venue(context.replica(), performance.office())?;
     let grant = context.authorize(Permission::EditOrders, Resource::Venue(venue.id))?;
     let undo = ScanUndo { ticket, performance, key: scan, by: grant.account.to_string() };
     let result = undo_scan(context.replica(), key, undo).await?;
@@ -165,7 +221,7 @@ pub async fn undo_any_scan(
 }
 
 /// Undoes a scan and returns the attendance without it.
-pub async fn undo_scan(
+pub(super) async fn undo_scan(
     replica: &Replica,
     key: Option<RequestKey>,
     undo: ScanUndo,

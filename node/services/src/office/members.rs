@@ -9,20 +9,64 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::office::member::{ClerkPermissions, Member, MemberCommand, OfficeRole};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::{AccountId, Command, OfficeId, OrganizationId, Outcome, Refusal, RequestKey};
+use marquee_state::accounts::passwords::Password;
+use marquee_state::accounts::{EmailAddress, Role};
 use marquee_state::organizations::{Permission, Resource};
 
-use super::staff::{MemberKey, active_member, hash_secret, is_revoked, office_venue};
-use super::{member_notices, read_ledger, submit_action};
+use super::staff::{self, MemberKey, active_member, hash_secret, is_revoked};
+use super::staff_access::{StaffPermission, authorize, require_manager, require_venue};
+use super::{Parsed, member_notices, read_ledger, submit_action};
+use crate::accounts::authentication::limit_guesses;
 use crate::organizations::credentials::creator_for;
 use crate::organizations::record_or_implicit;
 use crate::selling::{SalesError, unexpected_outcome};
-use crate::{Problem, RequestContext};
+use crate::{Problem, RequestContext, accounts};
+
+/// A person or device to add to a box office.
+pub struct NewMember {
+    /// The name that receipts record.
+    pub name: String,
+    /// The role, with the means of signing in.
+    pub role: NewRole,
+    /// Only a clerk's permissions have an effect.
+    pub permissions: ClerkPermissions,
+}
+
+/// The role of a [`NewMember`].
+pub enum NewRole {
+    /// A clerk, who needs an account, a password or both.
+    Clerk {
+        /// The e-mail address of an account with the role `box_office`.
+        email: Option<String>,
+        /// A password for this box office.
+        password: Option<Password>,
+        /// The name as it was entered, which the password is checked against.
+        username: String,
+    },
+    /// A scanner or reseller, with the secret of its setup code.
+    Device(OfficeRole, Secret),
+}
+
+/// The result of [`enroll`].
+pub struct EnrolledMember {
+    /// The member's number at the box office.
+    pub number: u64,
+    /// The name that receipts record.
+    pub name: String,
+    /// The stored role.
+    pub role: OfficeRole,
+    /// Only a clerk's permissions have an effect.
+    pub permissions: ClerkPermissions,
+    /// The creator that the ledger has recorded.
+    pub creator: Option<AccountId>,
+    /// A device's setup code.
+    pub invitation: Option<MemberKey>,
+}
 
 /// Lists the members that have access to an office, each with its creator if that is known.
 pub fn list(context: &RequestContext, office: OfficeId) -> Result<Vec<(Member, Option<AccountId>)>, Problem> {
     let replica = context.replica();
-    let venue = office_venue(replica, office).ok_or_else(|| Problem::not_found("office"))?;
-    context.authorize(Permission::ManageBoxOffice, Resource::Venue(venue.id))?;
+    require_manager(context, office)?;
     let mut members = OfficeMembersQuery(office).read(replica, &replica.snapshot()?)?;
     members.retain(|(member, origin)| !is_revoked(replica, office, member, *origin));
     Ok(members
@@ -31,10 +75,63 @@ pub fn list(context: &RequestContext, office: OfficeId) -> Result<Vec<(Member, O
         .collect())
 }
 
-/// Adds a member on the caller's behalf, and returns its number and its recorded creator. `invitation` is the secret
-/// of a device's setup code. The owners are notified of a member that can sell.
+/// Adds a member on the caller's behalf. The owners are notified of a member that can sell.
 #[compile_once]
 pub async fn enroll(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    office: OfficeId,
+    member: Parsed<NewMember>,
+) -> Result<EnrolledMember, Problem> {
+    require_manager(context, office)?;
+    let NewMember { name, role, permissions } = member?;
+    let (role, secret) = match role {
+        NewRole::Clerk { email, password, username } => {
+            (clerk_role(context, email, password, &username).await?, None)
+        }
+        NewRole::Device(role, secret) => (role, Some(secret)),
+    };
+    let (number, creator) =
+        store(context, key, office, name.clone(), role.clone(), permissions, secret).await?;
+    let invitation = secret.map(|secret| MemberKey { office, member: number, secret });
+    Ok(EnrolledMember { number, name, role, permissions, creator, invitation })
+}
+
+async fn clerk_role(
+    context: &RequestContext,
+    email: Option<String>,
+    password: Option<Password>,
+    username: &str,
+) -> Result<OfficeRole, Problem> {
+    let replica = context.replica();
+    let mut account = None;
+    if let Some(email) = email {
+        let forms = EmailAddress::lookup_forms(&email)
+            .map_err(|wrong| Problem::invalid("/email", &wrong.to_string()))?;
+        let known = replica.context().account_by_any_email(replica.id(), &forms).await?;
+        let known = known.filter(|known| known.roles.contains(Role::BoxOffice));
+        let words = "no account with the role box_office has this e-mail address: ask an operator, or set a password \
+         instead";
+        account =
+            Some(known.ok_or_else(|| Problem::not_found("account").with_field_error("/email", words))?.id);
+    }
+    let mut hash = None;
+    if let Some(chosen) = password {
+        chosen.validate_for_username(&username.to_lowercase()).map_err(accounts::Error::from)?;
+        let passwords = context.accounts().passwords;
+        hash = staff::encode_password_hash(&passwords.hash(chosen).await.map_err(accounts::Error::from)?);
+    }
+    if account.is_none() && hash.is_none() {
+        return Err(Problem::invalid(
+            "/password",
+            "a clerk needs a password or the e-mail address of an account",
+        ));
+    }
+    Ok(OfficeRole::Clerk { account, password: hash })
+}
+
+/// Returns the new member's number and its recorded creator. `invitation` is the secret of a device's setup code.
+async fn store(
     context: &RequestContext,
     key: Option<RequestKey>,
     office: OfficeId,
@@ -44,7 +141,7 @@ pub async fn enroll(
     invitation: Option<Secret>,
 ) -> Result<(u64, Option<AccountId>), Problem> {
     let (replica, caller) = (context.replica(), context.account()?.account);
-    let venue = office_venue(replica, office).ok_or_else(|| Problem::not_found("office"))?;
+    let venue = require_venue(replica, office)?;
     let host = OrganizationId::from_owner(venue.stamp.owner);
     // Read these before authorizing, so that a concurrent removal of the caller also revokes the new member.
     let (creator, team_version) = {
@@ -102,25 +199,67 @@ pub async fn add(
 
 /// Replaces a clerk's permissions.
 pub async fn set_permissions(
-    replica: &Replica,
+    context: &RequestContext,
     office: OfficeId,
     member: u64,
-    permissions: ClerkPermissions,
-) -> Result<(), SalesError> {
-    let change = MemberCommand::SetPermissions(member, permissions);
-    submit_action(replica, None, office, OfficeCommand::Member(change)).await.map(drop)
+    permissions: Parsed<ClerkPermissions>,
+) -> Result<(), Problem> {
+    require_manager(context, office)?;
+    let change = MemberCommand::SetPermissions(member, permissions?);
+    submit_action(context.replica(), None, office, OfficeCommand::Member(change)).await?;
+    Ok(())
+}
+
+/// Removes a member on behalf of the venue's manager.
+pub async fn dismiss(context: &RequestContext, office: OfficeId, member: u64) -> Result<(), Problem> {
+    require_manager(context, office)?;
+    Ok(remove(context.replica(), office, member).await?)
 }
 
 /// Removes a member and revokes its keys.
-pub async fn remove(replica: &Replica, office: OfficeId, member: u64) -> Result<(), SalesError> {
+pub(crate) async fn remove(replica: &Replica, office: OfficeId, member: u64) -> Result<(), SalesError> {
     submit_action(replica, None, office, OfficeCommand::Member(MemberCommand::Dismiss(member)))
         .await
         .map(drop)
 }
 
+/// Checks a clerk's password within the sign-in limits, and returns a new key that has this `secret`.
+#[compile_once]
+pub async fn begin_shift(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    office: OfficeId,
+    name: &str,
+    password: Password,
+    secret: Secret,
+) -> Result<MemberKey, Problem> {
+    let subject = format!("{office} {}", name.to_lowercase());
+    let passwords = context.accounts().passwords;
+    let check = staff::clerk_by_password(context.replica(), passwords, office, name, password);
+    let member = limit_guesses(context, &subject, false, check).await??;
+    let issued = MemberKey { office, member: member.number, secret };
+    issue_key(context.replica(), key, issued, None).await?;
+    Ok(issued)
+}
+
+/// Exchanges a device's setup `code` for a new key that has this `secret`.
+pub async fn set_up_device(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    office: OfficeId,
+    code: &str,
+    secret: Secret,
+) -> Result<MemberKey, Problem> {
+    let invitation = code.parse::<MemberKey>().ok().filter(|invitation| invitation.office == office);
+    let invitation = invitation.ok_or(OfficeRefusal::InvitationSpent)?;
+    let issued = MemberKey { office, member: invitation.member, secret };
+    issue_key(replica, key, issued, Some(invitation.secret)).await?;
+    Ok(issued)
+}
+
 /// Makes `issued` a valid key. A device redeems the secret of its setup code as `invitation`; for a clerk, the
 /// caller has checked the password.
-pub async fn issue_key(
+async fn issue_key(
     replica: &Replica,
     key: Option<RequestKey>,
     issued: MemberKey,
@@ -135,8 +274,11 @@ pub async fn issue_key(
     submit_action(replica, key, office, OfficeCommand::Member(sign_in)).await.map(drop)
 }
 
-/// Revokes one key. The member's other keys stay valid.
-pub async fn revoke_key(replica: &Replica, key: MemberKey) -> Result<(), SalesError> {
+/// Revokes the caller's key, if they used one. The member's other keys stay valid.
+pub async fn revoke_key(context: &RequestContext, office: OfficeId) -> Result<(), Problem> {
+    authorize(context, office, StaffPermission::Look)?;
+    let Some(key) = context.member_key else { return Ok(()) };
     let sign_out = MemberCommand::SignOut { member: key.member, key: hash_secret(key.secret) };
-    submit_action(replica, None, key.office, OfficeCommand::Member(sign_out)).await.map(drop)
+    submit_action(context.replica(), None, office, OfficeCommand::Member(sign_out)).await?;
+    Ok(())
 }

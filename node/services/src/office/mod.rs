@@ -1,35 +1,55 @@
 //! Box office services, independent of HTTP. The rules are in the [ledger](marquee_ledger::office).
 //!
-//! - Access: [`staff`] authenticates office members, and [`members`] manages them and their keys.
-//! - Counter: [`tills`], [`search`], [`customer_picks`], [`reservations`] and [`phone_orders`]. A till's devices are its
-//!   [`printer`], its card [`terminal`] and a fiscal [`signer`].
-//! - Door: [`door`] verifies ticket codes, records scans and stores door rules and notes. [`old_barcodes`] finds
-//!   imported tickets, and [`scan_reset`] undoes the scans of a postponed performance.
+//! - Access: [`staff`] authenticates office members, [`staff_access`] authorizes them, and [`members`] manages them and
+//!   their keys. [`contact_privacy`] decides which details of customers they see.
+//! - Counter: [`till_operations`], [`till_baskets`], [`till_quotes`], [`receipts`], [`staff_search`], [`reservations`] and
+//!   [`phone_orders`]. A till's devices are its [`printer`], its card [`terminal`] and a fiscal [`signer`].
+//! - Door: [`check_ins`] decides scans, and [`door`] stores rules and notes. Offline scanners read a [`door_snapshot`].
+//!   [`old_barcodes`] finds imported tickets, and [`scan_reset`] undoes the scans of a postponed performance.
 //! - Branches: [`allotments`] has the requests of a venue and its branches, and [`branches`] synchronizes them.
 //!
-//! A function that takes a [`RequestContext`](crate::RequestContext) authorizes the request. For the others, the caller does.
+//! A function that takes a [`RequestContext`] authorizes the request, and a [`TillClerk`](staff_access::TillClerk) is
+//! already authorized. For the others, the caller does.
 
 pub mod admission_window;
 pub mod allotments;
 pub mod branches;
+pub mod check_ins;
 pub mod clerk_offices;
+pub mod contact_privacy;
 pub mod customer_picks;
 pub mod distributor_report;
 pub mod door;
+pub mod door_attendance;
+pub mod door_lists;
+pub mod door_names;
+pub mod door_snapshot;
+pub mod door_summary;
+pub mod door_tickets;
 pub mod member_notices;
 pub mod members;
 pub mod nodes;
+pub mod office_overview;
 pub mod old_barcodes;
 pub mod phone_orders;
 pub mod printer;
+pub mod receipt_printouts;
+pub mod receipts;
 pub mod reports;
 pub mod reservations;
 pub mod scan_reset;
 pub mod search;
+pub mod seating;
 pub mod signer;
 pub mod staff;
+pub mod staff_access;
+pub mod staff_orders;
+pub mod staff_search;
 pub mod terminal;
 pub mod till_baskets;
+pub mod till_operations;
+pub mod till_products;
+pub mod till_quotes;
 pub mod tills;
 pub mod venue_report;
 
@@ -44,6 +64,11 @@ use marquee_state::partition::Partition;
 use self::customer_picks::SaleCustomer;
 use crate::organizations::suspension;
 use crate::selling::SalesError;
+use crate::{NodeServices, Problem, RequestContext};
+
+/// Input that a handler has parsed. A use case returns its error only after authorizing the caller, so that a denial
+/// takes precedence over invalid input.
+pub type Parsed<T> = Result<T, Problem>;
 
 /// Executes an office action on the leader of the office's group, and returns its outcome if it has one.
 #[compile_once]
@@ -92,4 +117,14 @@ pub fn read_ledger<T>(
     question: impl FnOnce(&Reader<'_>) -> Result<T, FatalError>,
 ) -> Result<T, Failure> {
     Ok(question(&replica.snapshot()?.ledger()?)?)
+}
+
+/// Runs a long read on the blocking pool.
+async fn run_blocking<T: Send + 'static>(
+    context: &RequestContext,
+    read: impl FnOnce(&dyn NodeServices) -> Result<T, Problem> + Send + 'static,
+) -> Result<T, Problem> {
+    let context = context.clone();
+    let done = tokio::task::spawn_blocking(move || read(context.node())).await;
+    done.map_err(|panicked| Problem::internal(&panicked))?
 }

@@ -16,7 +16,7 @@ use crate::selling::codes::TicketClaims;
 /// A season pass has one barcode for several performances. Among the door's, a valid imported ticket is preferred, and then
 /// the nearest start. Use is ignored, so that a second scan does not spend the next ticket. If the door's performances
 /// lack the barcode, an online scan gets any upcoming ticket, which the door refuses with its date.
-pub fn find_claims(
+pub(super) fn find_claims(
     replica: &Replica,
     office: OfficeId,
     barcode: &str,

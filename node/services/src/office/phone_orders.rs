@@ -8,34 +8,58 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::office::OfficeOutcome;
 use marquee_ledger::office::phone_orders::{PaymentLinkRequest, PhoneOrder};
-use marquee_ledger::office::till_basket::TillBasket;
+use marquee_ledger::office::till::Tender;
+use marquee_ledger::office::till_basket::{BasketSale, BasketTrade, TillBasket};
 use marquee_ledger::packages::{Renewal, RenewalStatus};
-use marquee_ledger::{Command, HoldId, Outcome, PackageId, RenewalId, RequestKey};
+use marquee_ledger::{Command, HoldId, OfficeId, Outcome, PackageId, RenewalId, RequestKey};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{self, DirectEmail, DirectSubject};
 
-use super::{read_ledger, till_baskets};
+use super::contact_privacy::DetailsGuard;
+use super::reservations::StaffReservation;
+use super::staff_access::{StaffPermission, TillClerk, authorize};
+use super::{Parsed, read_ledger, till_baskets};
 use crate::messaging::queueing::SHARD_TIMEOUT;
 use crate::quotas::Quotas;
 use crate::selling::{SalesError, packages};
-use crate::{NodeServices, Problem, kinds};
+use crate::{NodeServices, Problem, RequestContext, kinds};
 
-/// Creates or replaces a reservation's payment link, and queues its e-mail.
+/// A basket that a customer pays online.
+pub struct BasketLinkRequest {
+    /// The tickets or package, with the customer's name and e-mail address.
+    pub sale: BasketSale,
+    /// The known customer that the clerk picked.
+    pub customer: Option<String>,
+    /// The total that the clerk saw, in minor units.
+    pub expected: Option<i64>,
+    /// The time to pay.
+    pub minutes: u32,
+    /// The time before the first performance at which the link expires at the latest.
+    pub until_ms_before: u64,
+    /// The link's secret, which is equal for retries.
+    pub secret: Secret,
+}
+
+/// Creates or replaces a reservation's payment link, which is valid for `minutes`, and queues its e-mail.
 ///
 /// # Errors
 /// If the e-mail address is invalid, a quota is used up, or the reservation has ended or is being paid.
 #[compile_once]
 pub async fn send_payment_link(
-    node: &dyn NodeServices,
+    context: &RequestContext,
     key: Option<RequestKey>,
-    request: PaymentLinkRequest,
+    id: HoldId,
+    email: &str,
+    minutes: Parsed<u32>,
+    secret: Secret,
     language: &str,
 ) -> Result<(PhoneOrder, bool), Problem> {
-    let id = request.reservation;
-    let cause = request.secret;
+    let node = context.node();
+    let staff = authorize(context, OfficeId::for_venue(id.partition()), StaffPermission::Counter)?;
+    let request = PaymentLinkRequest::new(id, email.to_owned(), staff.name, minutes?, secret);
     let to = parse_recipient(&request.email)?;
     let order = link_quotas(node, id.partition(), &to).enforce(key, issue_link(node, key, request)).await?;
-    Ok((order, queue_link(node, to, language, DirectSubject::PaymentLink(id), cause).await))
+    Ok((order, queue_link(node, to, language, DirectSubject::PaymentLink(id), secret).await))
 }
 
 /// Reserves a till's basket, and queues the e-mail with its payment link. Returns the first reservation.
@@ -44,22 +68,28 @@ pub async fn send_payment_link(
 /// If the e-mail address is invalid, a quota is used up, or the basket cannot be sold.
 #[compile_once]
 pub async fn send_basket_link(
-    node: &dyn NodeServices,
+    clerk: &TillClerk,
     key: Option<RequestKey>,
-    basket: TillBasket,
-    email: &str,
-    language: &str,
-) -> Result<(HoldId, PhoneOrder, bool), Problem> {
-    let cause = basket.secret;
-    let to = parse_recipient(email)?;
-    let quotas = link_quotas(node, basket.till.partition(), &to);
+    request: BasketLinkRequest,
+) -> Result<(StaffReservation, PhoneOrder, bool), Problem> {
+    let node = clerk.context.node();
+    let BasketLinkRequest { mut sale, customer, expected, minutes, until_ms_before, secret } = request;
+    clerk.pick_for_basket(key, customer.as_deref(), &mut sale).await?;
+    let to = parse_recipient(&sale.buyer.email)?;
+    let transaction = BasketTrade::PaymentLink { sale, minutes, until_ms_before };
+    let mut basket = TillBasket::new(clerk.till, transaction, Tender::Card, secret, clerk.staff.name.clone());
+    basket.expected = expected;
+    let quotas = link_quotas(node, clerk.till.partition(), &to);
     let outcome =
         quotas.enforce(key, till_baskets::submit(node.selling(), node.replica(), key, basket)).await?;
     if let Outcome::Office(outcome) = &outcome
         && let OfficeOutcome::Reserved(id) = **outcome
     {
         let order = read_phone_order(node, id)?;
-        return Ok((id, order, queue_link(node, to, language, DirectSubject::PaymentLink(id), cause).await));
+        let is_queued = queue_link(node, to, clerk.language, DirectSubject::PaymentLink(id), secret).await;
+        let guard = DetailsGuard::new(&clerk.staff, clerk.till.office(), true);
+        let open = (id, order.reservation.clone(), order.hold.clone());
+        return Ok((StaffReservation::created(node, open, &guard)?, order, is_queued));
     }
     Err(Problem::unexpected(&outcome))
 }
@@ -71,12 +101,16 @@ pub async fn send_basket_link(
 /// If the renewal is not open, online sales are stopped, or a quota is used up.
 #[compile_once]
 pub async fn send_renewal_link(
-    node: &dyn NodeServices,
+    clerk: &TillClerk,
     key: Option<RequestKey>,
     package: PackageId,
     id: RenewalId,
     cause: Secret,
 ) -> Result<(Renewal, u64, bool), Problem> {
+    if package.partition() != clerk.own_venue()? {
+        return Err(Problem::not_found("renewal"));
+    }
+    let node = clerk.context.node();
     let found =
         read_ledger(node.replica(), |ledger| Ok(ledger.package(package)?.zip(ledger.renewal(package, id)?)))?;
     let (package, renewal) = found.ok_or_else(|| Problem::not_found("renewal"))?;

@@ -29,19 +29,19 @@ const PERFORMANCES_PER_PAGE_MAX: usize = 500;
 
 /// A performance's position in a venue-wide search: 0 for the preferred, 1 for an upcoming and 2 for a past
 /// performance, then the distance of its start in milliseconds, then its id.
-pub type SearchPosition = (u8, u64, PerformanceId);
+pub(super) type SearchPosition = (u8, u64, PerformanceId);
 
 /// Where a venue-wide search continues: the time of its first page, which fixes the order of the performances, the
 /// next performance, and the last order scanned in it if that performance has been started.
-pub type VenueCursor = (u64, SearchPosition, Option<OrderId>);
+pub(super) type VenueCursor = (u64, SearchPosition, Option<OrderId>);
 
 /// The results of a search.
 #[derive(Debug, Default)]
-pub struct Matches {
+pub(super) struct Matches {
     /// Orders that are or were paid, or that await a bank transfer.
-    pub orders: Vec<Order>,
+    pub(super) orders: Vec<Order>,
     /// Open reservations.
-    pub reservations: Vec<OpenReservation>,
+    pub(super) reservations: Vec<OpenReservation>,
 }
 
 impl Matches {
@@ -57,7 +57,11 @@ fn is_findable(order: &Order) -> bool {
 
 /// Looks up `text` as a booking number, invoice number, transfer reference, or an imported order's number or barcode.
 /// Returns `None` if the venue has no such order.
-pub fn find_by_number(replica: &Replica, office: OfficeId, text: &str) -> Result<Option<Matches>, Failure> {
+pub(super) fn find_by_number(
+    replica: &Replica,
+    office: OfficeId,
+    text: &str,
+) -> Result<Option<Matches>, Failure> {
     let snapshot = replica.snapshot()?;
     let orders = referenced_orders(&snapshot.sales_index()?, &snapshot.ledger()?, &[office.venue()], text)?;
     Ok((!orders.is_empty()).then(|| Matches::new(orders, Vec::new())))
@@ -65,7 +69,7 @@ pub fn find_by_number(replica: &Replica, office: OfficeId, text: &str) -> Result
 
 /// Returns the [`orders_of_caller`] for a phone number. Those with valid tickets come first, the upcoming ones before
 /// the past ones.
-pub fn find_by_phone(replica: &Replica, office: OfficeId, text: &str) -> Result<Vec<Order>, Failure> {
+pub(super) fn find_by_phone(replica: &Replica, office: OfficeId, text: &str) -> Result<Vec<Order>, Failure> {
     let snapshot = replica.snapshot()?;
     let mut orders =
         orders_of_caller(&snapshot.sales_index()?, &snapshot.ledger()?, &[office.venue()], text)?;
@@ -80,7 +84,7 @@ pub fn find_by_phone(replica: &Replica, office: OfficeId, text: &str) -> Result<
 }
 
 /// Returns the similar names and the open renewals of a venue-wide search. See [`LookupQuery::new`] for `listed`.
-pub fn look_up(
+pub(super) fn look_up(
     replica: &Replica,
     office: OfficeId,
     text: &str,
@@ -95,7 +99,7 @@ pub fn look_up(
 
 /// Returns a page of one performance's matches and the cursor of the next page. The first page has all matching
 /// reservations.
-pub fn find_in_performance(
+pub(super) fn find_in_performance(
     replica: &Replica,
     performance: PerformanceId,
     text: &str,
@@ -126,10 +130,10 @@ pub fn find_in_performance(
 }
 
 /// Where a search of several performances continues: the position of a performance, and the last order scanned in it.
-pub type ListCursor = (usize, Option<OrderId>);
+pub(super) type ListCursor = (usize, Option<OrderId>);
 
 /// Like [`find_in_performance`], for each of `performances` in turn.
-pub fn find_in_performances(
+pub(super) fn find_in_performances(
     replica: &Replica,
     performances: &[PerformanceId],
     text: &str,
@@ -155,7 +159,7 @@ pub fn find_in_performances(
 
 /// Returns a page of matches from the `preferred` performance, then the venue's upcoming performances, then its
 /// past ones. A page reads a bounded number of orders and performances, so it may be empty and still have a cursor.
-pub fn find_in_venue(
+pub(super) fn find_in_venue(
     replica: &Replica,
     office: OfficeId,
     preferred: Option<PerformanceId>,
@@ -168,7 +172,7 @@ pub fn find_in_venue(
 
 /// Like [`find_in_venue`], but returns one order of each purchase: its first match that has valid tickets, or else its
 /// first match.
-pub fn find_purchases(
+pub(super) fn find_purchases(
     replica: &Replica,
     office: OfficeId,
     preferred: Option<PerformanceId>,
@@ -262,7 +266,7 @@ fn search_venue(
 }
 
 /// Returns the order or reservation that has a seat, if there is one.
-pub fn find_by_seat(
+pub(super) fn find_by_seat(
     replica: &Replica,
     performance: PerformanceId,
     seat: SeatIndex,
@@ -284,7 +288,7 @@ pub fn find_by_seat(
 
 /// Returns a page of the orders that have one of a performance's listed seats, oldest first, and the cursor of the next
 /// page. The first page has all such reservations.
-pub fn find_by_seats(
+pub(super) fn find_by_seats(
     replica: &Replica,
     seats: &[(PerformanceId, Vec<SeatIndex>)],
     after: Option<OrderId>,
@@ -319,7 +323,7 @@ pub fn find_by_seats(
 }
 
 /// Returns up to `limit` open renewals after `after` whose subscriber's name or e-mail address matches `text`.
-pub fn find_open_renewals(
+pub(super) fn find_open_renewals(
     replica: &Replica,
     package: PackageId,
     text: &str,

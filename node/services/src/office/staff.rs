@@ -70,7 +70,7 @@ pub fn member_by_key(replica: &Replica, key: MemberKey) -> Result<Option<Member>
 }
 
 /// Returns the clerk linked to an account that has the `box_office` role.
-pub fn clerk_by_account(
+pub(super) fn clerk_by_account(
     replica: &Replica,
     office: OfficeId,
     claims: &Claims,
@@ -83,7 +83,7 @@ pub fn clerk_by_account(
 }
 
 /// Returns the clerk with this name and password. An unknown name takes as long as a wrong password.
-pub async fn clerk_by_password(
+pub(super) async fn clerk_by_password(
     replica: &Replica,
     passwords: &PasswordHasher,
     office: OfficeId,
@@ -148,7 +148,6 @@ pub fn office_venue(replica: &Replica, office: OfficeId) -> Option<Arc<Venue>> {
 }
 
 /// Returns whether the caller may manage a venue's offices and work in them.
-#[must_use]
-pub fn is_office_manager(replica: &Replica, claims: &Claims, venue: &Venue) -> bool {
+pub(super) fn is_office_manager(replica: &Replica, claims: &Claims, venue: &Venue) -> bool {
     access::is_allowed(replica, claims, Permission::ManageBoxOffice, Resource::Venue(venue.id))
 }

@@ -2,46 +2,110 @@
 
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
+use marquee_ledger::cards::{CardCode, CardCredential, MAX_CARDS_PER_PAYMENT};
+use marquee_ledger::command::Secret;
 use marquee_ledger::office::OfficeOutcome;
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::office::till_basket::{BasketAmounts, BasketItem, BasketTrade, TillBasket};
 use marquee_ledger::{Command, OrderId, Outcome, PerformanceId, RequestKey};
 
 use super::read_ledger;
+use super::receipts::IssuedReceipt;
+use super::staff_access::TillClerk;
+use super::till_quotes::exchanged_order;
 use crate::organizations::shares::{lacks_comp_consent, lacks_refund_consent};
 use crate::organizations::suspension::{is_refund_frozen, is_suspended, refuse_unless_retry};
-use crate::selling::gift_cards::{credit_restriction, explain_used_card};
+use crate::selling::gift_cards::{
+    count_preprinted_code, credit_restriction, explain_used_card, find_card_for_clerk, parse_code,
+};
 use crate::selling::{SalesError, SalesService};
 use crate::{Problem, kinds};
 
-/// Makes the trade, and returns the number of its last receipt.
+/// A basket to submit or quote.
+pub struct BasketRequest {
+    /// The sale, void, credit or exchange.
+    pub transaction: BasketTrade,
+    /// The means of payment besides gift cards.
+    pub tender: Tender,
+    /// The secret of the new orders, which is equal for retries.
+    pub secret: Secret,
+}
+
+/// Makes the trade, and returns its last receipt. `customer` is the known customer that the clerk picked for a sale, and
+/// `expected` the total that they saw.
 #[compile_once]
 pub async fn submit_basket(
-    selling: &SalesService,
-    replica: &Replica,
+    clerk: &TillClerk,
     key: Option<RequestKey>,
-    basket: TillBasket,
-) -> Result<u64, Problem> {
-    let outcome = submit(selling, replica, key, basket).await?;
+    request: BasketRequest,
+    customer: Option<&str>,
+    expected: Option<i64>,
+) -> Result<IssuedReceipt, Problem> {
+    let node = clerk.context.node();
+    let is_on_invoice = matches!(request.tender, Tender::Invoice { .. });
+    let mut basket = build_basket(clerk, request)?;
+    basket.expected = expected;
+    if let BasketTrade::Sale(sale) = &mut basket.trade {
+        clerk.pick_for_basket(key, customer, sale).await?;
+    }
+    let outcome = submit(node.selling(), node.replica(), key, basket).await?;
     if let Outcome::Office(outcome) = &outcome
-        && let OfficeOutcome::Receipt(number) = **outcome
+        && let OfficeOutcome::Receipt(last) = **outcome
     {
-        return Ok(number);
+        node.wake_till_devices();
+        let issued = IssuedReceipt::load(node, clerk.till, last)?;
+        if is_on_invoice {
+            for part in &issued.receipt.basket {
+                node.selling().invoice_till_sale(clerk.till, part.receipt.number).await?;
+            }
+        }
+        return Ok(issued);
     }
     Err(Problem::unexpected(&outcome))
 }
 
 /// Runs the checks of the trade, and returns its amounts.
 #[compile_once]
-pub async fn quote_basket(
-    selling: &SalesService,
-    replica: &Replica,
-    mut basket: TillBasket,
-) -> Result<BasketAmounts, Problem> {
+pub async fn quote_basket(clerk: &TillClerk, request: BasketRequest) -> Result<BasketAmounts, Problem> {
+    let mut basket = build_basket(clerk, request)?;
     basket.is_quote = true;
-    let outcome = submit(selling, replica, None, basket).await?;
+    let outcome = submit(clerk.context.selling(), clerk.context.replica(), None, basket).await?;
     let Outcome::TillQuote(amounts) = outcome else { return Err(Problem::unexpected(&outcome)) };
     Ok(*amounts)
+}
+
+/// Hashes the codes without a PIN. A wrong one is only counted: the ledger rejects it, unless the request is a retry.
+pub fn paying_cards(clerk: &TillClerk, entered: &[String]) -> Result<Vec<CardCredential>, Problem> {
+    let mut cards = Vec::new();
+    // One card too many is enough for the ledger to reject the payment.
+    for text in entered.iter().take(MAX_CARDS_PER_PAYMENT + 1) {
+        let code = parse_code(text)?;
+        let _found = find_card_for_clerk(
+            clerk.context.selling(),
+            clerk.till.office().venue(),
+            &clerk.staff.name,
+            &code,
+        )?;
+        cards.push(code.credential(""));
+    }
+    Ok(cards)
+}
+
+/// Hashes the code of a preprinted card that is being sold, and counts it against the clerk's limit.
+pub fn preprinted_card(clerk: &TillClerk, code: &CardCode) -> Result<CardCredential, Problem> {
+    count_preprinted_code(clerk.context.selling(), clerk.till.office().venue(), &clerk.staff.name, code)?;
+    Ok(code.credential(""))
+}
+
+fn build_basket(clerk: &TillClerk, request: BasketRequest) -> Result<TillBasket, Problem> {
+    let BasketRequest { transaction, tender, secret } = request;
+    if let BasketTrade::Exchange(sale, back, _cards) = &transaction {
+        exchanged_order(clerk.context.node(), clerk.till.office(), Some(back.order), Some(sale.performance))?;
+    }
+    let mut basket = TillBasket::new(clerk.till, transaction, tender, secret, clerk.staff.name.clone());
+    basket.permissions = clerk.staff.permissions;
+    basket.job = clerk.device_job();
+    Ok(basket)
 }
 
 pub(super) async fn submit(

@@ -3,18 +3,19 @@
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_config::{TerminalKind, TillDevices};
-use marquee_ledger::commerce::TillSettlement;
-use marquee_ledger::contact::ContactInput;
-use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions};
+use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{DeviceJob, Operation, Receipt, ReceiptAnnotations, TillCommand};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{Command, Money, Outcome, RequestKey, TillId};
+use marquee_ledger::{Money, RequestKey, TillId};
 
 use super::customer_picks::SaleCustomer;
+use super::receipts::{TillReceipt, load_receipt};
+use super::staff_access::{StaffPermission, authorize};
 use super::terminal::{self, CardResult};
 use super::{read_ledger, submit_action, submit_with_customer};
-use crate::organizations::shares::{lacks_refund_consent, withheld_permissions};
+use crate::organizations::shares::withheld_permissions;
 use crate::selling::{SalesError, unexpected_outcome};
+use crate::{Problem, RequestContext};
 
 /// The clerk who performs an operation.
 #[derive(Debug, Clone)]
@@ -36,6 +37,8 @@ pub enum CardSettlement {
     Silent,
     /// Nothing is due and nothing was paid.
     Void,
+    /// The card was charged for an exchange that is no longer possible.
+    VoidRequired,
 }
 
 /// Performs an operation and returns the number of its receipt. If the till has `devices`, the receipt is queued
@@ -54,23 +57,8 @@ pub async fn submit_operation(
     submit_for_pick(replica, key, till, clerk, operation, job, SaleCustomer::default()).await
 }
 
-/// Like [`submit_operation`], and stores the customer's details with a sale.
-#[compile_once]
-pub async fn submit_for_customer(
-    replica: &Replica,
-    key: Option<RequestKey>,
-    till: TillId,
-    clerk: Clerk,
-    operation: Operation,
-    job: DeviceJob,
-    contact: ContactInput,
-) -> Result<u64, SalesError> {
-    submit_for_pick(replica, key, till, clerk, operation, job, contact.into()).await
-}
-
-/// Like [`submit_for_customer`], and links the sale to a picked customer.
-#[compile_once]
-pub async fn submit_for_pick(
+/// Like [`submit_operation`], and stores the customer of a sale.
+pub(super) async fn submit_for_pick(
     replica: &Replica,
     key: Option<RequestKey>,
     till: TillId,
@@ -90,57 +78,43 @@ pub async fn submit_for_pick(
     Ok(number)
 }
 
-/// Like [`submit_operation`], for the payment of an invoice or the payout of owed refunds.
+/// Settles a receipt's card payment: as confirmed by the clerk, or else through the terminal. It is safe to repeat.
 #[compile_once]
-pub async fn submit_settlement(
-    replica: &Replica,
-    key: Option<RequestKey>,
-    settlement: TillSettlement,
-    devices: Option<&TillDevices>,
-    language: &str,
-) -> Result<u64, SalesError> {
-    let mut settlement = Box::new(settlement);
-    settlement.job = device_job(devices, language);
-    if lacks_refund_consent(replica, settlement.order)? {
-        settlement.permissions = settlement
-            .permissions
-            .iter()
-            .filter(|permission| *permission != ClerkPermission::Refund)
-            .collect();
-    }
-    let result = replica.submit(key, Command::SettleAtTill(settlement)).await?.result?;
-    if let Outcome::Office(outcome) = &result
-        && let OfficeOutcome::Receipt(number) = **outcome
-    {
-        return Ok(number);
-    }
-    Err(unexpected_outcome(&result))
-}
-
-/// Returns the pending card amount of a receipt in minor units; negative for a refund.
-pub fn card_amount_due(replica: &Replica, till: TillId, number: u64) -> Result<Option<i64>, Failure> {
-    let unpaid = read_ledger(replica, |ledger| ledger.till(till))?.unpaid;
-    Ok(unpaid.iter().find(|unpaid| unpaid.receipt == number).map(|unpaid| unpaid.amount))
-}
-
-/// Settles a receipt's card payment: as confirmed by the clerk `confirmed_by`, or else through the terminal. It is
-/// safe to repeat. Returns `None` if the receipt does not exist.
 pub async fn settle_card_payment(
+    context: &RequestContext,
+    till: TillId,
+    number: u64,
+    is_confirmed: bool,
+) -> Result<CardSettlement, Problem> {
+    let replica = context.replica();
+    let staff = authorize(context, till.office(), StaffPermission::Counter)?;
+    let terminal = context.till_devices(till).and_then(|devices| devices.terminal);
+    let settlement = charge_card(replica, till, number, is_confirmed.then_some(staff.name), terminal).await?;
+    if settlement == CardSettlement::Approved {
+        if TillReceipt::load_alone(replica, till, number)?.is_exchange_pending {
+            return Ok(CardSettlement::VoidRequired);
+        }
+        context.wake_till_devices();
+    }
+    Ok(settlement)
+}
+
+async fn charge_card(
     replica: &Replica,
     till: TillId,
     number: u64,
     confirmed_by: Option<String>,
     terminal: Option<TerminalKind>,
-) -> Result<Option<CardSettlement>, SalesError> {
-    // Read the amount first, so that a concurrent approval is not mistaken for a void.
-    let due = card_amount_due(replica, till, number)?;
-    let Some((Receipt { currency, .. }, ReceiptAnnotations { card, .. })) =
-        read_ledger(replica, |ledger| ledger.till_receipt(till, number))?
-    else {
-        return Ok(None);
-    };
+) -> Result<CardSettlement, Problem> {
+    // The amount and the approval come from one snapshot, so a concurrent approval is not mistaken for a void.
+    let TillReceipt {
+        receipt: Receipt { currency, .. },
+        annotations: ReceiptAnnotations { card, .. },
+        card_due: due,
+        ..
+    } = TillReceipt::load_alone(replica, till, number)?;
     let Some(amount) = due else {
-        return Ok(Some(if card.is_some() { CardSettlement::Approved } else { CardSettlement::Void }));
+        return Ok(if card.is_some() { CardSettlement::Approved } else { CardSettlement::Void });
     };
     let result = match (confirmed_by, terminal) {
         (Some(clerk), _) => CardResult::Approved(clerk),
@@ -150,14 +124,32 @@ pub async fn settle_card_payment(
         }
         (None, None) => CardResult::Silent,
     };
-    Ok(Some(match result {
+    Ok(match result {
         CardResult::Approved(approval) => {
             record(replica, till, TillCommand::Paid(number, amount, approval)).await?;
             CardSettlement::Approved
         }
         CardResult::Declined => CardSettlement::Declined,
         CardResult::Silent => CardSettlement::Silent,
-    }))
+    })
+}
+
+/// Returns up to `limit` of the receipts from `first` on that wait to be signed or printed, oldest first.
+pub fn pending_device_jobs(
+    replica: &Replica,
+    till: TillId,
+    first: u64,
+    limit: usize,
+) -> Result<Vec<(u64, DeviceJob)>, Failure> {
+    read_ledger(replica, |ledger| ledger.pending_device_jobs(till, first, limit))
+}
+
+/// Returns whether a card payment is pending for the receipt or for the order on it. The order is checked too
+/// because a partial return moves the amount due to a later receipt.
+pub fn is_card_payment_pending(replica: &Replica, till: TillId, number: u64) -> Result<bool, Problem> {
+    let tickets = load_receipt(replica, till, number)?.ticket_order_id();
+    let unpaid = read_ledger(replica, |ledger| ledger.till(till))?.unpaid;
+    Ok(unpaid.iter().any(|due| due.receipt == number || (due.amount > 0 && Some(due.order) == tickets)))
 }
 
 /// Stores a receipt's fiscal signature.
@@ -175,13 +167,18 @@ pub async fn mark_printed(replica: &Replica, till: TillId, number: u64) -> Resul
     record(replica, till, TillCommand::Printed(number)).await
 }
 
+/// Like [`mark_printed`], for a clerk who has printed the receipt another way.
+pub async fn skip_print(context: &RequestContext, till: TillId, number: u64) -> Result<(), Problem> {
+    authorize(context, till.office(), StaffPermission::Counter)?;
+    Ok(mark_printed(context.replica(), till, number).await?)
+}
+
 async fn record(replica: &Replica, till: TillId, command: TillCommand) -> Result<(), SalesError> {
     submit_action(replica, None, till.office(), OfficeCommand::Till(till.number(), command)).await.map(drop)
 }
 
 /// Returns the signing and the printing in `language` that a till's `devices` do for each receipt.
-#[must_use]
-pub fn device_job(devices: Option<&TillDevices>, language: &str) -> DeviceJob {
+pub(super) fn device_job(devices: Option<&TillDevices>, language: &str) -> DeviceJob {
     devices.map_or_else(DeviceJob::default, |devices| DeviceJob {
         signs: devices.signer.is_some(),
         prints: devices.printer.map(|_address| language.to_owned()),

@@ -86,7 +86,7 @@ pub async fn set_till_consent(
 ///
 /// # Errors
 /// If storage fails.
-pub fn withheld_permissions(
+pub(crate) fn withheld_permissions(
     replica: &Replica,
     office: OfficeId,
     operation: &Operation,
@@ -113,7 +113,7 @@ pub(crate) fn lacks_comp_consent(replica: &Replica, performance: PerformanceId) 
 }
 
 /// Returns whether a till's refund for the order needs a consent that its guest seller has not given.
-pub fn lacks_refund_consent(replica: &Replica, id: OrderId) -> Result<bool, Failure> {
+pub(crate) fn lacks_refund_consent(replica: &Replica, id: OrderId) -> Result<bool, Failure> {
     let needs_consent = |order: &Order| {
         !order.is_paid_at_counter()
             && terms_of_performance(replica, order.performance).is_some_and(|terms| !terms.consent.refunds)

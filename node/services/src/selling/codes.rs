@@ -258,7 +258,7 @@ impl TicketClaims {
 
     /// Returns whether a code names a key of the cluster, and not that of a confined box office. It is not verified.
     #[must_use]
-    pub fn names_cluster_key(code: &str) -> bool {
+    pub(crate) fn names_cluster_key(code: &str) -> bool {
         Self::parse_with_key(code).is_some_and(|(_claims, key)| key < ConfinedOffice::PARTITION_FLAG)
     }
 

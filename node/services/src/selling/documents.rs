@@ -121,7 +121,7 @@ impl SalesService {
     /// # Errors
     /// If the receipt cannot be read.
     #[compile_once]
-    pub async fn invoice_till_sale(&self, till: TillId, number: u64) -> Result<(), Failure> {
+    pub(crate) async fn invoice_till_sale(&self, till: TillId, number: u64) -> Result<(), Failure> {
         let receipt = self.0.replica.snapshot()?.ledger()?.till_receipt(till, number)?;
         if let Some(ReceiptEvent::Traded { sold: Some(sold), .. }) =
             receipt.map(|(receipt, _annotations)| receipt.event)

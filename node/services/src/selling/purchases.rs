@@ -38,7 +38,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If storage fails.
-    pub fn billed_order<'o>(&self, order: &'o Order) -> Result<Cow<'o, Order>, Failure> {
+    pub(crate) fn billed_order<'o>(&self, order: &'o Order) -> Result<Cow<'o, Order>, Failure> {
         if !order.is_seat_move() {
             return Ok(Cow::Borrowed(order));
         }

@@ -8,6 +8,8 @@ use marquee_ledger::office::phone_orders::LINK_MINUTES_MAX;
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
 use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TicketId};
+use marquee_services::office::office_overview::MINUTES_MAX;
+use marquee_services::office::staff_access::NAME_CHARS_MAX;
 use marquee_services::selling::customer_actions::MERGE_FIELDS;
 use marquee_services::selling::use_cases;
 use marquee_state::accounts::passwords::{CHARS_MAX, CHARS_MIN};
@@ -20,7 +22,7 @@ use super::{
 use crate::office::allotments::LEAD_DAYS_RANGE;
 use crate::office::checkins::BATCH_SCANS_MAX;
 use crate::office::door_rules::GATES_MAX;
-use crate::office::fields::{MINUTES_MAX, NAME_CHARS_MAX, TEXT_CHARS_MAX};
+use crate::office::fields::TEXT_CHARS_MAX;
 
 pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
     let (name, name_or_none) = (non_blank_line(NAME_CHARS_MAX), optional_line(NAME_CHARS_MAX));

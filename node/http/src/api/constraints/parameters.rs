@@ -9,6 +9,7 @@ use marquee_ledger::ids::{
 use marquee_search::document::Kind;
 use marquee_search::query::{PAGE_SIZE_MAX as RESULTS_MAX, RADIUS_KM_MAX as SEARCH_KM_MAX};
 use marquee_search::text::TEXT_CHARS_MAX as SEARCH_CHARS_MAX;
+use marquee_services::office::staff_access::NAME_CHARS_MAX;
 use marquee_services::selling::order_view::order_status_name;
 use marquee_services::selling::reports::order_list;
 use marquee_state::accounts::event_lists::LIST_NAME_CHARS_MAX;
@@ -26,7 +27,6 @@ use super::{
 };
 use crate::catalog::venues::RADIUS_KM_MAX;
 use crate::extract::PAGE_SIZE_RANGE;
-use crate::office::fields::NAME_CHARS_MAX;
 use crate::search::{FEED_RADIUS_KM_RANGE, FEED_SIZE_RANGE};
 use crate::{cluster, routes, selling::payments};
 

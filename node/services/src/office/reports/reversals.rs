@@ -23,7 +23,12 @@ impl Reversals {
     ///
     /// # Errors
     /// If reading the ledger fails.
-    pub fn of_session(ledger: &Reader<'_>, till: TillId, first: u64, last: u64) -> Result<Self, FatalError> {
+    pub(crate) fn of_session(
+        ledger: &Reader<'_>,
+        till: TillId,
+        first: u64,
+        last: u64,
+    ) -> Result<Self, FatalError> {
         let mut sums = Self::default();
         let mut up_to = last;
         while let Some(number) =

@@ -21,7 +21,7 @@ const PREPRINTED_LIMIT: usize = 200;
 ///
 /// # Errors
 /// `gift-card-guesses` if the clerk has entered too many wrong codes. A correct generated code always works.
-pub fn find_card_for_clerk(
+pub(crate) fn find_card_for_clerk(
     selling: &SalesService,
     venue: u32,
     clerk: &str,
@@ -41,7 +41,7 @@ pub fn find_card_for_clerk(
 ///
 /// # Errors
 /// `gift-card-guesses` if the clerk has entered too many.
-pub fn count_preprinted_code(
+pub(crate) fn count_preprinted_code(
     selling: &SalesService,
     venue: u32,
     clerk: &str,
@@ -50,7 +50,7 @@ pub fn count_preprinted_code(
     admit(selling, (Guesser::SellingClerk(venue, code_key(clerk)), PREPRINTED_LIMIT), Some(code))
 }
 
-/// Applies the limit of [`find_card_for_clerk`] to a code that the back office has searched for at all venues.
+/// Applies the limit of `find_card_for_clerk` to a code that the back office has searched for at all venues.
 ///
 /// # Errors
 /// `gift-card-guesses` if the caller has entered too many wrong codes.

@@ -17,13 +17,14 @@ use marquee_ledger::cards::{CardCode, CardRefusal, CardStatus};
 use marquee_state::partition::Partition;
 
 pub use self::changes::{CardChange, CardChangeValues, change_card, change_card_with};
-pub use self::clerks::{count_preprinted_code, count_searched_code, find_card_for_clerk};
+pub use self::clerks::count_searched_code;
+pub(crate) use self::clerks::{count_preprinted_code, find_card_for_clerk};
 pub(crate) use self::entry::enter_cards;
 pub use self::entry::{card_balance, quote_cards};
 pub use self::management::{VenueCards, format_sums, load_card, with_visits};
 pub use self::own_cards::own_cards;
-pub(crate) use self::refunds::refund_to_credit;
-pub use self::refunds::{credit_restriction, explain_used_card};
+pub use self::refunds::credit_restriction;
+pub(crate) use self::refunds::{explain_used_card, refund_to_credit};
 use crate::{Problem, kinds};
 
 /// Parses a typed or scanned code.

@@ -22,7 +22,7 @@ const CARD_USED: &ProblemKind = &ProblemKind {
 
 /// Gives `ticket-used` the words for a card, if `order` sold one. With `is_void`, the cards of its whole purchase count.
 #[must_use]
-pub fn explain_used_card(
+pub(crate) fn explain_used_card(
     replica: &Replica,
     order: Option<OrderId>,
     is_void: bool,

@@ -136,7 +136,7 @@ pub fn hold_owner(account: Option<AccountId>, guest: Option<u128>, secret: Secre
 
 /// Converts a ledger error into a problem, with seat and area indexes replaced by their ids.
 #[must_use]
-pub fn seat_problem(selling: &SalesService, id: PerformanceId, error: SalesError) -> Problem {
+pub(crate) fn seat_problem(selling: &SalesService, id: PerformanceId, error: SalesError) -> Problem {
     let SalesError::Refused(refusal) = error else { return error.into() };
     let Some(performance) = selling.performance_or_draft(id) else { return refusal.into() };
     let tag = SeatIdPrefix::new(performance.hall, performance.seat_map_version);

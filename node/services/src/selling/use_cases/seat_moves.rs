@@ -10,7 +10,7 @@ use super::{ActingAs, EXCHANGE_PERMISSIONS, authorize_order};
 use crate::office::read_ledger;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
-/// Like [`move_subscriber_as`], for a member of the seller or for support.
+/// Like `move_subscriber_as`, for a member of the seller or for support.
 ///
 /// # Errors
 /// Also if the caller may not exchange the order's tickets.
@@ -36,7 +36,7 @@ pub async fn move_subscriber(
 /// # Errors
 /// If the order or a seat does not exist, or if the ledger does not respond.
 #[compile_once]
-pub async fn move_subscriber_as(
+pub(crate) async fn move_subscriber_as(
     node: &dyn NodeServices,
     key: Option<RequestKey>,
     id: OrderId,

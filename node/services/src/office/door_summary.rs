@@ -9,13 +9,12 @@ use marquee_ledger::order::TicketStatus;
 use marquee_ledger::read::Reader;
 use marquee_ledger::record::encode_without_checksum;
 use marquee_ledger::{FatalError, Level, Order, PerformanceId, TicketId};
-use marquee_services::office::office_level;
 use parking_lot::Mutex;
 use serde::Serialize;
-use utoipa::ToSchema;
 
-use super::checkins::denial_name;
-use super::door_manifest::Door;
+use super::door::denial_name;
+use super::door_snapshot::Door;
+use super::office_level;
 
 /// Number of orders read per batch.
 const ORDER_BATCH_SIZE: usize = 500;
@@ -29,29 +28,20 @@ const VERSION_BYTES: usize = 12;
 static CACHE: Mutex<BTreeMap<PerformanceId, (String, Arc<OrderSummary>)>> = Mutex::new(BTreeMap::new());
 
 /// A ticket with revoked codes.
-#[derive(Debug, Clone, Serialize, ToSchema)]
-pub(super) struct RevokedTicket {
-    #[schema(value_type = String)]
-    id: TicketId,
-    /// The ticket's codes with a serial number below this are revoked. If null, all its codes are.
-    below_serial: Option<u32>,
-    reason: &'static str,
-}
-
-/// A range of bookings that do not exist, although their codes can have valid signatures. It refers to the counter in
-/// a ticket id: the 40 bits before the id's last byte.
-#[derive(Debug, Clone, Serialize, ToSchema)]
-pub(super) struct LostBookings {
-    /// First counter of the range, inclusive.
-    from: u64,
-    /// Last counter of the range, inclusive.
-    to: u64,
+#[derive(Serialize)]
+pub struct Revocation {
+    /// The ticket's id.
+    pub ticket: TicketId,
+    /// The ticket's codes with a serial number below this are revoked. If `None`, all its codes are.
+    pub below_serial: Option<u32>,
+    /// The [name](denial_name) of the denial.
+    pub reason: &'static str,
 }
 
 /// The result of reading all orders of a performance. It contains no personal data.
 pub(super) struct OrderSummary {
-    pub(super) revoked: Vec<RevokedTicket>,
-    pub(super) lost: Vec<LostBookings>,
+    pub(super) revoked: Vec<Revocation>,
+    pub(super) lost: Vec<(u64, u64)>,
     /// The version of `revoked` and `lost`.
     pub(super) version: String,
     /// The version of the old barcodes, or `None` if no order was imported.
@@ -64,7 +54,7 @@ impl OrderSummary {
     /// Reads the orders only if one has changed since the last call, or if the sales index is being built.
     pub(super) fn cached(door: &Door<'_>) -> Result<Arc<Self>, FatalError> {
         let id = door.id();
-        let level = office_level(&door.app.replica, id.office());
+        let level = office_level(door.node.replica(), id.office());
         let Some(inputs) = inputs_version(door, level)? else {
             return Self::read(&door.ledger, id).map(Arc::new);
         };
@@ -95,8 +85,7 @@ impl OrderSummary {
             Ok(())
         })?;
         let lost = ledger.lost_counters(id)?.into_iter();
-        let lost: Vec<_> =
-            lost.map(|range| LostBookings { from: *range.start(), to: *range.end() }).collect();
+        let lost: Vec<_> = lost.map(|range| (*range.start(), *range.end())).collect();
         let old_barcodes = has_imports.then(|| ledger.old_barcodes(id)).transpose()?;
         Ok(Self {
             version: version_of(&(&revoked, &lost)),
@@ -146,7 +135,7 @@ fn inputs_version(door: &Door<'_>, level: Level) -> Result<Option<String>, Fatal
     Ok(Some(version_of(&(checksum, level.0, unconfirmed, door.ledger.possibly_lost_counters(id)?))))
 }
 
-fn revoked_tickets(order: &Order, is_blocked: bool) -> impl Iterator<Item = RevokedTicket> {
+fn revoked_tickets(order: &Order, is_blocked: bool) -> impl Iterator<Item = Revocation> {
     // Unpaid tickets never had a code.
     let issued = (0..).zip(&order.tickets).filter(|(_index, ticket)| ticket.status != TicketStatus::Pending);
     issued.filter_map(move |(index, ticket)| {
@@ -154,8 +143,8 @@ fn revoked_tickets(order: &Order, is_blocked: bool) -> impl Iterator<Item = Revo
             .denial_reason(index, ticket.serial)
             .filter(|denial| *denial != Denial::GivenAway)
             .or(is_blocked.then_some(Denial::Blocked));
-        (for_all.is_some() || ticket.serial > 0).then(|| RevokedTicket {
-            id: order.id.ticket(index),
+        (for_all.is_some() || ticket.serial > 0).then(|| Revocation {
+            ticket: order.id.ticket(index),
             below_serial: for_all.is_none().then_some(ticket.serial),
             reason: denial_name(for_all.unwrap_or(Denial::GivenAway)),
         })
