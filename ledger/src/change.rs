@@ -4,13 +4,14 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::PaymentChoice;
-use crate::connected_charge::ConnectedCharge;
+use crate::payments::connected_charge::ConnectedCharge;
 use crate::ids::{AccountId, OrderId, PerformanceId};
-use crate::layout::SeatIndex;
-use crate::lost_payments::Purchase;
-use crate::migration::MigrationState;
-use crate::money::Money;
-use crate::order::{OrderStatus, RefundId};
+use crate::catalog::layout::SeatIndex;
+use crate::recovery::lost_payments::Purchase;
+use crate::operations::migration::MigrationState;
+use crate::money::currency::Money;
+use crate::orders::order::OrderStatus;
+use crate::orders::order::RefundId;
 
 /// A change made by a log entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -124,7 +125,7 @@ pub enum OrderNotice {
     #[stored(since = 6)]
     Declined,
     /// The order awaits a bank transfer. It is sent again as a reminder, after a rescheduling, and after every
-    /// [recorded payment](crate::bank_transfer::PaymentEvent). The buyer gets it only while a transfer is awaited.
+    /// [recorded payment](crate::payments::bank_transfer::PaymentEvent). The buyer gets it only while a transfer is awaited.
     #[stored(since = 12)]
     PaymentDue,
     /// The order no longer awaits a bank transfer, and its seats were released.
@@ -306,15 +307,15 @@ pub enum OutboxTask {
         gateway: String,
         /// The gateway's id for the payment.
         intent: String,
-        /// See [`Refund::epoch`](crate::order::Refund::epoch).
+        /// See [`Refund::epoch`](crate::orders::order::Refund::epoch).
         #[stored(since = 9)]
         #[serde(default)]
         epoch: u64,
-        /// See [`GatewayRefund::void_tickets`](crate::lost_payments::GatewayRefund::void_tickets).
+        /// See [`GatewayRefund::void_tickets`](crate::recovery::lost_payments::GatewayRefund::void_tickets).
         #[stored(since = 9)]
         #[serde(default)]
         void_tickets: Option<Vec<u8>>,
-        /// See [`GatewayRefund::fees`](crate::lost_payments::GatewayRefund::fees).
+        /// See [`GatewayRefund::fees`](crate::recovery::lost_payments::GatewayRefund::fees).
         #[stored(since = 9)]
         #[serde(default)]
         fees: i64,
@@ -341,7 +342,7 @@ pub enum OutboxTask {
         /// The kind of notification.
         notice: OrderNotice,
         /// Log index of the entry that caused the notification. It distinguishes two notifications of the
-        /// same kind. In this and the other tasks, the venue's [rollback](crate::rollback) epoch is added to it.
+        /// same kind. In this and the other tasks, the venue's [rollback](crate::recovery::rollback) epoch is added to it.
         index: u64,
     },
     /// Notifies all holders of valid tickets that a performance was rescheduled. Completed by

@@ -4,60 +4,88 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::accounting::{PeriodClosing, SellerClosing};
-use crate::answers::AnswerCorrection;
-use crate::attendees::NameChange;
-use crate::bank_transfer::BankPayment;
-use crate::basket::{BasketOrder, PlacedBasket};
-use crate::campaigns::Campaign;
-use crate::capacity::CapacityChange;
-use crate::card_products::{CardHoldRequest, CardProduct};
-use crate::cards::{CardCommand, CardState, CreditSource};
+use crate::orders::answers::AnswerCorrection;
+use crate::tickets::attendees::NameChange;
+use crate::payments::bank_transfer::BankPayment;
+use crate::checkout::basket::BasketOrder;
+use crate::checkout::basket::PlacedBasket;
+use crate::reports::campaigns::Campaign;
+use crate::catalog::capacity::CapacityChange;
+use crate::gift_cards::products::CardHoldRequest;
+use crate::gift_cards::products::CardProduct;
+use crate::gift_cards::CardCommand;
+use crate::gift_cards::CardState;
+use crate::gift_cards::CreditSource;
 use crate::change::VenueChange;
-use crate::checkout::{Checkout, HoldOptions, HoldResize, Repricing};
-use crate::commerce::{
-    PaymentReversal, Purchase, RefundCommand, RefundsPayment, StatementCommand, TillSettlement,
-};
-use crate::comps::CompRequest;
-use crate::connected_charge::ConnectedCharge;
-use crate::contact::ContactInput;
-use crate::contact_records::ContactCorrection;
+use crate::checkout::input::Checkout;
+use crate::checkout::input::HoldOptions;
+use crate::checkout::input::HoldResize;
+use crate::checkout::input::Repricing;
+use crate::money::PaymentReversal;
+use crate::money::Purchase;
+use crate::refunds::command::RefundCommand;
+use crate::money::RefundsPayment;
+use crate::accounting::statement::StatementCommand;
+use crate::money::TillSettlement;
+use crate::checkout::comps::CompRequest;
+use crate::payments::connected_charge::ConnectedCharge;
+use crate::customers::contact::ContactInput;
+use crate::customers::contact_records::ContactCorrection;
 use crate::customers::{AccountEmailChange, CustomerCommand, CustomerOutcome};
-use crate::debts::DebtSettlement;
-use crate::discarded::DiscardedCommand;
-use crate::documents::{DocumentCommand, InvoiceRequest};
-use crate::erasure::Erasure;
-use crate::exchange::{ExchangeRequest, Replacement};
-use crate::gateway_calls::GatewayCall;
-use crate::guest_list::GuestAddition;
+use crate::payments::debts::DebtSettlement;
+use crate::recovery::discarded::DiscardedCommand;
+use crate::accounting::documents::DocumentCommand;
+use crate::accounting::documents::InvoiceRequest;
+use crate::privacy::erasure::Erasure;
+use crate::exchanges::ExchangeRequest;
+use crate::exchanges::Replacement;
+use crate::payments::gateway_calls::GatewayCall;
+use crate::checkout::guest_list::GuestAddition;
 use crate::ids::{
     AccountId, AllotmentId, CustomerId, EventId, HallId, HoldId, OfficeId, OrderId, OrganizationId,
     PackageId, PerformanceId, TicketId, VenueId,
 };
-use crate::imported_orders::{ImportBatch, ImportKey, ImportRecord, RowVerdict};
-use crate::layout::{Layout, SeatIndex};
+use crate::imports::ImportBatch;
+use crate::imports::ImportKey;
+use crate::imports::ImportRecord;
+use crate::imports::RowVerdict;
+use crate::catalog::layout::Layout;
+use crate::catalog::layout::SeatIndex;
 use crate::limits::Limits;
-use crate::lost_payments::{GatewayRefund, PaymentRecovery, RecoveryCommand};
-use crate::marketing::MarketingChoice;
-use crate::migration::{MergeStep, MigrationState, MigrationStep, MoveDecision, OrderImport};
-use crate::money::Money;
-use crate::office::allotment::RecoveredSales;
-use crate::office::member::MemberCommand;
-use crate::office::phone_orders::PaymentLinkRequest;
-use crate::office::till_basket::{BasketAmounts, TillBasket};
-use crate::office::{OfficeCommand, OfficeOutcome};
-use crate::on_sales::OnSaleRecord;
-use crate::order::{Buyer, GatewayRefundState, OrderStatus, RefundId};
-use crate::order_rows::OrderRows;
+use crate::recovery::lost_payments::GatewayRefund;
+use crate::recovery::lost_payments::PaymentRecovery;
+use crate::recovery::lost_payments::RecoveryCommand;
+use crate::customers::marketing::MarketingChoice;
+use crate::operations::migration::MergeStep;
+use crate::operations::migration::MigrationState;
+use crate::operations::migration::MigrationStep;
+use crate::operations::migration::MoveDecision;
+use crate::operations::migration::OrderImport;
+use crate::money::currency::Money;
+use crate::box_office::allotment::RecoveredSales;
+use crate::box_office::member::MemberCommand;
+use crate::box_office::phone_orders::PaymentLinkRequest;
+use crate::box_office::till_basket::BasketAmounts;
+use crate::box_office::till_basket::TillBasket;
+use crate::box_office::OfficeCommand;
+use crate::box_office::OfficeOutcome;
+use crate::waiting_room::on_sales::OnSaleRecord;
+use crate::orders::order::Buyer;
+use crate::orders::order::GatewayRefundState;
+use crate::orders::order::OrderStatus;
+use crate::orders::order::RefundId;
+use crate::orders::rows::OrderRows;
 use crate::packages::{PackageCommand, SeatMoveRequest};
-use crate::placement::OrderPlacement;
+use crate::checkout::order_input::OrderPlacement;
 use crate::pricing::{Pricing, QuantityLimits};
-use crate::promo_codes::{CodeEdit, PromoCommand};
+use crate::pricing::promo_codes::CodeEdit;
+use crate::pricing::promo_codes::PromoCommand;
 use crate::refusal::Refusal;
-use crate::rollback::RollbackCause;
-use crate::sales_totals::UtcOffsets;
-use crate::sandbox::RemovalStep;
-use crate::staff_transfer::StaffTransfer;
-use crate::terms::Terms;
+use crate::recovery::rollback::RollbackCause;
+use crate::reports::sales_totals::UtcOffsets;
+use crate::operations::sandbox::RemovalStep;
+use crate::transfers::staff_transfer::StaffTransfer;
+use crate::catalog::terms::Terms;
 use crate::waiting_room::{RoomCommand, RoomPass};
 use crate::waitlist::WaitlistCommand;
 
@@ -293,7 +321,7 @@ pub enum Command {
         by: Option<AccountId>,
     },
     /// Holds seats that replace tickets of an order. [`PlaceOrder`](Self::PlaceOrder) completes the
-    /// [exchange](crate::exchange).
+    /// [exchange](crate::exchanges).
     #[stored(since = 12)]
     Exchange(Box<ExchangeRequest>),
     /// Refunds money without cancelling any tickets.
@@ -339,7 +367,7 @@ pub enum Command {
         #[serde(default)]
         account: Option<AccountId>,
         /// Selects one person, or states which invoices may be erased. From feature level 10 on, an order with an
-        /// [obstacle](crate::erasure::ErasureObstacle) is deferred and not counted, unless this and `account` are
+        /// [obstacle](crate::privacy::erasure::ErasureObstacle) is deferred and not counted, unless this and `account` are
         /// both `None`.
         #[stored(since = 10)]
         #[serde(default)]
@@ -404,10 +432,10 @@ pub enum Command {
     #[stored(since = 1)]
     Restore(Box<OrderImport>),
     /// Adds the next batch of a performance's existing orders to its sales totals
-    /// ([`SalesTotals`](crate::sales_totals::SalesTotals)), creating the totals if necessary. Repeated until none
+    /// ([`SalesTotals`](crate::reports::sales_totals::SalesTotals)), creating the totals if necessary. Repeated until none
     /// remain. Counting restarts if `clock` differs from the stored one. Requires feature level 5.
     ///
-    /// Also continues an [unfinished count](crate::stock::Stock::is_counting) of the stock.
+    /// Also continues an [unfinished count](crate::pricing::stock::Stock::is_counting) of the stock.
     #[stored(since = 5, fields = 3)]
     CountTurnover {
         /// The performance whose sales are totaled.
@@ -452,7 +480,7 @@ pub enum Command {
     #[stored(since = 6)]
     ChangeBuyer(BuyerChange),
     /// Like [`ChangeBuyer`](Self::ChangeBuyer), but on the buyer's own request and within the
-    /// [limits](crate::buyer_correction) for that. Requires feature level 12.
+    /// [limits](crate::orders::buyer_correction) for that. Requires feature level 12.
     #[stored(since = 12)]
     CorrectBuyer(BuyerChange),
     /// Extends an order's hold to two minutes from now while its payment is queued for the gateway. The hold
@@ -502,7 +530,7 @@ pub enum Command {
         change: VenueChange,
     },
     /// Records that the group has lost the end of its history. It must be the first command after the surviving
-    /// ones; see [`rollback`](crate::rollback). Requires feature level 9.
+    /// ones; see [`rollback`](crate::recovery::rollback). Requires feature level 9.
     #[stored(since = 9, fields = 2)]
     RecordRollback {
         /// The operation that discarded the history.
@@ -569,7 +597,7 @@ pub enum Command {
         #[serde(default)]
         team_version: u64,
     },
-    /// Records a [rollback](crate::rollback) of a venue whose sales only a diverged replica has. Repeating the command
+    /// Records a [rollback](crate::recovery::rollback) of a venue whose sales only a diverged replica has. Repeating the command
     /// changes nothing, even after sales have reopened.
     #[stored(since = 14, fields = 2, prefixed)]
     PauseSales {
@@ -578,7 +606,7 @@ pub enum Command {
         /// Time of the last log entry that the replicas share, in Unix milliseconds.
         lost_since_ms: u64,
     },
-    /// Records the [sellers](crate::commerce::Seller) of events at a venue. An event that has one keeps it.
+    /// Records the [sellers](crate::money::Seller) of events at a venue. An event that has one keeps it.
     #[stored(since = 15, fields = 3, prefixed)]
     RecordSellers {
         /// The venue's number.
@@ -603,8 +631,8 @@ pub enum Command {
     /// Places an online order.
     #[stored(since = 20, prefixed)]
     Order(Box<OrderPlacement>),
-    /// Makes holds a [basket](crate::basket), which counts as one open hold. They move to the latest of their expiry
-    /// times, within [`MAX_HOLD_MS`](crate::basket::MAX_HOLD_MS). No hold loses time.
+    /// Makes holds a [basket](crate::checkout::basket), which counts as one open hold. They move to the latest of their expiry
+    /// times, within [`MAX_HOLD_MS`](crate::checkout::basket::MAX_HOLD_MS). No hold loses time.
     #[stored(since = 20, fields = 2, prefixed)]
     JoinHolds {
         /// All holds of the basket, with their secrets.
@@ -615,7 +643,7 @@ pub enum Command {
     /// Places an order for each hold. One payment books all of them or none.
     #[stored(since = 20, prefixed)]
     OrderHolds(Box<BasketOrder>),
-    /// Books comps for all new guests of a [guest list](crate::guest_list), or for none.
+    /// Books comps for all new guests of a [guest list](crate::checkout::guest_list), or for none.
     #[stored(since = 22, prefixed)]
     AddGuests(Box<GuestAddition>),
     /// Lets the customer of a reservation pay it online.
@@ -663,7 +691,7 @@ pub enum Command {
         /// The proposed decision.
         decision: MoveDecision,
     },
-    /// Creates or updates a [gift card or pass product](crate::card_products). Idempotent.
+    /// Creates or updates a [gift card or pass product](crate::gift_cards::products). Idempotent.
     #[stored(since = 20, fields = 2, prefixed)]
     OfferCards {
         /// The id of the product and its undated performance.
@@ -692,13 +720,13 @@ pub enum Command {
         /// The limits. Those of tiers and add-ons that the terms lack are ignored.
         limits: QuantityLimits,
     },
-    /// Sets a performance's own [capacity and withheld tickets](crate::capacity). Freed tickets go to its waitlist first.
+    /// Sets a performance's own [capacity and withheld tickets](crate::catalog::capacity). Freed tickets go to its waitlist first.
     #[stored(since = 22, prefixed)]
     SetCapacity(Box<CapacityChange>),
     /// Cancels tickets with a chosen refund, or refunds chosen tickets.
     #[stored(since = 15, prefixed)]
     Refund(Box<RefundCommand>),
-    /// Books or updates [orders that another system sold](crate::imported_orders). A repeat creates nothing twice.
+    /// Books or updates [orders that another system sold](crate::imports). A repeat creates nothing twice.
     #[stored(since = 18, prefixed)]
     ImportOrders(Box<ImportBatch>),
     /// Undoes some of an import's untouched orders. Repeat it until the import's status is `Undone`.
@@ -723,7 +751,7 @@ pub enum Command {
         /// The change.
         step: Box<MergeStep>,
     },
-    /// Removes a part of the group's sales, so that the installation can [go live](crate::sandbox).
+    /// Removes a part of the group's sales, so that the installation can [go live](crate::operations::sandbox).
     #[stored(since = 17, prefixed)]
     RemoveSandboxSales(RemovalStep),
     /// Books a branch's sales that a restore has lost, even if the venue has since reclaimed the allotment or does not
@@ -824,7 +852,7 @@ impl Command {
         }
     }
 
-    /// Returns whether the command places a buyer's order, and so can have a [campaign](crate::campaigns).
+    /// Returns whether the command places a buyer's order, and so can have a [campaign](crate::reports::campaigns).
     #[must_use]
     pub const fn is_online_order(&self) -> bool {
         matches!(self, Self::PlaceOrder(_) | Self::Buy { .. } | Self::WithPass { purchase: Some(_), .. })

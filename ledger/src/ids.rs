@@ -56,7 +56,7 @@ macro_rules! id {
 
         impl $name {
             /// Prefix of the id's text form.
-            pub const PREFIX: &'static str = concat!($prefix, "_");
+            pub const PREFIX: &'pub static str = concat!($prefix, "_");
 
             /// Builds an id from its parts. See the module documentation for the layout.
             #[must_use]
@@ -118,7 +118,7 @@ macro_rules! id {
                     deserializer.deserialize_str(TextIdVisitor(Self::PREFIX)).map(Self)
                 } else {
                     let id = deserializer.deserialize_bytes(BinaryIdVisitor)?;
-                    crate::migration::observe_decoded_id(Self::PREFIX, id);
+                    crate::operations::migration::observe_decoded_id(Self::PREFIX, id);
                     Ok(Self(id))
                 }
             }

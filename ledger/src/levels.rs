@@ -38,17 +38,17 @@ pub const ORDER_LINES: Level = Level(12);
 
 /// From this feature level on, credentials record their creators.
 pub const EXTENSIONS: Level = Level(13);
-/// From this feature level on, limits count [people](crate::person), waiting parties can ask for a wheelchair space,
+/// From this feature level on, limits count [people](crate::holds::person), waiting parties can ask for a wheelchair space,
 /// and an erasure covers a whole purchase and retains single fields.
 pub const PEOPLE: Level = Level(13);
 
-/// From this feature level on, every [rollback](crate::rollback) pauses online sales, and venues can reopen one by one.
+/// From this feature level on, every [rollback](crate::recovery::rollback) pauses online sales, and venues can reopen one by one.
 pub const ROLLBACK_PAUSES: Level = Level(14);
 
 /// After a rollback, a branch does not sell from an earlier allotment that it had not yet accepted.
 pub const BRANCH_RECOVERY: Level = Level(14);
 
-/// From this feature level on, money is recorded as [transactions](crate::commerce).
+/// From this feature level on, money is recorded as [transactions](crate::money).
 pub const TRANSACTIONS: Level = Level(15);
 
 /// From this feature level on, a refund that a rollback lost replaces one that repeats it, and the late success of a
@@ -128,7 +128,7 @@ pub const BASKETS: Level = Level(20);
 /// venues count toward its limit.
 pub const BOUNDED_CLEANUP: Level = Level(19);
 
-/// From this feature level on, the returns and scans of a yielded venue are [merged](crate::migration::MergeStep), and a
+/// From this feature level on, the returns and scans of a yielded venue are [merged](crate::operations::migration::MergeStep), and a
 /// lost event gets a placeholder.
 pub const TAKEOVER_MERGE: Level = Level(20);
 
@@ -166,7 +166,7 @@ pub const HIDDEN_PERFORMANCES: Level = Level(20);
 /// From this feature level on, performances can be sold in [packages](crate::packages).
 pub const PACKAGES: Level = Level(20);
 
-/// From this feature level on, [cards](crate::cards) hold balances and pay for orders.
+/// From this feature level on, [cards](crate::gift_cards) hold balances and pay for orders.
 pub const CARDS: Level = Level(20);
 
 /// From this feature level on, staff can refund all remaining dates of a purchase at once, each invoice has its own
@@ -176,7 +176,7 @@ pub const WHOLE_PURCHASES: Level = Level(21);
 /// From this feature level on, an invoice for gift cards or passes needs no reason for a tax exemption.
 pub const CARD_INVOICES: Level = Level(21);
 
-/// From this feature level on, orders and renewals store [contact details](crate::contact).
+/// From this feature level on, orders and renewals store [contact details](crate::customers::contact).
 pub const CONTACT_DETAILS: Level = Level(21);
 
 /// From this feature level on, those details are stored once, with a [customer](crate::customers).
@@ -219,10 +219,10 @@ pub const PACKAGE_INVOICES: Level = Level(22);
 /// count a fee or donation that outlives its order's tickets with the tickets that remain.
 pub const DONATIONS: Level = Level(22);
 
-/// From this feature level on, a performance can have its own [capacity and withheld tickets](crate::capacity).
+/// From this feature level on, a performance can have its own [capacity and withheld tickets](crate::catalog::capacity).
 pub const OWN_CAPACITY: Level = Level(22);
 
-/// From this feature level on, tickets can have [attendees](crate::attendees), and an event can forbid transfers.
+/// From this feature level on, tickets can have [attendees](crate::tickets::attendees), and an event can forbid transfers.
 pub const NAMED_TICKETS: Level = Level(22);
 
 /// From this feature level on, a new free order can be canceled until its performance starts.

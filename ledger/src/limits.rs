@@ -11,7 +11,7 @@ use serde::Deserialize;
 use crate::apply::Options;
 use crate::error::FatalError;
 use crate::ids::TICKETS_PER_ORDER_MAX;
-use crate::record;
+use crate::store::record;
 
 /// Replicated limits of a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]

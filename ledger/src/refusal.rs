@@ -3,26 +3,26 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::attendees::NamingRefusal;
-use crate::bank_transfer::BankTransferRefusal;
-use crate::basket::BasketRefusal;
-use crate::capacity::CapacityRefusal;
-use crate::cards::CardRefusal;
-use crate::commerce::StatementRefusal;
-use crate::contact::InvalidContact;
+use crate::tickets::attendees::NamingRefusal;
+use crate::payments::bank_transfer::BankTransferRefusal;
+use crate::checkout::basket::BasketRefusal;
+use crate::catalog::capacity::CapacityRefusal;
+use crate::gift_cards::CardRefusal;
+use crate::accounting::statement::StatementRefusal;
+use crate::customers::contact::InvalidContact;
 use crate::customers::CustomerRefusal;
-use crate::discarded::DiscardedRefusal;
-use crate::documents::MissingContent;
-use crate::exchange::ExchangeRefusal;
+use crate::recovery::discarded::DiscardedRefusal;
+use crate::accounting::documents::MissingContent;
+use crate::exchanges::ExchangeRefusal;
 use crate::ids::{OrderId, PerformanceId};
-use crate::imported_orders::ImportRefusal;
-use crate::layout::SeatIndex;
-use crate::office::OfficeRefusal;
+use crate::imports::ImportRefusal;
+use crate::catalog::layout::SeatIndex;
+use crate::box_office::OfficeRefusal;
 use crate::packages::{PackageRefusal, SeatMoveRefusal};
 use crate::plural::counted;
 use crate::pricing::PricingRefusal;
-use crate::promo_codes::PromoRefusal;
-use crate::rules::Prohibition;
+use crate::pricing::promo_codes::PromoRefusal;
+use crate::orders::eligibility::Prohibition;
 use crate::waitlist::WaitlistRefusal;
 
 /// The reason a command was rejected. Journals store the encoded value, so every variant must remain
@@ -250,7 +250,7 @@ pub enum Refusal {
     #[error(transparent)]
     #[stored(since = 7)]
     Office(OfficeRefusal),
-    /// The [rules](crate::rules) forbid the action.
+    /// The [rules](crate::orders::eligibility) forbid the action.
     #[error(transparent)]
     #[stored(since = 9)]
     Prohibited(Prohibition),
@@ -266,7 +266,7 @@ pub enum Refusal {
     #[error("the open period has no journal entries to close")]
     #[stored(since = 12)]
     NothingToClose,
-    /// The order has reached a limit in [`history`](crate::history). Retrying does not help.
+    /// The order has reached a limit in [`history`](crate::orders::history). Retrying does not help.
     #[error("this order has been changed too often")]
     #[stored(since = 9)]
     HistoryFull,
@@ -373,7 +373,7 @@ pub enum Refusal {
     #[error(transparent)]
     #[stored(since = 22, prefixed)]
     Naming(NamingRefusal),
-    /// The orders that [`CheckOrders`](crate::migration::MergeStep::CheckOrders) found unadoptable, usually because their seats are taken.
+    /// The orders that [`CheckOrders`](crate::operations::migration::MergeStep::CheckOrders) found unadoptable, usually because their seats are taken.
     #[error("some orders of the purchase cannot be adopted")]
     #[stored(since = 21, prefixed)]
     OrdersClash(Vec<OrderId>),

@@ -3,6 +3,7 @@
 //! The data directory is filled through the commit pipeline, with the clock set back. A real `marquee serve`
 //! then starts on it. Memory is read from `/proc`, so this needs Linux.
 
+use marquee_state::catalog::example;
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 use std::sync::Arc;
@@ -13,14 +14,26 @@ use anyhow::{Context as _, bail, ensure};
 use futures_util::future::try_join_all;
 use marquee_launcher::{Process, ReservedPort};
 use marquee_ledger::audit::audit;
-use marquee_ledger::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::RefundPolicy;
 use marquee_ledger::{AccountId, Command, EventId, HallId, PerformanceId};
-use marquee_node::catalog::command::{OfferedPrice, PerformanceOffer};
-use marquee_node::catalog::entity::{EventDetails, HoldTimeouts, Schedule, VenueDetails};
-use marquee_node::catalog::seat_map::{MapRow, SeatColumns, SeatFlags};
-use marquee_node::catalog::{self, Action, Actor, CreatedEntity, EventKind, SeatMap, VenueKind};
-use marquee_node::keys::KeyFolder;
-use marquee_node::replica::{Clock, Replica};
+use marquee_state::catalog::command::OfferedPrice;
+use marquee_state::catalog::command::PerformanceOffer;
+use marquee_state::catalog::entity::EventDetails;
+use marquee_state::catalog::entity::HoldTimeouts;
+use marquee_state::catalog::entity::Schedule;
+use marquee_state::catalog::entity::VenueDetails;
+use marquee_state::catalog::seat_map::MapRow;
+use marquee_state::catalog::seat_map::SeatColumns;
+use marquee_state::catalog::seat_map::SeatFlags;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::Actor;
+use marquee_state::catalog::CreatedEntity;
+use marquee_state::catalog::EventKind;
+use marquee_state::catalog::SeatMap;
+use marquee_state::catalog::VenueKind;
+use marquee_state::keys::KeyFolder;
+use marquee_cluster::replica::Clock;
+use marquee_cluster::replica::Replica;
 use serde::Serialize;
 
 use crate::fleet::Executable;
@@ -144,8 +157,8 @@ pub(crate) async fn create_as(
     by: Actor,
     action: Action,
 ) -> anyhow::Result<Option<CreatedEntity>> {
-    let outcome = Box::pin(replica.submit_catalog(None, catalog::ActionRequest { by, action })).await??;
-    let catalog::Outcome::Created(created) = outcome else { return Ok(None) };
+    let outcome = Box::pin(replica.submit_catalog(None, marquee_state::catalog::ActionRequest { by, action })).await??;
+    let marquee_state::catalog::Outcome::Created(created) = outcome else { return Ok(None) };
     Ok(created.first().copied())
 }
 
@@ -183,7 +196,7 @@ pub(crate) fn seat_map() -> SeatMap {
         categories: vec![0; SEATS as usize],
         flags: vec![SeatFlags::default(); SEATS as usize],
     };
-    SeatMap { rows: (0..ROWS).map(row).collect(), seats, areas: Vec::new(), ..catalog::example::small_map() }
+    SeatMap { rows: (0..ROWS).map(row).collect(), seats, areas: Vec::new(), ..example::small_map() }
 }
 
 async fn create_event(replica: &Replica, nth: u64) -> anyhow::Result<EventId> {

@@ -8,12 +8,21 @@ use anyhow::{Context as _, bail};
 use marquee_ledger::command::{
     BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
-use marquee_ledger::layout::{Layout, Row, Seat, SeatIndex, SeatKind};
-use marquee_ledger::order::{Buyer, OrderStatus};
-use marquee_ledger::terms::{Price, RefundPolicy, Terms};
+use marquee_ledger::catalog::layout::Layout;
+use marquee_ledger::catalog::layout::Row;
+use marquee_ledger::catalog::layout::Seat;
+use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::catalog::layout::SeatKind;
+use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::catalog::terms::Price;
+use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, EventId, HallId, Options, Outcome, PerformanceId, Request, RequestKey};
-use marquee_node::cluster::context::NodeContext;
-use marquee_node::replica::{Clock, Replica, ReplicaOptions};
+use marquee_cluster::context::NodeContext;
+use marquee_cluster::replica::Clock;
+use marquee_cluster::replica::Replica;
+use marquee_cluster::replica::ReplicaOptions;
 use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
 
 /// Seats in a row.
@@ -78,7 +87,7 @@ impl Pipeline {
             network,
             founds,
             ledger: Options::default(),
-            level_max: marquee_node::levels::LATEST,
+            level_max: marquee_state::levels::LATEST,
             context: NodeContext::standalone(Arc::clone(&clock)),
             clock,
         };

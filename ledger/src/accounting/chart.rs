@@ -4,11 +4,15 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Channel, JournalAccount, PaymentMethod, TaxClass};
-use crate::commerce::{Charge, ChargeKind, Item, Tender};
-use crate::history::Actor;
-use crate::office::payments::SPLIT_METHOD;
-use crate::office::till::{self, INVOICE_METHOD};
-use crate::order::Order;
+use crate::money::Charge;
+use crate::money::ChargeKind;
+use crate::money::Item;
+use crate::money::Tender;
+use crate::orders::history::Actor;
+use crate::box_office::payments::SPLIT_METHOD;
+use crate::box_office::till;
+use crate::box_office::till::INVOICE_METHOD;
+use crate::orders::order::Order;
 
 /// An amount on one account at one tax rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,7 +41,7 @@ macro_rules! accounts {
 
             /// Returns the name that exports and the API use.
             #[must_use]
-            pub const fn name(self) -> &'static str {
+            pub const fn name(self) -> &'pub static str {
                 match self {
                     $(Self::$base => JournalAccount::$base.name(),)*
                     $(Self::$added => $word,)*

@@ -7,9 +7,11 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Account, JournalRow, Method, TaxClass};
-use crate::commerce::{Charge, ChargeKind, Item};
+use crate::money::Charge;
+use crate::money::ChargeKind;
+use crate::money::Item;
 use crate::error::FatalError;
-use crate::read::Reader;
+use crate::store::read::Reader;
 
 /// A change to an order's donation, in minor units. Refunds are negative.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]

@@ -1,12 +1,15 @@
 //! Each venue's append-only accounting journal, and its closed periods. Requires feature level 12.
 //!
-//! From feature level 15 on, commands append [transactions](crate::commerce::Transaction). Below it, the change in
+//! From feature level 15 on, commands append [transactions](crate::money::Transaction). Below it, the change in
 //! [`Order::position`](crate::Order::position) becomes one [`JournalEntry`] whenever an order is saved. A [`JournalRow`]
 //! is either, and reports only sum its lines.
 //!
-//! Entries are numbered consecutively from 1. After a [rollback](crate::rollback), the numbers continue from
+//! Entries are numbered consecutively from 1. After a [rollback](crate::recovery::rollback), the numbers continue from
 //! [`series_start`], so no number names two entries. Entries hold no personal data, and nothing changes or deletes them.
 
+pub mod documents;
+pub(crate) mod rules;
+pub mod statement;
 mod chart;
 mod figures;
 mod items;
@@ -27,7 +30,7 @@ pub use self::queries::JournalSelection;
 pub(crate) use self::queries::{read_head, read_row, read_rows};
 pub use self::row::JournalRow;
 use crate::ids::{AccountId, EventId, OrderId, PerformanceId, VenueId};
-use crate::money::Currency;
+use crate::money::currency::Currency;
 use crate::named_enum::named;
 use crate::pricing::Percent;
 

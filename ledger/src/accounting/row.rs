@@ -6,11 +6,17 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Account, AccountLine, Channel, JournalAccount, JournalEntry, JournalLine, Method, TaxClass};
-use crate::commerce::{
-    Amount, Initiator, Item, Movement, OrderReference, Seller, Tender, Transaction, spread,
-};
+use crate::money::Amount;
+use crate::money::Initiator;
+use crate::money::Item;
+use crate::money::Movement;
+use crate::money::OrderReference;
+use crate::money::Seller;
+use crate::money::Tender;
+use crate::money::Transaction;
+use crate::money::spread;
 use crate::ids::OrganizationId;
-use crate::money::Currency;
+use crate::money::currency::Currency;
 
 /// One numbered row of a venue's journal.
 ///
@@ -355,7 +361,9 @@ impl Lines {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commerce::{Charge, ChargeKind, TransactionCause};
+    use crate::money::Charge;
+use crate::money::ChargeKind;
+use crate::money::TransactionCause;
     use crate::ids::{EventId, OrderId, PerformanceId};
     use crate::pricing::Percent;
 

@@ -32,24 +32,9 @@
 //! memory may be ahead of the tables. The caller must then abort the transaction and reopen the ledger before
 //! using it again.
 
-mod after_sales;
-mod books;
-mod checkout;
-mod commit;
-mod customers;
-mod gift_cards;
-mod holds;
-mod imports;
-pub(crate) mod legacy;
-mod migration;
-mod office;
-mod packages;
-mod payments;
-mod performances;
-mod privacy;
-mod recovery;
-mod state_updates;
+pub(crate) mod state_updates;
 
+use crate::packages::rules;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -57,32 +42,38 @@ use std::sync::Arc;
 use marquee_schema::Level;
 use redb::WriteTransaction;
 
-use self::after_sales::history::Cause;
-pub use self::holds::hold_preview::HoldPreview;
-use self::legacy::Steps;
-pub(crate) use self::office::RESERVATION_HOLDER;
-use self::payments::gateway_updates::GatewayUpdate;
-use self::performances::stock;
-use crate::cache::LedgerCache;
-use crate::category_counts::SeatCounter;
+use crate::orders::rules::history::Cause;
+use crate::legacy::Steps;
+use crate::payments::rules::gateway_updates::GatewayUpdate;
+use crate::pricing::rules::stock;
+use crate::store::cache::LedgerCache;
+use crate::holds::category_counts::SeatCounter;
 use crate::change::Change;
-use crate::codec::{self, AsLogged};
+use crate::store::codec;
+use crate::store::codec::AsLogged;
 use crate::command::{Answer, Cancellation, Command, Outcome, Request, Secret};
 use crate::error::FatalError;
-use crate::history::Actor;
+use crate::orders::history::Actor;
 use crate::ids::{CardId, PerformanceId};
-use crate::journal::{ChainLink, Journal, KeyLookup, hash_command};
+use crate::store::command_log::ChainLink;
+use crate::store::command_log::Journal;
+use crate::store::command_log::KeyLookup;
+use crate::store::command_log::hash_command;
 use crate::levels;
 use crate::limits::{self, Limits};
 use crate::log_position::LogPosition;
-use crate::migration::{ChangeTracker, MigrationAction, MigrationState};
-use crate::placement::OrderPlacement;
+use crate::operations::migration::ChangeTracker;
+use crate::operations::migration::MigrationAction;
+use crate::operations::migration::MigrationState;
+use crate::checkout::order_input::OrderPlacement;
 use crate::pricing::PricingRefusal;
 use crate::refusal::Refusal;
-use crate::rules::Prohibition;
-use crate::sources::{SourceChanges, SourceTables};
-use crate::tables::{TableNames, Tables};
-use crate::visitor::TableVisitor;
+use crate::orders::eligibility::Prohibition;
+use crate::store::sources::SourceChanges;
+use crate::store::sources::SourceTables;
+use crate::store::tables::TableNames;
+use crate::store::tables::Tables;
+use crate::store::visitor::TableVisitor;
 use crate::waitlist::WaitlistRefusal;
 
 /// Cache size, and the default [`Limits`] that apply until a command sets them.
@@ -120,65 +111,65 @@ impl Default for Options {
 /// The ledger of one Raft group, with its in-memory caches and indexes.
 pub struct Ledger {
     names: TableNames,
-    options: Options,
-    limits: Limits,
-    journal: Journal,
-    memory: LedgerCache,
+    pub(crate) options: Options,
+    pub(crate) limits: Limits,
+    pub(crate) journal: Journal,
+    pub(crate) memory: LedgerCache,
     seat_counter: Arc<SeatCounter>,
-    numbers: IdCounters,
+    pub(crate) numbers: IdCounters,
 }
 
 /// A log entry that is being applied.
 pub struct LedgerEntry<'a> {
-    state: &'a WriteTransaction,
-    tables: Tables<'a>,
-    at: LogPosition,
-    level: Level,
-    steps: Steps,
-    options: Options,
-    names: &'a TableNames,
-    limits: &'a mut Limits,
+    pub(crate) state: &'a WriteTransaction,
+    pub(crate) tables: Tables<'a>,
+    pub(crate) at: LogPosition,
+    pub(crate) level: Level,
+    pub(crate) steps: Steps,
+    pub(crate) options: Options,
+    pub(crate) names: &'a TableNames,
+    pub(crate) limits: &'a mut Limits,
     /// Limits set by this entry. They take effect with the next entry.
-    next_limits: Option<Limits>,
-    journal: &'a mut Journal,
-    memory: &'a mut LedgerCache,
+    pub(crate) next_limits: Option<Limits>,
+    pub(crate) journal: &'a mut Journal,
+    pub(crate) memory: &'a mut LedgerCache,
     seat_counter: &'a SeatCounter,
-    numbers: &'a mut IdCounters,
-    notebook: Rc<ChangeTracker>,
+    pub(crate) numbers: &'a mut IdCounters,
+    pub(crate) notebook: Rc<ChangeTracker>,
     next_expiry_ms: u64,
-    changes: Vec<Change>,
+    pub(crate) changes: Vec<Change>,
     /// The performances with waiting parties that the current command may have changed.
-    waitlisted: BTreeSet<PerformanceId>,
+    pub(crate) waitlisted: BTreeSet<PerformanceId>,
     /// The performances with waiting seat claims that the current command may have changed.
-    contested: BTreeSet<PerformanceId>,
-    package_changes: packages::PackageChanges,
-    released_claims: Vec<stock::ReleasedClaim>,
+    pub(crate) contested: BTreeSet<PerformanceId>,
+    pub(crate) package_changes: rules::PackageChanges,
+    pub(crate) released_claims: Vec<stock::ReleasedClaim>,
     /// The new card that takes the current command's refunds, with the secret of its code.
-    credit: Option<(CardId, Secret)>,
+    pub(crate) credit: Option<(CardId, Secret)>,
     /// The tiers that were sold out before a performance's stock changed. `None` if the limits changed.
-    sold_out_before: BTreeMap<PerformanceId, Option<Vec<String>>>,
+    pub(crate) sold_out_before: BTreeMap<PerformanceId, Option<Vec<String>>>,
     tells_programs: bool,
-    writes_to_all: bool,
-    guards_counter_sales: bool,
+    pub(crate) writes_to_all: bool,
+    pub(crate) guards_counter_sales: bool,
 }
 
 /// The ledger's id and task counters. They are stored with each journal entry, in its `memo` bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-struct IdCounters {
+pub(crate) struct IdCounters {
     /// Counter of the last id issued.
-    id: u64,
+    pub(crate) id: u64,
     /// Number of the last outbox task.
-    task: u64,
+    pub(crate) task: u64,
 }
 
 /// Reason for an early return from a command: a rejection or a fatal error.
-enum ApplyError {
+pub(crate) enum ApplyError {
     Refused(Refusal),
     Broken(FatalError),
 }
 
 /// Result of a command handler.
-type CommandResult = Result<Outcome, ApplyError>;
+pub(crate) type CommandResult = Result<Outcome, ApplyError>;
 
 impl Ledger {
     /// Creates a ledger whose tables are in `namespace`. Call [`open`](Self::open) before use.
@@ -266,7 +257,7 @@ impl Ledger {
             changes: Vec::new(),
             waitlisted: BTreeSet::new(),
             contested: BTreeSet::new(),
-            package_changes: packages::PackageChanges::default(),
+            package_changes: rules::PackageChanges::default(),
             released_claims: Vec::new(),
             credit: None,
             sold_out_before: BTreeMap::new(),

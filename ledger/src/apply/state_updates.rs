@@ -2,53 +2,59 @@
 
 use redb::ReadableTable;
 
-use super::office::RESERVATION_HOLDER;
-use super::privacy::erased_tables::Erased;
+use crate::box_office::rules::RESERVATION_HOLDER;
+use crate::privacy::rules::erased_tables::Erased;
 use super::{ApplyError, LedgerEntry};
-use crate::basket::JoinedHold;
+use crate::checkout::basket::JoinedHold;
 use crate::change::{Change, OrderNotice, OutboxTask, SeatStatus, SellerEvent, TicketNotice};
 use crate::command::{PricedSeat, SeatOrArea};
-use crate::contact::ContactDetails;
-use crate::contact_records::CustomerRecord;
+use crate::customers::contact::ContactDetails;
+use crate::customers::contact_records::CustomerRecord;
 use crate::error::FatalError;
-use crate::hold::{CustomerKey, Hold};
+use crate::holds::hold::CustomerKey;
+use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, pack};
-use crate::inventory::{Inventory, NO_OWNER, SeatOwner};
+use crate::holds::inventory::Inventory;
+use crate::holds::inventory::NO_OWNER;
+use crate::holds::inventory::SeatOwner;
 use crate::levels;
-use crate::office::phone_orders::PaymentLink;
-use crate::office::rows::OfficeRows;
-use crate::office::till::Reservation;
-use crate::order::Order;
-use crate::order_extension::OrderExtension;
-use crate::record;
+use crate::box_office::phone_orders::PaymentLink;
+use crate::store::rows::OfficeRows;
+use crate::box_office::till::Reservation;
+use crate::orders::order::Order;
+use crate::orders::supplement::OrderExtension;
+use crate::store::record;
 use crate::refusal::Refusal;
-use crate::tables::{self, PerformanceRecord, customer_key, id_key};
+use crate::store::tables;
+use crate::store::tables::PerformanceRecord;
+use crate::store::tables::customer_key;
+use crate::store::tables::id_key;
 
 /// Status and owner of a free seat.
-pub(super) const FREE_SEAT: (SeatStatus, SeatOwner) = (SeatStatus::Free, NO_OWNER);
+pub(crate) const FREE_SEAT: (SeatStatus, SeatOwner) = (SeatStatus::Free, NO_OWNER);
 
-pub(super) const fn held_by(hold: HoldId) -> (SeatStatus, SeatOwner) {
+pub(crate) const fn held_by(hold: HoldId) -> (SeatStatus, SeatOwner) {
     (SeatStatus::Held, hold.0)
 }
 
-pub(super) const fn booked_by(order: OrderId) -> (SeatStatus, SeatOwner) {
+pub(crate) const fn booked_by(order: OrderId) -> (SeatStatus, SeatOwner) {
     (SeatStatus::Booked, order.0)
 }
 
-pub(super) fn without_prices(priced: &[PricedSeat]) -> impl Iterator<Item = SeatOrArea> + '_ {
+pub(crate) fn without_prices(priced: &[PricedSeat]) -> impl Iterator<Item = SeatOrArea> + '_ {
     priced.iter().map(|priced| priced.place)
 }
 
 impl LedgerEntry<'_> {
     /// Returns a performance's inventory for reading. Rejects the command if the performance is unknown.
-    pub(super) fn inventory(&mut self, performance: PerformanceId) -> Result<&mut Inventory, ApplyError> {
+    pub(crate) fn inventory(&mut self, performance: PerformanceId) -> Result<&mut Inventory, ApplyError> {
         let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;
         inventory.ok_or_else(|| Refusal::UnknownPerformance.into())
     }
 
     /// Returns a performance's inventory and marks it as changed, so that it is stored when the log entry
     /// finishes. A missing performance is a fatal inconsistency.
-    pub(super) fn inventory_mut(&mut self, performance: PerformanceId) -> Result<&mut Inventory, FatalError> {
+    pub(crate) fn inventory_mut(&mut self, performance: PerformanceId) -> Result<&mut Inventory, FatalError> {
         self.memory.mark_changed(performance);
         let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;
         if inventory.as_ref().is_some_and(|inventory| inventory.waitlist.waiting > 0) {
@@ -62,16 +68,16 @@ impl LedgerEntry<'_> {
         })
     }
 
-    pub(super) fn next_id(&mut self, performance: PerformanceId) -> u128 {
+    pub(crate) fn next_id(&mut self, performance: PerformanceId) -> u128 {
         self.numbers.id += 1;
         pack(self.at.now_ms, performance.partition(), self.numbers.id, 0)
     }
 
-    pub(super) fn load_order(&self, id: OrderId) -> Result<Order, ApplyError> {
+    pub(crate) fn load_order(&self, id: OrderId) -> Result<Order, ApplyError> {
         tables::read_order(&*self.tables.orders, id)?.ok_or_else(|| Refusal::UnknownOrder.into())
     }
 
-    pub(super) fn save_performance(
+    pub(crate) fn save_performance(
         &mut self,
         performance: PerformanceId,
         offer: &PerformanceRecord,
@@ -82,7 +88,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(super) fn save_order(&mut self, order: &mut Order) -> Result<(), FatalError> {
+    pub(crate) fn save_order(&mut self, order: &mut Order) -> Result<(), FatalError> {
         // Queries compute this field from the performance's terms, which do not show that an exchange inherited it.
         if !self.steps.inherits_full_refund(order) {
             order.whole_until_ms = 0;
@@ -110,11 +116,11 @@ impl LedgerEntry<'_> {
         self.tables.orders.insert(&id_key(order.id.0), &record::encode(order))
     }
 
-    pub(super) fn load_extension(&self, id: OrderId) -> Result<OrderExtension, FatalError> {
+    pub(crate) fn load_extension(&self, id: OrderId) -> Result<OrderExtension, FatalError> {
         Ok(self.tables.offices.one(OfficeId::for_venue(id.partition()).0, id.0)?.unwrap_or_default())
     }
 
-    pub(super) fn save_extension(
+    pub(crate) fn save_extension(
         &mut self,
         id: OrderId,
         extension: &OrderExtension,
@@ -132,13 +138,13 @@ impl LedgerEntry<'_> {
         }
     }
 
-    pub(super) fn save_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
+    pub(crate) fn save_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
         self.tables.holds.insert(&id_key(id.0), record::encode(hold).as_slice())?;
         Ok(())
     }
 
     /// Deletes a hold and releases its stock and its uses of a promo code. The caller frees or reassigns its seats.
-    pub(super) fn remove_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
+    pub(crate) fn remove_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
         self.memory.unindex_hold(id, hold);
         self.release_code(hold.performance, hold.pricing.as_deref())?;
         self.release_stock(id, hold)?;
@@ -167,18 +173,18 @@ impl LedgerEntry<'_> {
     }
 
     /// Changes a hold's expiry time. The caller must save the hold.
-    pub(super) fn set_expiry(&mut self, id: HoldId, hold: &mut Hold, expires_at_ms: u64) {
+    pub(crate) fn set_expiry(&mut self, id: HoldId, hold: &mut Hold, expires_at_ms: u64) {
         self.memory.expiries.remove(&(hold.expires_at_ms, id));
         self.memory.expiries.insert((expires_at_ms, id));
         hold.expires_at_ms = expires_at_ms;
     }
 
-    pub(super) fn add_task(&mut self, task: OutboxTask) -> Result<u64, FatalError> {
+    pub(crate) fn add_task(&mut self, task: OutboxTask) -> Result<u64, FatalError> {
         self.enqueue_task(task, false)
     }
 
     /// Enqueues a task that migrated here with its venue.
-    pub(super) fn add_migrated_task(&mut self, task: OutboxTask) -> Result<u64, FatalError> {
+    pub(crate) fn add_migrated_task(&mut self, task: OutboxTask) -> Result<u64, FatalError> {
         self.enqueue_task(task, true)
     }
 
@@ -192,7 +198,7 @@ impl LedgerEntry<'_> {
 
     /// Enqueues a notification for the buyer and the seller's webhook endpoints. Does nothing if webhook
     /// events are off and the buyer has no notification language, or while a till waits for the order's card payment.
-    pub(super) fn notify_buyer(&mut self, order: &Order, notice: OrderNotice) -> Result<(), FatalError> {
+    pub(crate) fn notify_buyer(&mut self, order: &Order, notice: OrderNotice) -> Result<(), FatalError> {
         if (self.tells_programs || !order.buyer.language.is_empty()) && !self.is_unconfirmed_sale(order)? {
             self.add_task(OutboxTask::Notify {
                 order: order.id,
@@ -204,7 +210,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Enqueues an event for the seller's webhook endpoints.
-    pub(super) fn enqueue_webhook_event(&mut self, report: SellerEvent) -> Result<(), FatalError> {
+    pub(crate) fn enqueue_webhook_event(&mut self, report: SellerEvent) -> Result<(), FatalError> {
         if self.tells_programs {
             let index = self.notification_index(report.partition());
             self.add_task(OutboxTask::Report { report, at_ms: self.at.now_ms, index })?;
@@ -213,7 +219,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Enqueues a notification for the recipient of a ticket transfer.
-    pub(super) fn notify_holder(
+    pub(crate) fn notify_holder(
         &mut self,
         order: OrderId,
         index: usize,
@@ -232,7 +238,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Notifies the holders of those `tickets` that were transferred.
-    pub(super) fn notify_holders(
+    pub(crate) fn notify_holders(
         &mut self,
         order: &Order,
         tickets: &[usize],
@@ -242,7 +248,7 @@ impl LedgerEntry<'_> {
         transferred.try_for_each(|index| self.notify_holder(order.id, *index, notice))
     }
 
-    pub(super) fn remove_task(&mut self, number: Option<u64>) -> Result<(), FatalError> {
+    pub(crate) fn remove_task(&mut self, number: Option<u64>) -> Result<(), FatalError> {
         if let Some(number) = number {
             self.tables.outbox.remove(number)?;
         }
@@ -250,7 +256,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the number of held or booked tickets counted toward a customer's limit for a performance.
-    pub(super) fn live_ticket_count(
+    pub(crate) fn live_ticket_count(
         &self,
         performance: PerformanceId,
         customer: CustomerKey,
@@ -259,7 +265,7 @@ impl LedgerEntry<'_> {
         Ok(count.map(|bytes| record::decode(bytes.value())).transpose()?.unwrap_or(0))
     }
 
-    pub(super) fn add_live_tickets(
+    pub(crate) fn add_live_tickets(
         &mut self,
         performance: PerformanceId,
         customers: &[CustomerKey],
@@ -268,7 +274,7 @@ impl LedgerEntry<'_> {
         self.update_ticket_counts(performance, customers, |live| live.checked_add(tickets as u32))
     }
 
-    pub(super) fn subtract_live_tickets(
+    pub(crate) fn subtract_live_tickets(
         &mut self,
         performance: PerformanceId,
         customers: &[CustomerKey],

@@ -7,19 +7,28 @@ use redb::ReadableTable;
 
 use super::Findings;
 use crate::accounting::{Account, JournalEntry, JournalRow, Method, TaxClass, series_start};
-use crate::commerce::{
-    Amount, Balances, Charge, ChargeKind, Initiator, Movement, OrderAccount, Purchase, Seller, Tender,
-    Transaction, TransactionCause, read_purchase,
-};
+use crate::money::Amount;
+use crate::money::Balances;
+use crate::money::Charge;
+use crate::money::ChargeKind;
+use crate::money::Initiator;
+use crate::money::Movement;
+use crate::money::OrderAccount;
+use crate::money::Purchase;
+use crate::money::Seller;
+use crate::money::Tender;
+use crate::money::Transaction;
+use crate::money::TransactionCause;
+use crate::money::read_purchase;
 use crate::error::FatalError;
 use crate::ids::OrderId;
-use crate::migration::venue_from_key;
-use crate::money::PostingAccount;
-use crate::office::rows::OfficeRecord;
-use crate::order::Order;
-use crate::read::Reader;
-use crate::record;
-use crate::tables::split_pair;
+use crate::operations::migration::venue_from_key;
+use crate::money::currency::PostingAccount;
+use crate::store::rows::OfficeRecord;
+use crate::orders::order::Order;
+use crate::store::read::Reader;
+use crate::store::record;
+use crate::store::tables::split_pair;
 
 pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<(), FatalError> {
     let (mut journaled, rows) = (sum_rows(ledger, findings)?, ledger.open_office_table()?);

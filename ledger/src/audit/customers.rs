@@ -1,13 +1,13 @@
 //! Verifies that [customers](crate::customers), their records and their index entries refer to each other.
 
-use crate::contact::ContactDetails;
-use crate::contact_records::CustomerRecord;
+use crate::customers::contact::ContactDetails;
+use crate::customers::contact_records::CustomerRecord;
 use crate::customers::Customer;
 use crate::customers::identity::CustomerRows;
 use crate::customers::rows::{CustomerLink, CustomerOfEmail};
 use crate::error::FatalError;
 use crate::ids::CustomerId;
-use crate::read::Reader;
+use crate::store::read::Reader;
 
 pub(super) fn check_customer(
     ledger: &Reader<'_>,

@@ -1,11 +1,14 @@
-//! Verifies the invariants of [`documents`](crate::documents).
+//! Verifies the invariants of [`documents`](crate::accounting::documents).
 
-use crate::commerce::read_purchase;
-use crate::documents::{Document, DocumentNumber, amounts, read_order_documents};
+use crate::money::read_purchase;
+use crate::accounting::documents::Document;
+use crate::accounting::documents::DocumentNumber;
+use crate::accounting::documents::amounts;
+use crate::accounting::documents::read_order_documents;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
-use crate::read::Reader;
-use crate::record;
+use crate::store::read::Reader;
+use crate::store::record;
 
 /// Checks that the document in a row has that row's number, and that the number before it exists.
 pub(super) fn check_series(ledger: &Reader<'_>, key: u128, row: &[u8]) -> Result<Option<String>, FatalError> {

@@ -7,14 +7,14 @@ use redb::ReadableTable;
 use super::Findings;
 use super::accounting::is_sold;
 use crate::accounting::{Account, JournalRow};
-use crate::cards::Card;
-use crate::commerce::Transaction;
+use crate::gift_cards::Card;
+use crate::money::Transaction;
 use crate::error::FatalError;
-use crate::migration::venue_from_key;
-use crate::office::rows::OfficeRecord;
-use crate::read::Reader;
-use crate::record;
-use crate::tables::split_pair;
+use crate::operations::migration::venue_from_key;
+use crate::store::rows::OfficeRecord;
+use crate::store::read::Reader;
+use crate::store::record;
+use crate::store::tables::split_pair;
 
 pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<(), FatalError> {
     let Some(rows) = ledger.open_office_table()? else { return Ok(()) };

@@ -4,9 +4,12 @@ use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata};
 
 use super::Findings;
 use crate::error::FatalError;
-use crate::journal::chunk::{self, EntrySeal};
-use crate::journal::{self, ChainLink, GENESIS_HASH};
-use crate::tables::TableNames;
+use crate::store::command_log::chunk;
+use crate::store::command_log::chunk::EntrySeal;
+use crate::store::command_log;
+use crate::store::command_log::ChainLink;
+use crate::store::command_log::GENESIS_HASH;
+use crate::store::tables::TableNames;
 
 /// An entry whose chunks have been read only in part.
 struct PartialEntry {
@@ -28,7 +31,7 @@ pub(super) fn check(
     for (done, row) in (1..).zip(table.iter()?) {
         findings.report_progress("journal", done, total);
         let (key, bytes) = row?;
-        let (index, number) = journal::split_key(key.value());
+        let (index, number) = command_log::split_key(key.value());
         let name = || format!("journal of entry {index}, chunk {number}");
         let mut entry = match partial.take() {
             Some(entry) if entry.index == index => entry,

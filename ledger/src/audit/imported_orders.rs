@@ -2,9 +2,11 @@
 
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
-use crate::imported_orders::OldBarcode;
-use crate::imported_orders::records::{OrderOrigin, ReferencedOrders, barcode_key};
-use crate::read::Reader;
+use crate::imports::OldBarcode;
+use crate::imports::records::OrderOrigin;
+use crate::imports::records::ReferencedOrders;
+use crate::imports::records::barcode_key;
+use crate::store::read::Reader;
 
 pub(super) fn check_origin(
     ledger: &Reader<'_>,

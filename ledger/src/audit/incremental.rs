@@ -14,11 +14,17 @@ use crate::change::SeatStatus;
 use crate::command::SeatOrArea;
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
-use crate::order::Order;
-use crate::read::Reader;
-use crate::tables::{
-    self, IdKey, PairKey, SEATS_PER_BLOCK, SeatBlock, SeatsKey, TableNames, block_key, order_key,
-};
+use crate::orders::order::Order;
+use crate::store::read::Reader;
+use crate::store::tables;
+use crate::store::tables::IdKey;
+use crate::store::tables::PairKey;
+use crate::store::tables::SEATS_PER_BLOCK;
+use crate::store::tables::SeatBlock;
+use crate::store::tables::SeatsKey;
+use crate::store::tables::TableNames;
+use crate::store::tables::block_key;
+use crate::store::tables::order_key;
 
 /// A resumable consistency check of one performance.
 #[derive(Debug, Clone)]

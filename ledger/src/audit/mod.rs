@@ -46,10 +46,10 @@ use redb::ReadTransaction;
 use scope::Scope;
 
 use crate::error::FatalError;
-use crate::journal::ChainLink;
-use crate::read::Reader;
-use crate::record;
-use crate::tables::TableNames;
+use crate::store::command_log::ChainLink;
+use crate::store::read::Reader;
+use crate::store::record;
+use crate::store::tables::TableNames;
 
 /// Maximum number of violations described in a report. Further violations are only counted.
 pub const MAX_REPORTED_VIOLATIONS: usize = 1_000;

@@ -1,24 +1,30 @@
-//! Verifies the till, door and allotment invariants listed in [`office`](crate::office).
+//! Verifies the till, door and allotment invariants listed in [`office`](crate::box_office).
 
 use super::{Findings, Scope, customers, documents, imported_orders, packages, stock, waitlists};
-use crate::contact_records::CustomerRecord;
+use crate::customers::contact_records::CustomerRecord;
 use crate::customers::Customer;
 use crate::customers::rows::{CustomerLink, CustomerOfEmail, ReservationCustomer};
-use crate::documents::{Document, OrderDocuments};
+use crate::accounting::documents::Document;
+use crate::accounting::documents::OrderDocuments;
 use crate::error::FatalError;
 use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TillId};
-use crate::imported_orders::OldBarcode;
-use crate::imported_orders::records::OrderOrigin;
-use crate::migration::venue_from_key;
-use crate::office::door::Visitors;
-use crate::office::rows::{OfficeRecord, OpenAllotment};
-use crate::office::till::{ReceiptEvent, Session, Till};
-use crate::order_extension::OrderExtension;
+use crate::imports::OldBarcode;
+use crate::imports::records::OrderOrigin;
+use crate::operations::migration::venue_from_key;
+use crate::door::Visitors;
+use crate::store::rows::OfficeRecord;
+use crate::store::rows::OpenAllotment;
+use crate::box_office::till::ReceiptEvent;
+use crate::box_office::till::Session;
+use crate::box_office::till::Till;
+use crate::orders::supplement::OrderExtension;
 use crate::packages::{Package, Renewal};
-use crate::read::Reader;
-use crate::record;
-use crate::stock::Stock;
-use crate::tables::{self, KillRecord, split_pair};
+use crate::store::read::Reader;
+use crate::store::record;
+use crate::pricing::stock::Stock;
+use crate::store::tables;
+use crate::store::tables::KillRecord;
+use crate::store::tables::split_pair;
 use crate::waitlist::{PartyEntry, PartyOfPerson, Waitlist};
 
 pub(super) fn check(

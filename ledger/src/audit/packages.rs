@@ -3,7 +3,7 @@
 use crate::change::SeatStatus;
 use crate::error::FatalError;
 use crate::packages::{Package, Renewal, RenewalStatus};
-use crate::read::Reader;
+use crate::store::read::Reader;
 
 pub(super) fn check_shares(package: &Package) -> Option<String> {
     let sums = package.shares.iter().map(|parts| parts.iter().sum::<i64>());

@@ -1,11 +1,12 @@
 //! Verifies that the orders of a purchase agree with each other.
 
-use crate::commerce::read_other_orders;
+use crate::money::read_other_orders;
 use crate::error::FatalError;
 use crate::ids::OrderId;
-use crate::money::PostingAccount;
-use crate::office::rows::OfficeRows;
-use crate::order::{GatewayRefundState, Order};
+use crate::money::currency::PostingAccount;
+use crate::store::rows::OfficeRows;
+use crate::orders::order::GatewayRefundState;
+use crate::orders::order::Order;
 
 /// Describes each inconsistency between an order and the other orders of its purchase.
 pub(super) fn find_violations(

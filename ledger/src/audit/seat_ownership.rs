@@ -14,22 +14,34 @@ use redb::{ReadOnlyTable, ReadableTableMetadata, TableError};
 
 use super::promo_codes::CodeAudit;
 use super::{Findings, Scope, migrations, money, purchases, sales_totals};
-use crate::apply::RESERVATION_HOLDER;
-use crate::bank_transfer::OpenTransfer;
+use crate::box_office::rules::RESERVATION_HOLDER;
+use crate::payments::bank_transfer::OpenTransfer;
 use crate::change::{OutboxTask, SeatStatus};
 use crate::command::SeatOrArea;
 use crate::error::FatalError;
-use crate::hold::{CustomerKey, Hold};
+use crate::holds::hold::CustomerKey;
+use crate::holds::hold::Hold;
 use crate::ids::{EventId, HallId, OrderId, PerformanceId};
-use crate::layout::{Layout, SeatIndex};
-use crate::migration::{ClaimRecord, MigrationState};
-use crate::office::rows::{OfficeRows, OpenBalance};
-use crate::order::{Order, OrderStatus, RefundStatus};
-use crate::tables::{
-    self, IdKey, InventoryCounts, KillRecord, PairKey, PerformanceRecord, SEATS_PER_BLOCK, SeatBlock,
-    SeatsKey, block_key,
-};
-use crate::terms::PerformanceStatus;
+use crate::catalog::layout::Layout;
+use crate::catalog::layout::SeatIndex;
+use crate::operations::migration::ClaimRecord;
+use crate::operations::migration::MigrationState;
+use crate::store::rows::OfficeRows;
+use crate::store::rows::OpenBalance;
+use crate::orders::order::Order;
+use crate::orders::order::OrderStatus;
+use crate::orders::order::RefundStatus;
+use crate::store::tables;
+use crate::store::tables::IdKey;
+use crate::store::tables::InventoryCounts;
+use crate::store::tables::KillRecord;
+use crate::store::tables::PairKey;
+use crate::store::tables::PerformanceRecord;
+use crate::store::tables::SEATS_PER_BLOCK;
+use crate::store::tables::SeatBlock;
+use crate::store::tables::SeatsKey;
+use crate::store::tables::block_key;
+use crate::catalog::terms::PerformanceStatus;
 
 type RecordTable = ReadOnlyTable<&'static IdKey, &'static [u8]>;
 

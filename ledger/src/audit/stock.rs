@@ -6,9 +6,10 @@ use std::collections::BTreeMap;
 
 use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PerformanceId};
-use crate::office::rows::OfficeRows;
-use crate::read::Reader;
-use crate::stock::{Stock, StockClaim};
+use crate::store::rows::OfficeRows;
+use crate::store::read::Reader;
+use crate::pricing::stock::Stock;
+use crate::pricing::stock::StockClaim;
 
 pub(super) fn check(
     ledger: &Reader<'_>,

@@ -5,8 +5,8 @@ use serde::Deserialize;
 
 use super::Customer;
 use crate::command::Secret;
-use crate::contact::ContactInput;
-use crate::contact_records::CustomerRecord;
+use crate::customers::contact::ContactInput;
+use crate::customers::contact_records::CustomerRecord;
 use crate::ids::{AccountId, CustomerId, OrderId, OrganizationId};
 
 /// Arguments of [`Command::Customer`](crate::Command::Customer).
@@ -90,7 +90,7 @@ pub enum CustomerAction {
     Erase {
         /// See [`Customer::merged`]. A restore may lose the merges.
         merged: Vec<CustomerId>,
-        /// See [`Erasure::invoices_before_ms`](crate::erasure::Erasure::invoices_before_ms).
+        /// See [`Erasure::invoices_before_ms`](crate::privacy::erasure::Erasure::invoices_before_ms).
         invoices_before_ms: u64,
     },
 }

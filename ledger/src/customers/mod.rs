@@ -8,11 +8,15 @@
 //! link deletes it. A plain online purchase reads and writes none of these rows. [`Reader::customer_of`] decides whom a
 //! record belongs to.
 //!
-//! Records from below feature level 22 have *copies* of their [details](crate::contact). Linking such a record moves its
+//! Records from below feature level 22 have *copies* of their [details](crate::customers::contact). Linking such a record moves its
 //! copy to the customer. An event whose seller is not recorded yet still gets copies.
 //!
-//! [`Reader::customer_of`]: crate::read::Reader::customer_of
+//! [`Reader::customer_of`]: crate::store::read::Reader::customer_of
 
+pub mod contact;
+pub mod contact_records;
+pub mod marketing;
+pub(crate) mod rules;
 mod command;
 pub(crate) mod identity;
 mod queries;
@@ -28,11 +32,12 @@ pub use self::command::{
 pub use self::identity::{RecordPerson, fold_text, is_same_text};
 pub(crate) use self::queries::sole_users_of;
 use crate::command::Secret;
-use crate::contact::{ContactDetails, ContactInput};
-pub use crate::ids::CustomerId;
+use crate::customers::contact::ContactDetails;
+use crate::customers::contact::ContactInput;
+use crate::ids::CustomerId;
 use crate::ids::{ImportId, OrderId, OrganizationId};
-use crate::imported_orders::MAX_TEXT_BYTES;
-use crate::order::Buyer;
+use crate::imports::MAX_TEXT_BYTES;
+use crate::orders::order::Buyer;
 
 /// Maximum number of records in one command. A longer list is rejected.
 pub const MAX_LISTED_RECORDS: usize = 100;

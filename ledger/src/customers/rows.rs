@@ -11,10 +11,10 @@ use serde::Deserialize;
 
 use super::Customer;
 use super::identity::fold_text;
-use crate::contact_records::CustomerRecord;
+use crate::customers::contact_records::CustomerRecord;
 use crate::ids::{CustomerId, OfficeId};
 use crate::packages::derive_bits;
-use crate::record;
+use crate::store::record;
 
 /// The bits of a [`CustomerOfEmail`]'s item that depend on the customer's id.
 const ID_BITS: u128 = (1 << 40) - 1;

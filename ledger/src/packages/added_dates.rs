@@ -9,8 +9,8 @@ use serde::Deserialize;
 use super::KeptSeats;
 use crate::command::Secret;
 use crate::ids::{AccountId, HoldId, OrderId, PerformanceId, RenewalId};
-use crate::tables::PerformanceRecord;
-use crate::terms::PerformanceStatus;
+use crate::store::tables::PerformanceRecord;
+use crate::catalog::terms::PerformanceStatus;
 
 /// Arguments of [`PackageAction::TakeAddedDate`](super::PackageAction::TakeAddedDate).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -7,6 +7,7 @@
 //!
 //! A [`Renewal`] keeps a subscriber's seats in the next season as killed seats.
 
+pub(crate) mod rules;
 mod added_dates;
 mod command;
 mod pricing;
@@ -34,11 +35,11 @@ pub use subscribers::{ActiveSubscription, AddedDateStatus};
 pub(crate) use subscribers::{SeatMap, SubscribedSeats};
 
 use crate::ids::{OrderId, OrganizationId, PackageId, PerformanceId};
-use crate::money::Currency;
+use crate::money::currency::Currency;
 use crate::refusal::Refusal;
 
 /// Maximum number of performances in a series, and in a buyer's choice.
-pub const MAX_SERIES_DATES: usize = crate::basket::MAX_HOLDS;
+pub const MAX_SERIES_DATES: usize = crate::checkout::basket::MAX_HOLDS;
 /// Maximum number of performances that a buyer can choose from.
 pub const MAX_CHOICE_DATES: usize = 200;
 /// Maximum number of prices per package.

@@ -5,11 +5,12 @@ use serde::Deserialize;
 
 use super::{MAX_RENEWAL_SEATS, Package, PackageRefusal, count_distinct, derive_bits};
 use crate::command::{AreaRequest, SeatOrArea, Secret, Selection};
-use crate::contact::{ContactDetails, ContactInput};
+use crate::customers::contact::ContactDetails;
+use crate::customers::contact::ContactInput;
 use crate::ids::{CustomerId, HoldId, OrderId, PackageId, PerformanceId, RenewalId};
-use crate::layout::SeatIndex;
-use crate::order::Buyer;
-use crate::record;
+use crate::catalog::layout::SeatIndex;
+use crate::orders::order::Buyer;
+use crate::store::record;
 
 /// The renewal period of a series.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]

@@ -1,6 +1,6 @@
 //! Moving a subscriber to other seats at all remaining performances of a series.
 //!
-//! Each order gets an [exchange](crate::exchange) whose difference is waived. The new orders keep the buyer's link.
+//! Each order gets an [exchange](crate::exchanges) whose difference is waived. The new orders keep the buyer's link.
 
 use marquee_schema::Stored;
 use redb::ReadableTable;
@@ -9,16 +9,19 @@ use serde::Deserialize;
 use super::{KeptDate, Package, RenewalStatus, SeatMap, SubscribedSeats, is_upcoming};
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::error::FatalError;
-use crate::history::Actor;
+use crate::orders::history::Actor;
 use crate::ids::{HallId, OfficeId, OrderId, PackageId, PerformanceId, TicketId};
-use crate::layout::SeatIndex;
-use crate::office::rows::{OfficeRows, group_scope};
-use crate::order::Order;
-use crate::order_extension::OrderExtension;
-use crate::read::Reader;
+use crate::catalog::layout::SeatIndex;
+use crate::store::rows::OfficeRows;
+use crate::store::rows::group_scope;
+use crate::orders::order::Order;
+use crate::orders::supplement::OrderExtension;
+use crate::store::read::Reader;
 use crate::refusal::Refusal;
-use crate::rules::TicketState;
-use crate::tables::{self, IdKey, PerformanceRecord};
+use crate::orders::eligibility::TicketState;
+use crate::store::tables;
+use crate::store::tables::IdKey;
+use crate::store::tables::PerformanceRecord;
 
 /// The gateway name of the orders that a seat move creates. They have no payment of their own.
 pub(crate) const SEAT_MOVE_GATEWAY: &str = "seat_move";

@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 
 use super::calculation::{Basket, CodeDiscount, PriceList, SaleKind, TicketPrice};
-use super::rules::{Fee, FeeScope};
+use super::sales_rules::Fee;
+use super::sales_rules::FeeScope;
 
 /// The part of a promo code's limits that one sale may take.
 #[derive(Debug, Clone, Copy)]

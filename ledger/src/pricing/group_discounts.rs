@@ -4,8 +4,10 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::calculation::{PriceList, SaleKind, TicketPrice};
-use super::rules::{FeeScope, GroupDiscount, Reduction};
-use crate::commerce::spread;
+use super::sales_rules::FeeScope;
+use super::sales_rules::GroupDiscount;
+use super::sales_rules::Reduction;
+use crate::money::spread;
 
 /// Amounts with tax, by the ticket's index and the position of its fee. The ticket's own line has no position.
 pub(super) type SpreadAmounts = BTreeMap<(usize, Option<usize>), i64>;

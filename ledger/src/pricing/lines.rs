@@ -10,11 +10,13 @@ use serde::Deserialize;
 
 use super::calculation::split_line;
 use super::percent::Percent;
-use super::rules::{LineRefund, Tax};
+use super::sales_rules::LineRefund;
+use super::sales_rules::Tax;
 use crate::command::PricedSeat;
 use crate::ids::TICKETS_PER_ORDER_MAX;
-use crate::order::{Order, TicketStatus};
-use crate::terms::PRICE_MAX;
+use crate::orders::order::Order;
+use crate::orders::order::TicketStatus;
+use crate::catalog::terms::PRICE_MAX;
 
 /// Maximum sum of an order's list prices. It leaves room to add up many orders without overflow.
 const LIST_TOTAL_MAX: i64 = PRICE_MAX * TICKETS_PER_ORDER_MAX as i64;
@@ -249,7 +251,7 @@ impl Order {
         let is_valid = |index| {
             self.tickets
                 .get(index)
-                .is_some_and(|ticket: &crate::order::Ticket| ticket.status == TicketStatus::Valid)
+                .is_some_and(|ticket: &crate::orders::order::Ticket| ticket.status == TicketStatus::Valid)
         };
         self.lines().iter().filter(move |line| line.ticket().map_or(has_ticket, is_valid))
     }

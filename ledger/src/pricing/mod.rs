@@ -15,6 +15,10 @@
 //! Amounts are in minor units. Halves round up, and a computed price is a multiple of
 //! [`Currency::price_step`](crate::Currency::price_step).
 
+pub mod promo_codes;
+pub(crate) mod rules;
+mod sales_rules;
+pub mod stock;
 mod calculation;
 mod code_benefits;
 mod group_discounts;
@@ -24,7 +28,6 @@ mod percent;
 mod quantity_limits;
 mod refusal;
 mod replacements;
-mod rules;
 mod shared_fee;
 
 pub(crate) use calculation::TicketPrice;
@@ -36,8 +39,20 @@ pub use percent::{NotAPercent, Percent};
 pub use quantity_limits::QuantityLimits;
 pub use refusal::PricingRefusal;
 pub(crate) use replacements::InheritedPrice;
-pub use rules::{
-    AddOn, Donation, Fee, FeeScope, GroupDiscount, LineRefund, MAX_RULES, MAX_TEXT_CHARS, PayLater, Question,
-    Reduction, SalesRules, Tax, TaxRounding, Tier, TierEnd,
-};
+pub use sales_rules::AddOn;
+pub use sales_rules::Donation;
+pub use sales_rules::Fee;
+pub use sales_rules::FeeScope;
+pub use sales_rules::GroupDiscount;
+pub use sales_rules::LineRefund;
+pub use sales_rules::MAX_RULES;
+pub use sales_rules::MAX_TEXT_CHARS;
+pub use sales_rules::PayLater;
+pub use sales_rules::Question;
+pub use sales_rules::Reduction;
+pub use sales_rules::SalesRules;
+pub use sales_rules::Tax;
+pub use sales_rules::TaxRounding;
+pub use sales_rules::Tier;
+pub use sales_rules::TierEnd;
 pub(crate) use shared_fee::{FeePart, FeeSplit, highest_fixed_fees, share_order_fee};

@@ -4,7 +4,7 @@ use super::calculation::{Basket, PriceList, SaleKind, TicketPrice};
 use super::lines::{LineKind, Pricing};
 use super::percent::scale;
 use super::refusal::PricingRefusal;
-use super::rules::LineRefund;
+use super::sales_rules::LineRefund;
 use crate::command::PricedSeat;
 
 /// Splits `amount`, a multiple of `step`, in proportion to `weights`, or evenly if all are 0. Rounding the running

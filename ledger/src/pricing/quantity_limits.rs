@@ -5,8 +5,8 @@ use serde::Deserialize;
 
 use super::lines::OrderLine;
 use super::refusal::PricingRefusal;
-use super::rules::SalesRules;
-use crate::stock::StockKind;
+use super::sales_rules::SalesRules;
+use crate::pricing::stock::StockKind;
 
 /// The number of tickets in each limited tier and the stock of each limited add-on, per performance. The default
 /// limits nothing.

@@ -3,7 +3,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::money::Money;
+use crate::money::currency::Money;
 use crate::refusal::Refusal;
 
 /// The reason why a basket cannot be priced or ordered. An existing hold keeps its seats.

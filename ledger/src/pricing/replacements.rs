@@ -6,7 +6,7 @@ use super::lines::{LineKind, OrderLine, Pricing};
 use super::percent::{Percent, scale};
 use super::quantity_limits::QuantityLimits;
 use super::refusal::PricingRefusal;
-use super::rules::FeeScope;
+use super::sales_rules::FeeScope;
 use crate::command::PricedSeat;
 
 /// A seat at its configured price, and what it takes over from the ticket that it replaces. Amounts include tax.

@@ -3,20 +3,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::capacity::{AreaChange, CapacityChange};
+use marquee_ledger::catalog::capacity::AreaChange;
+use marquee_ledger::catalog::capacity::CapacityChange;
 use marquee_ledger::change::{Change, SeatStatus};
 use marquee_ledger::command::{
     AreaRequest, BestAvailable, CancellingParty, OrderRequest, PaymentResult, SeatOrArea, Selection,
 };
-use marquee_ledger::order::{OrderStatus, RefundId, RefundStatus, TicketStatus};
-use marquee_ledger::sales_totals::UtcOffsets;
-use marquee_ledger::terms::{RefundPolicy, Terms};
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::reports::sales_totals::UtcOffsets;
+use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, HoldId, Order, OrderId, Outcome, Refusal, Request, RequestKey, SalesTotals};
 use proptest::prelude::*;
 use proptest::test_runner::TestCaseError;
 
 use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger, VENUE};
-use crate::migration_coordinator::{self, TestCoordinator};
+use crate::operations::migration_coordinator;
+use crate::operations::migration_coordinator::TestCoordinator;
 use crate::reference_model::{
     EXTENSION_MS, ExpectedResponse, HOLD_MS, ModelHall, ModelRefundStatus, ModelSeat, PAYMENT_MS,
     REFUND_PERCENT, ReferenceModel, TICKET_LIMIT, TestAction, TransferState,

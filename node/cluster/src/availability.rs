@@ -6,10 +6,12 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::capacity::AreaCount;
-use marquee_ledger::category_counts::{CategoryCount, CategoryCounts};
-use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{HallId, read};
+use marquee_ledger::store::tables::AreaCount;
+use marquee_ledger::holds::category_counts::CategoryCount;
+use marquee_ledger::holds::category_counts::CategoryCounts;
+use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::HallId;
+use marquee_ledger::store::read;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use serde::{Deserialize, Serialize};
@@ -88,7 +90,7 @@ impl From<&read::Performance> for SeatAvailability {
 }
 
 impl SeatAvailability {
-    /// Adds the withheld tickets to the capacity, because a [`read::Performance`] lacks them.
+    /// Adds the withheld tickets to the capacity, because a [`read::Performance`](marquee_ledger::store::read::Performance) lacks them.
     #[must_use]
     pub fn with_withheld(self, areas: &[AreaCount]) -> Self {
         Self {

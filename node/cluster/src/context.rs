@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_config::{CatalogQuotas, Settings, ShopNames};
-use marquee_ledger::journal::ChainLink;
+use marquee_ledger::store::command_log::ChainLink;
 use marquee_ledger::{AccountId, EventId, FatalError, Order, OrderId, PerformanceId};
 use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::accounts::event_lists::EventList;
@@ -27,28 +27,32 @@ use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::leader_client::{LeaderClient, RpcError};
+use super::rpc::leader_client::LeaderClient;
+use super::rpc::leader_client::RpcError;
 use super::migration::progress::MoveTracker;
 use super::public_cache::PublicCache;
 use super::queries::accounts::{
     AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
 };
-use super::queries::orders::{OrderedPerformancesQuery, OrdersByIdQuery};
+use super::queries::stored_orders::OrderedPerformancesQuery;
+use super::queries::stored_orders::OrdersByIdQuery;
 use super::queries::venues::VenueStateQuery;
 use super::queries::{Query, RemoteQuery};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
-use crate::admission;
-use crate::assignments::Assignments;
+use crate::box_office::admission;
+use crate::box_office::assignments::Assignments;
 use crate::load::LoadShedder;
-use crate::merchant_signals::MerchantSignals;
-use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
-use crate::pacing::Pacer;
-use crate::planning::repair::Wait;
-use crate::provider_lookup::KnownProviders;
+use crate::payments::merchant_signals::MerchantSignals;
+use crate::rpc::move_retry;
+use crate::rpc::move_retry::AttemptOutcome;
+use crate::rpc::move_retry::retry_while_moving;
+use crate::load::pacing::Pacer;
+use crate::placement::planning::repair::Wait;
+use crate::payments::provider_lookup::KnownProviders;
 use crate::replica::{Clock, Failure, Replica};
-use crate::sales_rush::RushDetector;
+use crate::load::sales_rush::RushDetector;
 use crate::settings::SettingsStore;
-use crate::shard_moves::DeliveriesInFlight;
+use crate::placement::shard_moves::DeliveriesInFlight;
 use crate::trace::OrderTraces;
 use crate::waiting_room::LeaderRooms;
 use crate::workers::Workers;
@@ -95,7 +99,7 @@ pub struct NodeContext {
     pub load: LoadShedder,
     /// The work that self-repair has postponed, while this node leads the directory.
     pub(crate) repair_waits: Mutex<Vec<Wait>>,
-    pub(crate) venue_secrets: crate::venue_secrets::VenueSecrets,
+    pub(crate) venue_secrets: crate::box_office::venue_secrets::VenueSecrets,
     homes: RwLock<BTreeMap<GroupId, Replica>>,
     assignments: RwLock<Arc<Assignments>>,
     price_rule: RwLock<Option<PriceValidator>>,
@@ -152,7 +156,7 @@ impl NodeContext {
             workers: Workers::default(),
             load: LoadShedder::default(),
             repair_waits: Mutex::default(),
-            venue_secrets: crate::venue_secrets::VenueSecrets::default(),
+            venue_secrets: crate::box_office::venue_secrets::VenueSecrets::default(),
             homes: RwLock::default(),
             assignments: RwLock::default(),
             price_rule: RwLock::default(),

@@ -8,7 +8,7 @@
 //!
 //! **Architecture invariant**: a secret travels only on streams of [`TrafficKind::Keys`] between full nodes. It is
 //! never in the log, the feed or gossip. The keys of shared HTTPS certificates use the same streams, and so do
-//! [box offices' certificate orders](crate::office_certificates), which contain no secret.
+//! [box offices' certificate orders](crate::box_office::certificates), which contain no secret.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +19,10 @@ use ed25519_dalek::SigningKey;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_replication::NodeId;
-use marquee_replication::transport::{TrafficKind, call, serve_call};
+use marquee_replication::transport::TrafficKind;
+use marquee_replication::transport::call;
+use marquee_replication::transport::call;
+use marquee_replication::transport::serve_call;
 use marquee_state::directory::{Command, DIRECTORY_GROUP, KeyKind, SharedDirectoryView, SigningKeyRecord};
 use marquee_state::key_ring::{KeyRing, public_key_of};
 use marquee_state::keys::{KeyError, SecretKey};
@@ -28,8 +31,10 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 use zeroize::Zeroizing;
 
-use crate::net::ClusterNetwork;
-use crate::office_certificates::{OrderReply, OrderRequest, handle_order};
+use crate::membership::net::ClusterNetwork;
+use crate::box_office::certificates::OrderReply;
+use crate::box_office::certificates::OrderRequest;
+use crate::box_office::certificates::handle_order;
 use crate::replica::Replica;
 use crate::rpc;
 

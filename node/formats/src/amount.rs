@@ -21,7 +21,7 @@ pub fn format_decimal(amount: i64, currency: Currency) -> String {
 ///
 /// # Errors
 /// Returns a message if the text is not an amount or has more decimal places than the currency.
-pub(super) fn parse_minor_units(text: &str, currency: &str) -> Result<i64, String> {
+pub fn parse_minor_units(text: &str, currency: &str) -> Result<i64, String> {
     let example = example_amount(decimal_places(currency));
     parse_amount_with_code(text, currency).map_err(|wrong| match (wrong, text.split_once(['.', ','])) {
         // If the currency has fewer than three decimal places, three digits after the separator may be a

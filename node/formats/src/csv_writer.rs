@@ -18,7 +18,7 @@ impl CsvDialect {
     /// Like [`COMMA`](Self::COMMA) with semicolons, which spreadsheets expect in locales with a decimal comma.
     pub const SEMICOLON: Self = Self { delimiter: b';', ..Self::COMMA };
     /// DATEV quotes by the type of the column instead of the content, so the caller quotes the text fields.
-    pub(crate) const DATEV: Self = Self { quote_style: QuoteStyle::Never, ..Self::SEMICOLON };
+    pub const DATEV: Self = Self { quote_style: QuoteStyle::Never, ..Self::SEMICOLON };
     /// The line ending of decoded text, for a worksheet that is converted to CSV.
     pub(crate) const WORKSHEET: Self = Self { terminator: Terminator::Any(b'\n'), ..Self::COMMA };
 

@@ -6,10 +6,10 @@
 //! | schema.org JSON-LD ([`jsonld`]) | events and performances | events with their performances |
 //! | CSV ([`csv_table`]) | performances | performances |
 //! | `.xlsx` workbooks, read as CSV ([`import::ImportInput`]) | performances | |
-//! | other ticket shops' CSV and `.xlsx` ([`order_file`]) | sold tickets | |
-//! | CSV and `.xlsx` ([`card_file`]) | gift cards and passes | |
+//! | other ticket shops' CSV and `.xlsx` (`order_file`) | sold tickets | |
+//! | CSV and `.xlsx` (`card_file`) | gift cards and passes | |
 //! | iCalendar ([`calendar`]) | performances of one event | performances |
-//! | accounting programs ([`daily_summary`]) | | the journal's daily sums |
+//! | accounting programs (`daily_summary`) | | the journal's daily sums |
 //!
 //! Each parser returns either validated catalog data or all errors with their positions. Parsers never write
 //! to the catalog: the command line applies whole documents through [`import`], and the HTTP API applies
@@ -18,13 +18,13 @@
 //! Files, web pages and the API share the parsers for typed input: [`datetime`] for dates and times,
 //! [`forms::amount`] for money and [`numbers`] for integers.
 
+pub mod datetime;
+pub mod timestamps;
 pub mod amount;
 pub mod calendar;
-pub mod card_file;
 pub mod csv_escape;
 pub mod csv_table;
 pub mod csv_writer;
-pub mod daily_summary;
 pub mod drawing;
 pub mod file_format;
 pub mod forms;
@@ -33,10 +33,8 @@ mod json_document;
 mod json_node;
 pub mod jsonld;
 pub mod numbers;
-pub mod order_file;
 pub mod pretix;
 mod sale_status;
-mod table;
+pub mod table;
 mod time_zones;
-mod workbook;
-pub use marquee_services::datetime;
+pub mod workbook;

@@ -1,12 +1,12 @@
 //! The HTTP layer: listener, routing, and JSON API.
 //!
-//! The [`web::server`] accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is
+//! The [`listener::server`](listener::server) accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is
 //! configured. Every request first passes `web::request_pipeline`, which assigns a request id, applies the
-//! [`web::rate_limits`] of the client's IP address, sets a deadline, and turns a handler panic into an error
+//! [`limits::rate_limits`](limits::rate_limits) of the client's IP address, sets a deadline, and turns a handler panic into an error
 //! response. [`routing`] looks the request up in the [`routes`] table, and `web::dispatch` forwards it to the
 //! leader of the responsible group, on this node or another. There the route's role check runs before the
 //! handler. A handler parses the request with extractors (`extract`), calls a service or submits a command,
-//! and converts the result. Every failure is a [`Problem`] of one of the [`kinds`], with advice for the
+//! and converts the result. Every failure is a [`Problem`](marquee_services::problem::Problem) of one of the [`kinds`](marquee_services::problem::kinds), with advice for the
 //! client.
 //!
 //! Each resource has a `router()` that registers its handlers together with their documentation. The OpenAPI
@@ -18,26 +18,28 @@
 //! `selling::analytics`, `messaging::announcements`, `selling::bookings`, `selling::kills`,
 //! `catalog::publishing`, `support`, `messaging::scheduled` and `office::staff`.
 
-pub mod accounts;
-pub mod api;
-pub mod audit;
+pub mod box_office;
+pub mod caches;
 pub mod catalog;
-pub mod cluster;
+pub mod credentials;
+pub mod holds;
+pub mod limits;
+pub mod listener;
+pub mod pipeline;
+pub mod responses;
+pub mod waiting_room;
+pub mod audit;
 pub mod edge;
 pub mod extract;
-pub mod messaging;
 pub mod monitor;
-pub mod office;
-pub mod organizations;
 pub mod routes;
 pub mod routing;
-pub mod search;
-pub mod selling;
-pub mod support;
-pub mod web;
-pub mod webhooks;
 
-use marquee_services::selling::wallets::PassComposer;
+use box_office::devices;
+use credentials::api_keys;
+use listener::tls;
+use monitor::conditions;
+use marquee_services::tickets::wallets::PassComposer;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -45,7 +47,7 @@ use std::sync::atomic::AtomicU64;
 
 use catalog::layout_cache::HallLayoutCache;
 use marquee_cluster::geo::GeoRouter;
-use marquee_cluster::net::ClusterNetwork;
+use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::opaque_arc::OpaqueArc;
 use marquee_cluster::replica::Replica;
 use marquee_cluster::timekeeper::Timekeeper;
@@ -54,30 +56,29 @@ use marquee_replication::membership::Liveness;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::accounts::AccountService;
 use marquee_services::catalog::images::ImageService;
-use marquee_services::forecast::scaling::DemandPeaks;
+use marquee_services::operations::forecast::scaling::DemandPeaks;
 use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
-pub use marquee_services::problem::{self, Problem, hashed_text, kinds};
 use marquee_services::search::SearchService;
-use marquee_services::selling::SalesService;
-use marquee_services::selling::live::StreamPacer;
-use marquee_services::selling::mirror::SeatMirror;
-use marquee_services::selling::view_counts::ViewCounter;
+use marquee_services::sales::SalesService;
+use marquee_services::holds::live::StreamPacer;
+use marquee_services::holds::mirror::SeatMirror;
+use marquee_services::reports::view_counts::ViewCounter;
 use marquee_state::accounts::{AccessTokens, PasswordHasher};
 use marquee_state::keys::SecretKey;
 use monitor::ResponseCounters;
-use selling::remote_seat_maps::RemoteSeatMapCache;
-use selling::seats::SeatMapCache;
+use holds::remote_seat_maps::RemoteSeatMapCache;
+use holds::seat_map_cache::SeatMapCache;
 use tokio_util::sync::CancellationToken;
-use web::page_cache::PageCache;
-use web::rate_limits::RateLimiter;
-use web::siblings::PeerOrigins;
-use web::staleness::StalenessTracker;
+use caches::page_cache::PageCache;
+use limits::rate_limits::RateLimiter;
+use pipeline::siblings::PeerOrigins;
+use pipeline::staleness::StalenessTracker;
 
 /// State available to every handler: the node-wide state, plus the replica and services of one Raft group.
 /// Cheap to clone.
 #[derive(Clone)]
-pub struct App(OpaqueArc<AppState>);
+pub struct App(pub OpaqueArc<AppState>);
 
 /// The contents of an [`App`].
 pub struct AppState {
@@ -94,7 +95,7 @@ pub struct AppState {
     /// Seat map page views not yet recorded in the ledger.
     pub views: Arc<ViewCounter>,
     /// Status of the tills' printers, drawers and signing devices.
-    pub devices: Arc<office::devices::DeviceMonitor>,
+    pub devices: Arc<devices::DeviceMonitor>,
 }
 
 /// State shared by all groups of a node.
@@ -104,7 +105,7 @@ pub struct NodeState {
     /// Issues and verifies access tokens.
     pub tokens: AccessTokens,
     /// Cache of the access tokens that replace API keys.
-    pub api_key_tokens: web::api_keys::ApiKeyTokenCache,
+    pub api_key_tokens: api_keys::ApiKeyTokenCache,
     /// Hashes and verifies passwords.
     pub passwords: PasswordHasher,
     /// The cluster secret that keys request hashes, CSRF tokens and refresh token rotation.
@@ -121,7 +122,7 @@ pub struct NodeState {
     /// Cancelled on shutdown, which ends open-ended streams.
     pub stopping: CancellationToken,
     /// The certificate that the HTTPS listener serves.
-    pub public_certificate: Arc<web::tls::PublicCertificate>,
+    pub public_certificate: Arc<tls::PublicCertificate>,
     /// Rate and concurrency limits.
     pub limits: RateLimiter,
     /// Ranks nodes by distance from a customer.
@@ -139,7 +140,7 @@ pub struct NodeState {
     /// The progress of continuous backup.
     pub archive: monitor::ArchiveStatus,
     /// The problems that this node has observed, for the cluster status.
-    pub health: cluster::conditions::HealthBoard,
+    pub health: conditions::HealthBoard,
     /// The forecast or counted visitors of each group, which determine the nodes wanted.
     pub demand: DemandPeaks,
     /// Tracks whether the system clock is trusted.
@@ -238,12 +239,12 @@ impl App {
     pub fn is_remote_box_office(&self, group: GroupId) -> bool {
         let view = self.replica.context().views.current();
         let membership = self.net.as_ref().map(|net| &*net.belonging);
-        marquee_cluster::confinement::is_remote_box_office(&view, membership, self.geo.local_node_id(), group)
+        marquee_cluster::box_office::confinement::is_remote_box_office(&view, membership, self.geo.local_node_id(), group)
     }
 
     /// Returns whether `node` is a live peer. A peer that is only suspected of having failed counts as live.
     /// Returns false for this node's own id.
-    pub(crate) fn is_peer_alive(&self, node: NodeId) -> bool {
+    pub fn is_peer_alive(&self, node: NodeId) -> bool {
         node != self.geo.local_node_id()
             && self.net.as_ref().is_some_and(|net| net.liveness(node).is_some_and(Liveness::is_active))
     }

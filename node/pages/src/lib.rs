@@ -53,30 +53,84 @@
 //!
 //! **Architecture invariant**: pages contain no business logic; they call the same services as the API.
 
+mod accounting;
+mod back_office;
+mod box_office;
+mod checkout;
+mod customers;
+mod door;
+mod exchanges;
+mod gift_cards;
+mod holds;
+mod imports;
+pub mod operations;
+mod orders;
+mod organizations;
+mod packages;
+mod payments;
+mod pricing;
+mod privacy;
+mod refunds;
+pub mod reports;
+pub mod site;
+mod tickets;
+mod transfers;
+mod waiting_room;
+mod waitlist;
+mod webhooks;
 mod accounts;
 mod catalog;
-mod cluster;
-pub mod demo;
 pub mod messaging;
-mod office;
-mod operator_organizations;
-mod operator_setup;
-mod operator_site;
-mod organizer;
 mod search;
-mod seller_sign_up;
-pub mod selling;
 mod support;
-pub mod web;
 
-pub use crate::organizer::seller_export;
+use holds::seat_selection;
+use packages::overview;
+use packages::seats;
+use packages::renewal;
+use waiting_room::queue;
+use waitlist::offers;
+use gift_cards::balance;
+use checkout::basket_cookie;
+use checkout::handlers;
+use orders::bookings;
+use orders::remembered_bookings;
+use orders::booking;
+use gift_cards::shop;
+use tickets::downloads;
+use refunds::buyer_cancellation;
+use exchanges::buyer_exchange;
+use privacy::guest_erasure;
+use customers::email_confirmation;
+use tickets::attendees;
+use accounting::order_documents;
+use orders::confirmation;
+use orders::booking::forms;
+use payments::bank_transfer;
+use customers::consent;
+use transfers::received_ticket;
+use tickets::wallets;
+use door::scanner;
+use site::legal;
+use organizations::seller_sign_up;
+use organizations::approvals;
+use operations::cluster;
+use operations::setup;
+use operations::demo;
+use box_office::till;
+pub use crate::reports::seller_export;
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::{Router, middleware};
 use marquee_http::extract::PageCaller;
 use marquee_http::routing::Routes;
-use marquee_http::{App, Problem, kinds, routes, web::csrf, web::page_session};
+use marquee_http::App;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
+use marquee_http::routes;
+use marquee_http::credentials::csrf;
+use marquee_http::credentials::page_session;
 use tower::ServiceExt;
 
 /// Adds the pages and the fallback handlers to the routes of the API, which completes the node's router.
@@ -110,69 +164,69 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_SHARED_LIST, accounts::lists::show_shared_list)
         .route(&routes::PAGE_PERSON, catalog::performer::show_performer)
         .route(&routes::PAGE_REVIEW, catalog::reviews::submit_review)
-        .route(&routes::PAGE_PERFORMANCE, selling::seat_selection::show_seat_map)
-        .route(&routes::PAGE_HOLD, selling::seat_selection::hold_best_available)
-        .route(&routes::PAGE_PACKAGE, selling::packages::overview::show_package)
-        .route(&routes::PAGE_PACKAGE_SEATS, selling::packages::seats::show_seats)
-        .route(&routes::PAGE_PACKAGE_SEATS_POST, selling::packages::seats::submit_seats)
-        .route(&routes::PAGE_RENEWAL, selling::packages::renewal::show_renewal)
-        .route(&routes::PAGE_RENEWAL_POST, selling::packages::renewal::submit_renewal)
-        .route(&routes::PAGE_QUEUE, selling::waiting_room::show_queue)
-        .route(&routes::PAGE_QUEUE_POST, selling::waiting_room::join_queue)
-        .route(&routes::PAGE_RETURNS, selling::seat_selection::join_waitlist)
-        .route(&routes::PAGE_WAITLIST_JOIN, selling::waitlist::join)
-        .route(&routes::PAGE_WAITLIST_ENTRY, selling::waitlist::show_entry)
-        .route(&routes::PAGE_WAITLIST_LEAVE, selling::waitlist::leave)
-        .route(&routes::PAGE_WAITLIST_CONFIRMATION, selling::waitlist::show_confirmation)
-        .route(&routes::PAGE_WAITLIST_CONFIRMATION_POST, selling::waitlist::confirm)
-        .route(&routes::PAGE_WAITLIST_ACCEPTANCE, selling::waitlist::accept)
-        .route(&routes::PAGE_CARD_BALANCE, selling::gift_card_balance::show_balance_form)
-        .route(&routes::PAGE_CARD_BALANCE_POST, selling::gift_card_balance::show_balance)
-        .route(&routes::PAGE_BASKET, selling::basket_cookie::show_basket)
-        .route(&routes::PAGE_CHECKOUT, selling::checkout::show_checkout)
-        .route(&routes::PAGE_CHECKOUT_POST, selling::checkout::place_order)
-        .route(&routes::PAGE_CHECKOUT_CHANGES, selling::checkout::show_checkout)
-        .route(&routes::PAGE_CHECKOUT_CHANGES_POST, selling::checkout::change_hold)
-        .route(&routes::PAGE_EXTENSION, selling::checkout::extend_hold)
-        .route(&routes::PAGE_RELEASE, selling::checkout::release_hold)
-        .route(&routes::PAGE_BOOKINGS, selling::bookings::list_bookings)
-        .route(&routes::PAGE_BOOKINGS_FORGET, selling::remembered_bookings::forget_bookings)
-        .route(&routes::PAGE_BOOKING, selling::booking::show_booking)
-        .route(&routes::PAGE_CARD_SHOP, selling::gift_card_shop::show_card_shop)
-        .route(&routes::PAGE_CARD_SHOP_POST, selling::gift_card_shop::submit_cards)
-        .route(&routes::PAGE_CARDS_PDF, selling::downloads::download_cards_pdf)
-        .route(&routes::PAGE_TICKETS, selling::downloads::download_tickets_pdf)
-        .route(&routes::PAGE_BOOKING_CALENDAR, selling::downloads::download_calendar_entry)
-        .route(&routes::PAGE_CANCEL, selling::cancellation::show_cancellation)
-        .route(&routes::PAGE_CANCEL_POST, selling::cancellation::cancel_tickets)
-        .route(&routes::PAGE_EXCHANGE, selling::exchange::show_exchange)
-        .route(&routes::PAGE_EXCHANGE_POST, selling::exchange::start_exchange)
-        .route(&routes::PAGE_BOOKING_ERASURE, selling::erasure::review_booking_erasure)
-        .route(&routes::PAGE_BOOKING_ERASURE_POST, selling::erasure::erase_booking)
-        .route(&routes::PAGE_CONFIRM_EMAIL, selling::email_confirmation::show_code_form)
-        .route(&routes::PAGE_CONFIRM_EMAIL_POST, selling::email_confirmation::submit_code)
-        .route(&routes::PAGE_ATTENDEES, selling::attendees::show_names_form)
-        .route(&routes::PAGE_ATTENDEES_POST, selling::attendees::submit_names)
-        .route(&routes::PAGE_DOCUMENTS_POST, selling::documents::request_document)
-        .route(&routes::PAGE_DOCUMENT_PDF, selling::documents::download_document)
-        .route(&routes::PAGE_DOCUMENTS_PDF, selling::documents::download_purchase_documents)
-        .route(&routes::PAGE_TICKET_ERASURE, selling::erasure::review_ticket_erasure)
-        .route(&routes::PAGE_TICKET_ERASURE_POST, selling::erasure::erase_ticket)
-        .route(&routes::PAGE_EMAIL_CORRECTION, selling::confirmation::correct_email)
+        .route(&routes::PAGE_PERFORMANCE, seat_selection::show_seat_map)
+        .route(&routes::PAGE_HOLD, seat_selection::hold_best_available)
+        .route(&routes::PAGE_PACKAGE, overview::show_package)
+        .route(&routes::PAGE_PACKAGE_SEATS, seats::show_seats)
+        .route(&routes::PAGE_PACKAGE_SEATS_POST, seats::submit_seats)
+        .route(&routes::PAGE_RENEWAL, renewal::show_renewal)
+        .route(&routes::PAGE_RENEWAL_POST, renewal::submit_renewal)
+        .route(&routes::PAGE_QUEUE, queue::show_queue)
+        .route(&routes::PAGE_QUEUE_POST, queue::join_queue)
+        .route(&routes::PAGE_RETURNS, seat_selection::join_waitlist)
+        .route(&routes::PAGE_WAITLIST_JOIN, offers::join)
+        .route(&routes::PAGE_WAITLIST_ENTRY, offers::show_entry)
+        .route(&routes::PAGE_WAITLIST_LEAVE, offers::leave)
+        .route(&routes::PAGE_WAITLIST_CONFIRMATION, offers::show_confirmation)
+        .route(&routes::PAGE_WAITLIST_CONFIRMATION_POST, offers::confirm)
+        .route(&routes::PAGE_WAITLIST_ACCEPTANCE, offers::accept)
+        .route(&routes::PAGE_CARD_BALANCE, balance::show_balance_form)
+        .route(&routes::PAGE_CARD_BALANCE_POST, balance::show_balance)
+        .route(&routes::PAGE_BASKET, basket_cookie::show_basket)
+        .route(&routes::PAGE_CHECKOUT, handlers::show_checkout)
+        .route(&routes::PAGE_CHECKOUT_POST, handlers::place_order)
+        .route(&routes::PAGE_CHECKOUT_CHANGES, handlers::show_checkout)
+        .route(&routes::PAGE_CHECKOUT_CHANGES_POST, handlers::change_hold)
+        .route(&routes::PAGE_EXTENSION, handlers::extend_hold)
+        .route(&routes::PAGE_RELEASE, handlers::release_hold)
+        .route(&routes::PAGE_BOOKINGS, bookings::list_bookings)
+        .route(&routes::PAGE_BOOKINGS_FORGET, remembered_bookings::forget_bookings)
+        .route(&routes::PAGE_BOOKING, booking::show_booking)
+        .route(&routes::PAGE_CARD_SHOP, shop::show_card_shop)
+        .route(&routes::PAGE_CARD_SHOP_POST, shop::submit_cards)
+        .route(&routes::PAGE_CARDS_PDF, downloads::download_cards_pdf)
+        .route(&routes::PAGE_TICKETS, downloads::download_tickets_pdf)
+        .route(&routes::PAGE_BOOKING_CALENDAR, downloads::download_calendar_entry)
+        .route(&routes::PAGE_CANCEL, buyer_cancellation::show_cancellation)
+        .route(&routes::PAGE_CANCEL_POST, buyer_cancellation::cancel_tickets)
+        .route(&routes::PAGE_EXCHANGE, buyer_exchange::show_exchange)
+        .route(&routes::PAGE_EXCHANGE_POST, buyer_exchange::start_exchange)
+        .route(&routes::PAGE_BOOKING_ERASURE, guest_erasure::review_booking_erasure)
+        .route(&routes::PAGE_BOOKING_ERASURE_POST, guest_erasure::erase_booking)
+        .route(&routes::PAGE_CONFIRM_EMAIL, email_confirmation::show_code_form)
+        .route(&routes::PAGE_CONFIRM_EMAIL_POST, email_confirmation::submit_code)
+        .route(&routes::PAGE_ATTENDEES, attendees::show_names_form)
+        .route(&routes::PAGE_ATTENDEES_POST, attendees::submit_names)
+        .route(&routes::PAGE_DOCUMENTS_POST, order_documents::request_document)
+        .route(&routes::PAGE_DOCUMENT_PDF, order_documents::download_document)
+        .route(&routes::PAGE_DOCUMENTS_PDF, order_documents::download_purchase_documents)
+        .route(&routes::PAGE_TICKET_ERASURE, guest_erasure::review_ticket_erasure)
+        .route(&routes::PAGE_TICKET_ERASURE_POST, guest_erasure::erase_ticket)
+        .route(&routes::PAGE_EMAIL_CORRECTION, confirmation::correct_email)
         .route(&routes::PAGE_BOOKING_QUESTION, support::conversations::ask_about_booking)
-        .route(&routes::PAGE_COMING, selling::booking::forms::confirm_attendance)
-        .route(&routes::PAGE_WITHDRAWAL, selling::bank_transfer::withdraw_order)
-        .route(&routes::PAGE_CONSENT_WITHDRAWAL, selling::consent::withdraw_consent)
-        .route(&routes::PAGE_TRANSFER, selling::booking::forms::start_transfer)
-        .route(&routes::PAGE_CALL_BACK, selling::booking::forms::cancel_transfer)
-        .route(&routes::PAGE_TICKET, selling::ticket::show_ticket)
-        .route(&routes::PAGE_TICKET_PDF, selling::ticket::download_pdf)
-        .route(&routes::PAGE_TICKET_WALLET, selling::wallets::add_from_ticket_page)
-        .route(&routes::PAGE_BOOKING_WALLET, selling::wallets::add_from_booking_page)
-        .route(&routes::PAGE_TICKET_CALENDAR, selling::ticket::download_calendar_entry)
-        .route(&routes::PAGE_TICKET_ACCEPTANCE, selling::ticket::accept_transfer)
-        .route(&routes::PAGE_TICKET_TRANSFER, selling::ticket::start_transfer)
-        .route(&routes::PAGE_TICKET_CALL_BACK, selling::ticket::cancel_transfer)
+        .route(&routes::PAGE_COMING, forms::confirm_attendance)
+        .route(&routes::PAGE_WITHDRAWAL, bank_transfer::withdraw_order)
+        .route(&routes::PAGE_CONSENT_WITHDRAWAL, consent::withdraw_consent)
+        .route(&routes::PAGE_TRANSFER, forms::start_transfer)
+        .route(&routes::PAGE_CALL_BACK, forms::cancel_transfer)
+        .route(&routes::PAGE_TICKET, received_ticket::show_ticket)
+        .route(&routes::PAGE_TICKET_PDF, received_ticket::download_pdf)
+        .route(&routes::PAGE_TICKET_WALLET, wallets::add_from_ticket_page)
+        .route(&routes::PAGE_BOOKING_WALLET, wallets::add_from_booking_page)
+        .route(&routes::PAGE_TICKET_CALENDAR, received_ticket::download_calendar_entry)
+        .route(&routes::PAGE_TICKET_ACCEPTANCE, received_ticket::accept_transfer)
+        .route(&routes::PAGE_TICKET_TRANSFER, received_ticket::start_transfer)
+        .route(&routes::PAGE_TICKET_CALL_BACK, received_ticket::cancel_transfer)
         .route(&routes::PAGE_SIGN_IN, accounts::sessions::show_sign_in)
         .route(&routes::PAGE_SIGN_IN_POST, accounts::sessions::sign_in)
         .route(&routes::PAGE_SIGN_IN_CODE, accounts::sessions::finish_sign_in)
@@ -187,7 +241,7 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_NEW_PASSWORD_POST, accounts::recovery::set_new_password)
         .route(&routes::PAGE_FIND_BOOKINGS, accounts::recovery::show_find_bookings)
         .route(&routes::PAGE_FIND_BOOKINGS_POST, accounts::recovery::send_booking_links)
-        .route(&routes::PAGE_LANGUAGE, web::languages::set_language)
+        .route(&routes::PAGE_LANGUAGE, site::languages::set_language)
         .route(&routes::PAGE_SIGN_OUT, accounts::sessions::sign_out)
         .route(&routes::PAGE_ACCOUNT, accounts::profile::show_account)
         .route(&routes::PAGE_ACCOUNT_POST, accounts::profile::save_profile)
@@ -214,12 +268,12 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_LETTERS, messaging::unsubscribe::show_unsubscribe)
         .route(&routes::PAGE_LETTERS_POST, messaging::unsubscribe::submit_unsubscribe)
         .route(&routes::PAGE_PREVIEW, catalog::preview::show_draft_preview)
-        .route(&routes::PAGE_DOOR, office::door::show_scanner)
+        .route(&routes::PAGE_DOOR, scanner::show_scanner)
         .route(&routes::PAGE_HELP, support::help_center::show_help)
-        .route(&routes::PAGE_TERMS, selling::legal::show_terms)
-        .route(&routes::PAGE_PRIVACY, selling::legal::show_privacy_policy)
-        .route(&routes::PAGE_IMPRINT, selling::legal::show_imprint)
-        .route(&routes::PAGE_SELLER, selling::legal::show_organization)
+        .route(&routes::PAGE_TERMS, legal::show_terms)
+        .route(&routes::PAGE_PRIVACY, legal::show_privacy_policy)
+        .route(&routes::PAGE_IMPRINT, legal::show_imprint)
+        .route(&routes::PAGE_SELLER, legal::show_organization)
         .route(&routes::PAGE_HELP_ARTICLE, support::help_center::show_article)
         .route(&routes::PAGE_BOOKING_LETTERS, support::help_center::resend_tickets)
         .route(&routes::PAGE_CONVERSATIONS, support::conversations::list_conversations)
@@ -230,26 +284,26 @@ fn page_router(app: &App) -> Router<App> {
         .merge(support::router(app))
         .route(&routes::PAGE_SELL, seller_sign_up::show_sign_up)
         .route(&routes::PAGE_SELL_POST, seller_sign_up::create_organization)
-        .route(&routes::OPERATOR_ORGANIZATIONS, operator_organizations::list_organizations)
-        .route(&routes::OPERATOR_ORGANIZATIONS_POST, operator_organizations::change_organization)
+        .route(&routes::OPERATOR_ORGANIZATIONS, approvals::list_organizations)
+        .route(&routes::OPERATOR_ORGANIZATIONS_POST, approvals::change_organization)
         .route(&routes::PAGE_OPERATOR, cluster::show_cluster_status)
-        .route(&routes::OPERATOR_SETUP, operator_setup::show_checklist)
-        .route(&routes::OPERATOR_SITE, operator_site::show_site)
-        .route(&routes::OPERATOR_SITE_POST, operator_site::save_site)
+        .route(&routes::OPERATOR_SETUP, setup::show_checklist)
+        .route(&routes::OPERATOR_SITE, operations::site::show_site)
+        .route(&routes::OPERATOR_SITE_POST, operations::site::save_site)
         .route(&routes::PAGE_CLUSTER, cluster::show_cluster_status)
         .route(&routes::PAGE_SELF_REPAIR_POST, cluster::update_self_repair)
-        .route(&routes::PAGE_STYLE_GUIDE, web::style_guide::show_style_guide)
+        .route(&routes::PAGE_STYLE_GUIDE, site::style_guide::show_style_guide)
         .route(&routes::PAGE_DEMO, demo::show_tour)
         .route(&routes::PAGE_DEMO_POST, demo::outage::switch_link)
         .route(&routes::PAGE_SESSION, refresh_session)
-        .merge(organizer::router(app));
+        .merge(back_office::router(app));
     let others = Routes::new(app)
-        .route(&routes::PAGE_TILL, office::till::show_till)
+        .route(&routes::PAGE_TILL, till::show_till)
         .route(&routes::EMBED_SCRIPT, catalog::embed::serve_embed_script)
         .route(&routes::EMBED_VENUE, catalog::embed::show_embedded_schedule)
-        .route(&routes::ASSET, web::assets::serve_asset)
-        .route(&routes::SWITCH_WORKER, web::assets::serve_failover_worker)
-        .route(&routes::DOOR_WORKER, office::door::serve_scanner_worker)
+        .route(&routes::ASSET, site::assets::serve_asset)
+        .route(&routes::SWITCH_WORKER, site::assets::serve_failover_worker)
+        .route(&routes::DOOR_WORKER, scanner::serve_scanner_worker)
         .route(&routes::CALENDAR, catalog::feeds::serve_site_calendar)
         .route(&routes::EVENT_CALENDAR, catalog::feeds::serve_event_calendar)
         .route(&routes::EVENT_POSTER, catalog::feeds::artwork::event_poster)
@@ -269,7 +323,7 @@ fn page_router(app: &App) -> Router<App> {
 /// pages.
 fn with_page_middleware(pages: Router<App>, app: &App) -> Router<App> {
     pages
-        .layer(middleware::from_fn_with_state(app.clone(), web::error_pages::render_error_pages))
+        .layer(middleware::from_fn_with_state(app.clone(), site::error_pages::render_error_pages))
         .layer(middleware::from_fn_with_state(app.clone(), page_session::session_middleware))
 }
 

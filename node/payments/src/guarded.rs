@@ -17,15 +17,40 @@ use marquee_retry::{Backoff, Breaker, BreakerPolicy, CallOutcome, Permit};
 use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 
-use super::{
-    AccountOptions, AccountPage, AccountRequest, AccountScope, BalancePage, ChargeRequest, ConnectedAccount,
-    DatedEventPage, Dispute, DisputeId, DomainStatus, EventId, EventPage, GatewayError, GatewayEvent,
-    GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, Money, OnboardingRequest, PaymentForm,
-    PaymentGateway, PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest,
-    WebhookDelivery, WebhookError,
-    call_metrics::CallMetrics,
-    rate_limiter::{AdaptiveRateLimiter, Demand},
-};
+use super::AccountOptions;
+use super::AccountPage;
+use super::AccountRequest;
+use super::AccountScope;
+use super::BalancePage;
+use super::ChargeRequest;
+use super::ConnectedAccount;
+use super::DatedEventPage;
+use super::Dispute;
+use super::DisputeId;
+use super::DomainStatus;
+use super::EventId;
+use super::EventPage;
+use super::GatewayError;
+use super::GatewayEvent;
+use super::GatewayFuture;
+use super::HOSTED_PAGE_METHOD;
+use super::Intent;
+use super::IntentId;
+use super::Money;
+use super::OnboardingRequest;
+use super::PaymentForm;
+use super::PaymentGateway;
+use super::PaymentRecord;
+use super::PollSubject;
+use super::PurchaseDetails;
+use super::Refund;
+use super::RefundId;
+use super::RefundRequest;
+use super::WebhookDelivery;
+use marquee_outbound::WebhookError;
+use super::call_metrics::CallMetrics;
+use super::rate_limiter::AdaptiveRateLimiter;
+use super::rate_limiter::Demand;
 
 /// Consecutive failures are an outage once there are this many, and they span [`OUTAGE_DURATION_MIN`].
 const OUTAGE_FAILURES_MIN: u32 = 3;

@@ -11,9 +11,13 @@ use hyper_util::{
     client::legacy::{Client, connect::HttpConnector},
     rt::{TokioExecutor, TokioTimer},
 };
-pub use marquee_outbound::{connector, format_error_chain};
+use marquee_outbound::connector;
+use marquee_outbound::connector;
+use marquee_outbound::format_error_chain;
 
-use super::{GatewayError, Secret, TraceHeaders};
+use super::GatewayError;
+use marquee_outbound::Secret;
+use super::TraceHeaders;
 
 /// The maximum response size, far above any documented gateway response.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
@@ -119,7 +123,7 @@ pub enum InvalidOptions {
     ApiKey,
     /// The webhook secret is not in the documented format.
     #[error(transparent)]
-    WebhookSecret(#[from] super::InvalidWebhookSecret),
+    WebhookSecret(#[from] marquee_outbound::InvalidWebhookSecret),
 }
 
 /// Validates a base URL and removes trailing slashes.

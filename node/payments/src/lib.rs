@@ -32,7 +32,7 @@
 //! | [`GuardedGateway`] | a concurrency limit, rate limits per endpoint and a circuit breaker around any gateway |
 //!
 //! **Invariants.** Every gateway call has a deadline. No lock is held across a call. Card data never passes
-//! through Marquee: `method` is a token issued by the gateway. Secrets are kept in [`Secret`], which cannot
+//! through Marquee: `method` is a token issued by the gateway. Secrets are kept in [`Secret`](marquee_outbound::Secret), which cannot
 //! be printed.
 
 mod accounts;
@@ -65,9 +65,7 @@ pub use gateway::{
 };
 pub use guarded::{GuardOptions, GuardedGateway};
 pub use http::InvalidOptions;
-pub(crate) use marquee_outbound::InvalidWebhookSecret;
 use marquee_outbound::signature;
-pub use marquee_outbound::{Secret, StandardWebhook, WebhookError};
 pub use relay::{RelayTransport, RelayedCall, RelayedGateway};
 pub use trace_headers::TraceHeaders;
 

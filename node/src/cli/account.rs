@@ -4,7 +4,7 @@ use std::io::{IsTerminal, Read};
 use std::net::SocketAddr;
 use std::process::ExitCode;
 
-use marquee_cluster::payment_mode::PaymentMode;
+use marquee_cluster::payments::payment_mode::PaymentMode;
 use marquee_config::Settings;
 use marquee_services::accounts::NewAccount;
 use marquee_services::accounts::{create_account, second_factor};
@@ -12,7 +12,7 @@ use marquee_state::accounts::{Account, EmailAddress, Password, PersonName, Role,
 use serde::Serialize;
 
 use super::{CliError, build_runtime, output};
-use crate::node::Node;
+use marquee_server::node::Node;
 
 /// Maximum bytes read from standard input. Longer than any valid password.
 const PASSWORD_BYTES_MAX: u64 = 4_096;

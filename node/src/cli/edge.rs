@@ -5,10 +5,10 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::Args;
-use marquee_cluster::edge_protocol::EdgeCredential;
+use marquee_cluster::membership::edge_protocol::EdgeCredential;
 use marquee_config::{ListenAddress, SecretSource};
 use marquee_http::edge::Edge;
-use marquee_http::web::tls;
+use marquee_http::listener::tls;
 use tokio::net::TcpListener;
 
 use super::{CliError, build_runtime, format_error_chain, load_file_settings, logging, serve, signals};

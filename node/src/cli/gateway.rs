@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::process::ExitCode;
 
-use marquee_payments::Secret;
+use marquee_outbound::Secret;
 use marquee_payments::sandbox::{
     DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET, SandboxOptions, Server, WebhookTarget,
 };

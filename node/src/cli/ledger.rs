@@ -13,7 +13,7 @@ use redb::{ReadTransaction, ReadableTableMetadata, TableHandle};
 use serde::Serialize;
 
 use super::{CliError, output};
-use crate::node::store_options;
+use marquee_server::node::store_options;
 
 /// Exit status if the ledger has violations.
 const VIOLATIONS_EXIT_CODE: u8 = 3;

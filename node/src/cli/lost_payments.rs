@@ -1,7 +1,8 @@
 //! The part of `marquee payments reconcile` that lists, rebooks and refunds payments whose orders were lost.
 
 use clap::Args;
-use marquee_http::selling::lost_payments::{LostPaymentBody, PaymentRecoveryBody};
+use marquee_api::recovery::lost_payments::LostPaymentBody;
+use marquee_api::recovery::lost_payments::PaymentRecoveryBody;
 use marquee_ledger::OrderId;
 use serde::Serialize;
 use serde_json::json;

@@ -61,7 +61,7 @@ use marquee_outbound::trust;
 use marquee_state::secret_files::SecretFiles;
 
 use self::cluster::printed_commands::ConnectionOptions;
-use crate::generated_files::Handover;
+use marquee_server::generated_files::Handover;
 
 /// A ticketing platform in one binary.
 ///
@@ -534,7 +534,7 @@ fn load_file_settings(file: &std::path::Path) -> Result<Settings, CliError> {
 
 /// A command's error message and exit status.
 #[derive(Debug)]
-struct CliError {
+pub(crate) struct CliError {
     words: String,
     status: u8,
 }

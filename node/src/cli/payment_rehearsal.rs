@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
-use marquee_payments::Secret;
+use marquee_outbound::Secret;
 use marquee_payments::stripe::{Rehearsal, RehearsalStep, StripeOptions};
 use marquee_search::places::Country;
 

@@ -17,9 +17,12 @@ use super::cluster::printed_commands::ConnectionOptions;
 use super::cluster::recovery_steps::{FIRST_STEP, REENROLLMENT_STEP, number_steps};
 use super::deadline::Deadline;
 use super::{CliError, DataDirArgs, build_runtime, output, prompt};
-use crate::backup::{self, DecisionReport, RestoreOptions, RestoreSummary};
-use crate::control;
-use crate::node::store_options;
+use marquee_server::backup;
+use marquee_server::backup::DecisionReport;
+use marquee_server::backup::RestoreOptions;
+use marquee_server::backup::RestoreSummary;
+use marquee_server::control;
+use marquee_server::node::store_options;
 
 const QUESTION: &str = "Does this node replace the old cluster? It then resumes payments, refunds, messages and continuous \
     backup when it starts. For a rehearsal, answer no.";

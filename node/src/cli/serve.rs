@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use marquee_cluster::geo::public_url;
-use marquee_cluster::identity::ClusterMembership;
+use marquee_cluster::membership::identity::ClusterMembership;
 use marquee_config::{
     ByteSize, Encryption, FailoverMode, GatewayKind, NodeNetwork, Settings, SettingsSource,
 };
@@ -20,8 +20,11 @@ use super::cluster::rollback_report;
 use super::{
     CliError, allocator, build_runtime, load_file_settings, load_settings, logging, output, signals,
 };
-use crate::node::{Node, is_replicated_elsewhere, store_options, with_replicated_settings};
-use crate::shutdown::leave_service;
+use marquee_server::node::Node;
+use marquee_server::node::is_replicated_elsewhere;
+use marquee_server::node::store_options;
+use marquee_server::node::with_replicated_settings;
+use marquee_server::shutdown::leave_service;
 
 /// Replaces the default of `storage.cache` on a box office, which often has little memory.
 const BOX_OFFICE_CACHE: ByteSize = ByteSize::mib(16);
@@ -163,7 +166,7 @@ fn move_corrupt_state_aside(settings: &Settings, options: &StoreOptions) {
 
 pub(super) fn bind_http(settings: &Settings) -> Result<TcpListener, CliError> {
     let address = settings.http.listen.socket_addr();
-    marquee_http::web::server::bind(address).map_err(|error| {
+    marquee_http::listener::server::bind(address).map_err(|error| {
         CliError::new(format!("cannot listen on {address}: {error}; choose another http.listen"))
     })
 }

@@ -12,7 +12,7 @@ use marquee_state::secret_files::SecretFiles;
 
 use super::setup::files::generate_storage_key;
 use super::{CliError, load_file_settings, output};
-use crate::node::store_options;
+use marquee_server::node::store_options;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum StorageCommand {

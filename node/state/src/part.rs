@@ -8,7 +8,7 @@
 //! **Architecture invariant**: parts cannot access each other. A part that needs another's data gets it
 //! through [`EntryContext`], within the same log entry.
 
-use marquee_ledger::migration::StoredAnswer;
+use marquee_ledger::operations::migration::StoredAnswer;
 use marquee_ledger::{FatalError, LogPosition, TableVisitor};
 use marquee_replication::Level;
 use redb::{ReadTransaction, WriteTransaction};

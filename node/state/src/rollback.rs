@@ -1,9 +1,10 @@
 //! The log entry that tells a group that it has lost the end of its history.
 //!
 //! A restore or recovery writes this entry to the log of a stopped node. The node applies it before it accepts any
-//! command, so nothing is issued under the old epoch. [`marquee_ledger::rollback`] describes the effects.
+//! command, so nothing is issued under the old epoch. [`marquee_ledger::recovery::rollback`] describes the effects.
 
-use marquee_ledger::rollback::{RollbackCause, series_start};
+use marquee_ledger::recovery::rollback::RollbackCause;
+use marquee_ledger::recovery::rollback::series_start;
 use marquee_ledger::{Options, Request};
 use marquee_replication::{GroupId, Level, NodeId, OfflineEntry};
 

@@ -3,10 +3,11 @@
 //! The group must get no other command between the first and the last one. An interrupted removal is planned again
 //! from the remaining rows.
 
-use marquee_ledger::migration::Blob;
-use marquee_ledger::read::Reader;
-use marquee_ledger::record::{decode, encode};
-use marquee_ledger::sandbox::SandboxSales;
+use marquee_ledger::operations::migration::Blob;
+use marquee_ledger::store::read::Reader;
+use marquee_ledger::store::record::decode;
+use marquee_ledger::store::record::encode;
+use marquee_ledger::operations::sandbox::SandboxSales;
 use marquee_ledger::{FatalError, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, TableDefinition, WriteTransaction};
@@ -34,7 +35,7 @@ enum Rule {
     /// See [`is_gateway_record`].
     RemoveByName,
     ResetDeliveryCount,
-    /// See [`marquee_ledger::sandbox`].
+    /// See [`marquee_ledger::operations::sandbox`].
     Ledger,
 }
 

@@ -8,7 +8,7 @@
 //! applying a command.
 
 use marquee_ledger::pricing::{NotAPercent, Percent};
-use marquee_ledger::promo_codes::normalize_unicode_code;
+use marquee_ledger::pricing::promo_codes::normalize_unicode_code;
 use unicode_normalization::UnicodeNormalization;
 
 /// Returns the text without invisible characters, with line breaks normalized to `\n` and tabs replaced by

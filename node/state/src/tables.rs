@@ -8,7 +8,7 @@ use redb::{
     WriteTransaction,
 };
 
-/// A checksummed record; see [`marquee_ledger::record`].
+/// A checksummed record; see [`marquee_ledger::store::record`].
 pub(crate) type RecordBytes = &'static [u8];
 
 /// Declares tables that are opened together, and two types: one with their [`TableName`]s in a group, and one with the

@@ -4,26 +4,42 @@
 #![recursion_limit = "256"]
 #![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
+mod accounting;
+mod back_office;
+mod checkout;
+mod customers;
+mod door;
+mod exchanges;
+mod holds;
+mod imports;
+mod operations;
+mod orders;
+mod organizations;
+mod packages;
+mod pricing;
+mod privacy;
+mod recovery;
+mod refunds;
+mod reports;
+mod search;
+mod support;
+mod tickets;
+mod transfers;
+mod waiting_room;
+mod waitlist;
+mod webhooks;
 mod accounts;
-mod after_sales;
 mod backward_compatibility;
 mod box_office;
 mod catalog;
-mod cluster;
 mod crate_layers;
 mod decisions;
-mod event_publishing;
 mod fixtures;
 mod gift_cards;
-mod images;
 mod messaging;
 mod openapi_conformance;
-mod organizer;
 mod payments;
 mod purchase_actions;
-mod seller_export;
-mod selling;
-mod wallets;
 mod web;
 
 #[global_allocator]

@@ -10,7 +10,7 @@ use icu_time::zone::{IanaParser, UtcOffset};
 use icu_time::{DateTime, Time, TimeZone as KnownZone};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
-use marquee_ledger::card_products::UNDATED_MS;
+use marquee_ledger::gift_cards::products::UNDATED_MS;
 
 use super::Texts;
 use super::language::Language;

@@ -22,7 +22,7 @@ mod editor;
 mod js_modules;
 mod language;
 mod locale;
-mod message_files;
+pub mod message_files;
 mod money_format;
 mod numbers;
 mod registry;

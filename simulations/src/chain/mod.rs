@@ -23,8 +23,9 @@ use jiff::Timestamp;
 use marquee_config::PasswordCost;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::{AccountId, Command, Outcome};
-use marquee_node::keys::KeyFolder;
-use marquee_node::replica::{Clock, Replica};
+use marquee_state::keys::KeyFolder;
+use marquee_cluster::replica::Clock;
+use marquee_cluster::replica::Replica;
 use marquee_state::accounts::passwords::PasswordHash;
 use marquee_state::accounts::{self, Password, PasswordHasher};
 

@@ -2,8 +2,8 @@
 
 use anyhow::Context as _;
 use marquee_ledger::pricing::{Fee, FeeScope, LineRefund, PayLater, Percent, Tax, TaxRounding};
-use marquee_ledger::sales_totals::UtcOffsets;
-use marquee_ledger::terms::HallOccupancy;
+use marquee_ledger::reports::sales_totals::UtcOffsets;
+use marquee_ledger::catalog::terms::HallOccupancy;
 use marquee_ledger::{Command, EventId, HallId, OfficeId, PerformanceId, VenueId};
 use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{EventDetails, Point, VenueDetails};

@@ -5,16 +5,31 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use marquee_ledger::layout::{Area, Layout, Row, Seat, SeatKind};
-use marquee_ledger::terms::{Price, RefundPolicy, Terms};
+use marquee_ledger::catalog::layout::Area;
+use marquee_ledger::catalog::layout::Layout;
+use marquee_ledger::catalog::layout::Row;
+use marquee_ledger::catalog::layout::Seat;
+use marquee_ledger::catalog::layout::SeatKind;
+use marquee_ledger::catalog::terms::Price;
+use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{
     AccountId, Command as LedgerCommand, EventId, HallId, PerformanceId, RequestKey, VenueId,
 };
-use marquee_node::catalog::entity::{EventDetails, EventKind, VenueDetails, VenueKind};
-use marquee_node::catalog::{self, Action, Actor, CreatedEntity};
-use marquee_node::directory::{
-    Command, GroupKind, NodeDescription, NodeStatus, OfficeKeys, Outcome, TokenHash,
-};
+use marquee_state::catalog::entity::EventDetails;
+use marquee_state::catalog::entity::EventKind;
+use marquee_state::catalog::entity::VenueDetails;
+use marquee_state::catalog::entity::VenueKind;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::Actor;
+use marquee_state::catalog::CreatedEntity;
+use marquee_state::directory::Command;
+use marquee_state::directory::GroupKind;
+use marquee_state::directory::NodeDescription;
+use marquee_state::directory::NodeStatus;
+use marquee_state::directory::OfficeKeys;
+use marquee_state::directory::Outcome;
+use marquee_state::directory::TokenHash;
 use marquee_replication::{GroupId, NodeId};
 use parking_lot::Mutex;
 
@@ -231,7 +246,7 @@ impl AdminClient {
     async fn promote_standby(&mut self, venue: u32, preferred: NodeId) -> Option<()> {
         for by in std::iter::once(preferred).chain(REGIONAL_NODES) {
             let result = self.send_directory_command(Command::Seize { venue, to: GroupId(by.0), by }).await?;
-            if !matches!(result, Err(marquee_node::directory::Refusal::UnfitSuccessor)) {
+            if !matches!(result, Err(marquee_state::directory::Refusal::UnfitSuccessor)) {
                 return result.ok().map(drop);
             }
         }
@@ -241,7 +256,7 @@ impl AdminClient {
     async fn send_directory_command(
         &mut self,
         command: Command,
-    ) -> Option<Result<Outcome, marquee_node::directory::Refusal>> {
+    ) -> Option<Result<Outcome, marquee_state::directory::Refusal>> {
         let id = self.visitor.dice.next_u128();
         let asked = ClientRequest::Directory(Some(RequestKey { id, body: id }), command);
         match self.visitor.send_with_retries(asked).await? {
@@ -403,9 +418,9 @@ impl AdminClient {
     async fn send_catalog_action(
         &mut self,
         action: Action,
-    ) -> Option<Result<catalog::Outcome, catalog::Refusal>> {
+    ) -> Option<Result<marquee_state::catalog::Outcome, marquee_state::catalog::Refusal>> {
         let id = self.visitor.dice.next_u128();
-        let command = catalog::ActionRequest { by: organizer_identity(), action };
+        let command = marquee_state::catalog::ActionRequest { by: organizer_identity(), action };
         let got = self
             .visitor
             .send_with_retries(ClientRequest::Catalog(Some(RequestKey { id, body: id }), command))
@@ -438,7 +453,7 @@ impl AdminClient {
                 None => Action::CreateEvents { events: vec![(None, event_facts(&title))] },
             };
             match self.send_catalog_action(action).await {
-                Some(Ok(catalog::Outcome::Created(made))) => {
+                Some(Ok(marquee_state::catalog::Outcome::Created(made))) => {
                     let events = made.into_iter().filter_map(|made| match made {
                         CreatedEntity::Event(event) => Some(event),
                         CreatedEntity::Venue(_) | CreatedEntity::Hall(_) | CreatedEntity::Performance(_) => {
@@ -448,9 +463,9 @@ impl AdminClient {
                     self.board.0.events.lock().extend(events);
                 }
                 Some(Ok(
-                    catalog::Outcome::Updated { .. }
-                    | catalog::Outcome::Deleted
-                    | catalog::Outcome::Transferred(_),
+                    marquee_state::catalog::Outcome::Updated { .. }
+                    | marquee_state::catalog::Outcome::Deleted
+                    | marquee_state::catalog::Outcome::Transferred(_),
                 )) => {}
                 Some(Err(refusal)) => {
                     self.visitor

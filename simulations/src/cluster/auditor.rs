@@ -18,14 +18,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use marquee_ledger::change::OutboxTask;
-use marquee_ledger::layout::SeatIndex;
-use marquee_ledger::money::PostingAccount;
-use marquee_ledger::order::{OrderStatus, TicketStatus};
+use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::pricing::LineRefund;
-use marquee_ledger::read::Reader;
-use marquee_ledger::{Change, HoldId, Order, OrderId, PerformanceId, command, journal};
-use marquee_node::machine::CommitListener;
-use marquee_node::replica::{Failure, Replica};
+use marquee_ledger::store::read::Reader;
+use marquee_ledger::Change;
+use marquee_ledger::HoldId;
+use marquee_ledger::Order;
+use marquee_ledger::OrderId;
+use marquee_ledger::PerformanceId;
+use marquee_ledger::command;
+use marquee_ledger::store::command_log;
+use marquee_state::machine::CommitListener;
+use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::Replica;
 use marquee_replication::{GroupId, LeaderView, NodeId};
 use parking_lot::Mutex;
 
@@ -586,7 +594,7 @@ impl AuditRecords {
     fn check_area(
         &self,
         show: &PerformanceSpec,
-        area: Option<&marquee_ledger::read::AreaCounts>,
+        area: Option<&marquee_ledger::store::read::AreaCounts>,
         wrong: &mut Vec<String>,
     ) {
         let (name, area) = (show.performance, area.copied().unwrap_or_default());
@@ -657,11 +665,11 @@ fn chain_heads(replica: &Replica) -> Result<Option<(u64, [u8; 64])>, Failure> {
     let state = replica.group().snapshot()?;
     let namespace = replica.id().table_prefix();
     let ledger = Reader::open(&state, &namespace)?.chain_head()?;
-    let parts = journal::head(&state, &format!("{namespace}/parts_journal"))?;
+    let parts = command_log::head(&state, &format!("{namespace}/parts_journal"))?;
     let Some(index) = ledger.iter().chain(&parts).map(|link| link.index).max() else { return Ok(None) };
     let mut hashes = [0; 64];
-    hashes[..32].copy_from_slice(&ledger.map_or(journal::GENESIS_HASH, |link| link.hash));
-    hashes[32..].copy_from_slice(&parts.map_or(journal::GENESIS_HASH, |link| link.hash));
+    hashes[..32].copy_from_slice(&ledger.map_or(command_log::GENESIS_HASH, |link| link.hash));
+    hashes[32..].copy_from_slice(&parts.map_or(command_log::GENESIS_HASH, |link| link.hash));
     Ok(Some((index, hashes)))
 }
 

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use marquee_node::directory::NodeStatus;
+use marquee_state::directory::NodeStatus;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::transport::LinkConditions;
 use marquee_replication::{GroupId, NodeId};

@@ -11,21 +11,26 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use marquee_ledger::change::SeatStatus;
-use marquee_ledger::layout::SeatIndex;
-use marquee_ledger::office::OfficeCommand;
+use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::{
     Command as LedgerCommand, OfficeId, Order, OrderId, PerformanceId, Request, RequestKey,
 };
-use marquee_node::cluster::context::NodeContext;
-use marquee_node::cluster::divergence_resolution;
-use marquee_node::cluster::leader_client::{LocalHandler, RpcResponse};
-use marquee_node::cluster::partition::Partition;
-use marquee_node::cluster::queries::orders::OrdersByIdQuery;
-use marquee_node::cluster::rpc::{HttpReply, HttpRequest, Reply, RpcRequest};
-use marquee_node::cluster::rpc_handlers;
-use marquee_node::machine::Command;
-use marquee_node::replica::{Failure, Replica};
-use marquee_node::{catalog, directory};
+use marquee_cluster::context::NodeContext;
+use marquee_cluster::recovery::divergence_resolution;
+use marquee_cluster::rpc::leader_client::LocalHandler;
+use marquee_cluster::rpc::leader_client::RpcResponse;
+use marquee_state::partition::Partition;
+use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
+use marquee_cluster::rpc::HttpReply;
+use marquee_cluster::rpc::HttpRequest;
+use marquee_cluster::rpc::Reply;
+use marquee_cluster::rpc::RpcRequest;
+use marquee_cluster::rpc::handlers;
+use marquee_state::machine::Command;
+use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::Replica;
+use marquee_state::directory;
 use marquee_replication::{GroupId, NodeId, ObservedVote};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
@@ -43,7 +48,7 @@ pub(crate) enum ClientRequest {
     /// A ledger command.
     Ledger(Request),
     /// A catalog command.
-    Catalog(Option<RequestKey>, catalog::ActionRequest),
+    Catalog(Option<RequestKey>, marquee_state::catalog::ActionRequest),
     /// A directory command.
     Directory(Option<RequestKey>, directory::Command),
     /// A box office action with its idempotency key.
@@ -68,7 +73,7 @@ pub(crate) enum ClientResponse {
     /// The result of a ledger command.
     Ledger(marquee_ledger::Answer),
     /// The result of a catalog command.
-    Catalog(Result<catalog::Outcome, catalog::Refusal>),
+    Catalog(Result<marquee_state::catalog::Outcome, marquee_state::catalog::Refusal>),
     /// The result of a directory command.
     Directory(Result<directory::Outcome, directory::Refusal>),
     /// The result of a box office action.
@@ -319,11 +324,11 @@ impl LocalHandler for LocalRpcHandler {
         async move {
             let replica = replica.as_ref();
             match request {
-                RpcRequest::Command(command) => rpc_handlers::handle_command(replica, command).await,
-                RpcRequest::Query(query) => rpc_handlers::handle_query(replica, query).await,
-                RpcRequest::WhoIsHome => rpc_handlers::not_leader_reply(replica),
-                RpcRequest::Drill { venue } => rpc_handlers::handle_drill(replica, venue).await,
-                RpcRequest::Reconcile { right } => rpc_handlers::handle_reconcile(replica, right),
+                RpcRequest::Command(command) => handlers::handle_command(replica, command).await,
+                RpcRequest::Query(query) => handlers::handle_query(replica, query).await,
+                RpcRequest::WhoIsHome => handlers::not_leader_reply(replica),
+                RpcRequest::Drill { venue } => handlers::handle_drill(replica, venue).await,
+                RpcRequest::Reconcile { right } => handlers::handle_reconcile(replica, right),
                 RpcRequest::Http(request) if request.method == "POST" => {
                     routing::handle_forwarded(replica, &request.body).await
                 }
@@ -338,9 +343,9 @@ impl LocalHandler for LocalRpcHandler {
 }
 
 async fn get_seat(replica: Option<&Replica>, target: &str) -> Reply {
-    let Some(replica) = replica else { return rpc_handlers::not_leader_reply(None) };
+    let Some(replica) = replica else { return handlers::not_leader_reply(None) };
     if let Err(failure) = replica.read_barrier().await {
-        return rpc_handlers::failure_reply(replica, &failure);
+        return handlers::failure_reply(replica, &failure);
     }
     let place = target.split_once('/');
     let place = place.and_then(|(show, seat)| Some((PerformanceId(show.parse().ok()?), seat.parse().ok()?)));
@@ -357,7 +362,7 @@ async fn get_seat(replica: Option<&Replica>, target: &str) -> Reply {
             body: format_seat(seat).into(),
             is_open: false,
         }),
-        Err(failure) => rpc_handlers::failure_reply(replica, &failure),
+        Err(failure) => handlers::failure_reply(replica, &failure),
     }
 }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use marquee_node::cluster::identity::StartRecord;
+use marquee_cluster::membership::identity::StartRecord;
 use marquee_replication::testing::PowerSupply;
 use marquee_replication::{NodeId, NodeStart};
 use parking_lot::Mutex;

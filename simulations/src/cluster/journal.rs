@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::{Account, JournalRow, JournalSelection};
-use marquee_ledger::commerce::{Initiator, Tender, Transaction, TransactionCause};
-use marquee_ledger::read::Reader;
+use marquee_ledger::money::Initiator;
+use marquee_ledger::money::Tender;
+use marquee_ledger::money::Transaction;
+use marquee_ledger::money::TransactionCause;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, OrderId, TillId};
 
 /// The accounts in which entries from below feature level 15 record money.

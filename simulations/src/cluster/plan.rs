@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use marquee_node::levels;
+use marquee_state::levels;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::transport::LinkConditions;
 use marquee_replication::{Level, NodeId, PipelineStep};

@@ -11,24 +11,37 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use marquee_node::accounts::Revocations;
-use marquee_node::catalog::CatalogCache;
-use marquee_node::cluster::context::NodeContext;
-use marquee_node::cluster::leader_client::LeaderClient;
-use marquee_node::cluster::net::{PeerLiveness, follow_box_offices, is_peer_alive, live_peers};
-use marquee_node::cluster::public_cache::PublicCache;
-use marquee_node::cluster::rpc_server;
-use marquee_node::cluster::shard_moves::run_shard_move_worker;
-use marquee_node::cluster::timekeeper::{self, Timekeeper};
-use marquee_node::directory::{DirectoryView, NodeDescription, SharedDirectoryView};
-use marquee_node::groups::{
-    AvailabilityChanges, GroupWorkers, groups_to_open, should_open_group, voter_groups,
-};
-use marquee_node::levels;
-use marquee_node::machine::CommitListener;
-use marquee_node::node::{follow_leader_hints, register_node};
-use marquee_node::outbox::{Gateways, Outbox, TaskChannel};
-use marquee_node::replica::{Clock, Replica, ReplicaOptions};
+use marquee_state::accounts::Revocations;
+use marquee_state::catalog::CatalogCache;
+use marquee_cluster::context::NodeContext;
+use marquee_cluster::rpc::leader_client::LeaderClient;
+use marquee_cluster::membership::net::PeerLiveness;
+use marquee_cluster::membership::net::follow_box_offices;
+use marquee_cluster::membership::net::is_peer_alive;
+use marquee_cluster::membership::net::live_peers;
+use marquee_cluster::public_cache::PublicCache;
+use marquee_cluster::rpc::server;
+use marquee_cluster::placement::shard_moves::run_shard_move_worker;
+use marquee_cluster::timekeeper;
+use marquee_cluster::timekeeper::Timekeeper;
+use marquee_state::directory::DirectoryView;
+use marquee_state::directory::NodeDescription;
+use marquee_state::directory::SharedDirectoryView;
+use marquee_server::groups::AvailabilityChanges;
+use marquee_server::groups::GroupWorkers;
+use marquee_server::groups::groups_to_open;
+use marquee_server::groups::should_open_group;
+use marquee_server::groups::voter_groups;
+use marquee_state::levels;
+use marquee_state::machine::CommitListener;
+use marquee_server::node::follow_leader_hints;
+use marquee_server::node::register_node;
+use marquee_services::outbox::Gateways;
+use marquee_services::outbox::Outbox;
+use marquee_services::outbox::TaskChannel;
+use marquee_cluster::replica::Clock;
+use marquee_cluster::replica::Replica;
+use marquee_cluster::replica::ReplicaOptions;
 use marquee_replication::feed::{Feed, FeedOptions, FeedStore};
 use marquee_replication::gossip::{Gossip, GossipOptions};
 use marquee_replication::membership::{Liveness, Membership, MembershipOptions};
@@ -426,7 +439,7 @@ impl NodeStartup {
         }
         let (front, outbox, workers) = ground.open_group(GroupId(node.0), true).await?;
         let _first = seen.outbox.set(outbox);
-        rpc_server::serve(&switch, local);
+        server::serve(&switch, local);
         timekeeper::serve_time(&switch, Arc::clone(&self.clock));
         if self.compares_clocks() {
             let others = Arc::clone(&ground);

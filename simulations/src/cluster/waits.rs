@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use marquee_node::levels;
+use marquee_state::levels;
 use parking_lot::Mutex;
 
 use super::trace::note;

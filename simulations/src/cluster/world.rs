@@ -9,9 +9,11 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use marquee_ledger::VenueId;
-use marquee_node::directory::{DirectoryView, GroupKind};
-use marquee_node::outbox::Gateways;
-use marquee_node::replica::{Failure, Replica};
+use marquee_state::directory::DirectoryView;
+use marquee_state::directory::GroupKind;
+use marquee_services::outbox::Gateways;
+use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::Replica;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::testing::{PowerSupply, SimulatedDisk, corrupt_pages};
 use marquee_replication::transport::{MemoryNetwork, NetworkConditions};

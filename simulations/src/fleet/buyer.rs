@@ -174,7 +174,7 @@ impl Buyer {
             tokio::time::sleep(RETRY_DELAY).await;
             let seen = self.send_with_retries(&request, 200).await?;
             let order: Order<'_> = serde_json::from_slice(&seen).map_err(|error| error.to_string())?;
-            is_booked = self::is_booked(&order)?;
+            is_booked = crate::fleet::buyer::is_booked(&order)?;
         }
         Ok(())
     }

@@ -4,7 +4,10 @@ use std::sync::{Arc, LazyLock};
 
 use marquee_cluster::replica::Replica;
 use marquee_config::SalesDefaults;
-use marquee_formats::import::{Plan, SourceFile, check};
+use marquee_services::imports::schedule::plan::Plan;
+use marquee_formats::import::SourceFile;
+use marquee_formats::import::check;
+use marquee_formats::import::check;
 use marquee_ledger::AccountId;
 use marquee_replication::Store;
 use marquee_services::catalog::CatalogWriter;

@@ -7,7 +7,11 @@ use marquee_config::SalesDefaults;
 use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::builder::ImportContext;
 use marquee_formats::import::diagnostic::DIAGNOSTICS_MAX;
-use marquee_formats::import::{ImportInput, Plan, SourceFile, check};
+use marquee_formats::import::ImportInput;
+use marquee_services::imports::schedule::plan::Plan;
+use marquee_formats::import::SourceFile;
+use marquee_formats::import::check;
+use marquee_formats::import::check;
 use marquee_formats::jsonld::{DetailLevel, build_graph};
 use marquee_formats::{calendar, csv_table, pretix};
 

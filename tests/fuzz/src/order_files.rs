@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use marquee_formats::order_file::{self, ReadOptions};
+use marquee_services::imports::order_file;
+use marquee_services::imports::order_file::ReadOptions;
 use marquee_ledger::OrganizationId;
 use marquee_state::organizations::{Authority, Grant};
 

@@ -4,7 +4,8 @@ use std::fs;
 use std::sync::LazyLock;
 
 use marquee_ledger::{OrderId, PerformanceId, TicketId};
-use marquee_services::selling::codes::{TicketClaims, TicketKeys};
+use marquee_services::tickets::codes::TicketClaims;
+use marquee_services::tickets::codes::TicketKeys;
 use marquee_state::keys::KeyFolder;
 
 use crate::{NOW_MS, numbers};

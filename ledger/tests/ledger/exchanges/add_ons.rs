@@ -1,12 +1,12 @@
 //! Refunding, moving and ending add-ons, and the payment that a refund draws on. Two parking spaces cost 2.00.
 
 use marquee_ledger::Command;
-use marquee_ledger::commerce::RefundCommand;
+use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::pricing::{FeeScope, LineRefund};
 
 use super::stock::tier_rules;
 use super::*;
-use crate::order_lines::sale::sale;
+use crate::pricing::order_lines::sale::sale;
 
 /// Returns an order with two tickets and parking, under a policy that refunds 80%.
 fn order_with_parking() -> (Theater, OrderId) {

@@ -1,8 +1,8 @@
 //! A donation of 300.00 in exchanges and cancellations, and in the figures of its performance.
 
 use marquee_ledger::Command;
-use marquee_ledger::checkout::HoldOptions;
-use marquee_ledger::commerce::RefundCommand;
+use marquee_ledger::checkout::input::HoldOptions;
+use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::pricing::Donation;
 use marquee_schema::Level;
 

@@ -1,15 +1,19 @@
 //! Merging a box office's changes into the group that took over its venue.
 
 use marquee_ledger::command::{AreaRequest, CancellingParty, HoldRequest, Selection};
-use marquee_ledger::migration::{MergeStep, MigrationAction, OrderImport, SeatClaim};
-use marquee_ledger::order::{OrderStatus, RefundId};
+use marquee_ledger::operations::migration::MergeStep;
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::OrderImport;
+use marquee_ledger::operations::migration::SeatClaim;
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::{Command, OrderId, Outcome, Refusal, levels};
 
 use super::Theater;
 use super::races::scan;
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
-use crate::migration_coordinator::migration_command;
-use crate::takeover::take_over;
+use crate::operations::migration_coordinator::migration_command;
+use crate::recovery::takeover::take_over;
 
 /// Returns the box office, the new owner, and an order for seats 0 and 1 that both have.
 fn histories() -> (Theater, Theater, OrderId) {

@@ -3,11 +3,14 @@
 use marquee_ledger::Command;
 use marquee_ledger::OrderId;
 use marquee_ledger::command::CancellingParty;
-use marquee_ledger::erasure::Erasure;
-use marquee_ledger::exchange::ExchangeRequest;
-use marquee_ledger::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, Refunded};
-use marquee_ledger::order::Order;
-use marquee_ledger::rules::Prohibition;
+use marquee_ledger::privacy::erasure::Erasure;
+use marquee_ledger::exchanges::ExchangeRequest;
+use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
+use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
+use marquee_ledger::orders::order::GatewayRefundState::Disputed;
+use marquee_ledger::orders::order::GatewayRefundState::Refunded;
+use marquee_ledger::orders::order::Order;
+use marquee_ledger::orders::eligibility::Prohibition;
 
 use super::{LATER, Theater, request};
 use crate::fixture::PERFORMANCE;
@@ -165,7 +168,7 @@ fn refund_that_fails_during_a_chargeback_is_owed_again_when_the_bank_reverses_it
         amount: 2_000,
         act,
     };
-    let (refund, result) = (marquee_ledger::order::RefundId(0), Err("declined".to_owned()));
+    let (refund, result) = (marquee_ledger::orders::order::RefundId(0), Err("declined".to_owned()));
     for command in [
         dispute("first", DisputeLost),
         dispute("second", Disputed),

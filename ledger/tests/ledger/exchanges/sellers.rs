@@ -1,12 +1,12 @@
 //! The recorded seller of an event, which limits exchanges and moves with its venue.
 
-use marquee_ledger::exchange::ExchangeRefusal;
-use marquee_ledger::terms::Terms;
+use marquee_ledger::exchanges::ExchangeRefusal;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, Command, EventId, OrganizationId, PerformanceId, levels};
 
 use super::{Theater, request};
 use crate::fixture::{self, TestLedger, VENUE};
-use crate::migration_coordinator::TestCoordinator;
+use crate::operations::migration_coordinator::TestCoordinator;
 
 const HOST: OrganizationId = OrganizationId::from_owner(AccountId(1));
 const GUEST: OrganizationId = OrganizationId::from_owner(AccountId(2));

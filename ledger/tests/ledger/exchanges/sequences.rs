@@ -2,7 +2,7 @@
 
 use marquee_ledger::command::CancellingParty::Buyer;
 use marquee_ledger::pricing::{Fee, FeeScope, LineKind, LineRefund, Percent, SalesRules, Tax, TaxRounding};
-use marquee_ledger::terms::Terms;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Order, OrderId};
 
 use super::prices::fee;

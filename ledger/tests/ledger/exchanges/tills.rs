@@ -1,21 +1,36 @@
 //! Exchanges at a till, and returns of the orders that they create.
 
 use marquee_ledger::accounting::JournalAccount;
-use marquee_ledger::checkout::HoldOptions;
-use marquee_ledger::commerce::{PaymentReversal, RefundCommand, TillSettlement};
-use marquee_ledger::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
-use marquee_ledger::office::door::{Denial, DoorCommand, Scan};
-use marquee_ledger::office::member::ClerkPermissions;
-use marquee_ledger::office::till::{
-    DeviceJob, Operation, RequestedSeats, Return, Sale, Tender, Till, TillCommand, TillTransaction,
-};
-use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::checkout::input::HoldOptions;
+use marquee_ledger::money::PaymentReversal;
+use marquee_ledger::refunds::command::RefundCommand;
+use marquee_ledger::money::TillSettlement;
+use marquee_ledger::payments::debts::DebtAction;
+use marquee_ledger::payments::debts::DebtSettlement;
+use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
+use marquee_ledger::door::Denial;
+use marquee_ledger::door::DoorCommand;
+use marquee_ledger::door::Scan;
+use marquee_ledger::box_office::member::ClerkPermissions;
+use marquee_ledger::box_office::till::DeviceJob;
+use marquee_ledger::box_office::till::Operation;
+use marquee_ledger::box_office::till::RequestedSeats;
+use marquee_ledger::box_office::till::Return;
+use marquee_ledger::box_office::till::Sale;
+use marquee_ledger::box_office::till::Tender;
+use marquee_ledger::box_office::till::Till;
+use marquee_ledger::box_office::till::TillCommand;
+use marquee_ledger::box_office::till::TillTransaction;
+use marquee_ledger::box_office::OfficeCommand;
+use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::OfficeRefusal;
 use marquee_ledger::pricing::{Donation, FeeScope, Percent, Tax, TaxRounding};
-use marquee_ledger::rollback::RollbackCause;
-use marquee_ledger::{Command, Level};
+use marquee_ledger::recovery::rollback::RollbackCause;
+use marquee_ledger::Command;
+use marquee_schema::Level;
 
 use super::*;
-use crate::imported_orders::books;
+use crate::imports::imported_orders::books;
 
 const CASH: Tender = Tender::Cash { given: None };
 
@@ -492,7 +507,7 @@ fn a_till_pays_a_failed_card_refund_once_unless_the_gateway_may_have_paid_it() {
         let payout = TillSettlement::new(till, order, -1_000, CASH, "Kim".to_owned(), ClerkPermissions::ALL);
         let payout = Command::SettleAtTill(Box::new(payout));
         assert!(theater.0.submit(None, &payout).is_err(), "the refund is still pending");
-        let refund = marquee_ledger::order::RefundId(0);
+        let refund = marquee_ledger::orders::order::RefundId(0);
         theater.apply(Command::SettleRefund { order, refund, result: Err(message.to_owned()) }).unwrap();
         for is_accepted in [is_payable, false] {
             assert_eq!(theater.0.submit(None, &payout).is_ok(), is_accepted);

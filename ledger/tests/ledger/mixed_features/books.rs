@@ -4,13 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::{JournalRow, JournalSelection, TaxClass};
-use marquee_ledger::commerce::{Amount, ChargeKind, Tender, Transaction, TransactionCause};
-use marquee_ledger::order::{GatewayRefundState, OrderStatus, TicketStatus};
+use marquee_ledger::money::Amount;
+use marquee_ledger::money::ChargeKind;
+use marquee_ledger::money::Tender;
+use marquee_ledger::money::Transaction;
+use marquee_ledger::money::TransactionCause;
+use marquee_ledger::orders::order::GatewayRefundState;
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::pricing::{LineKind, LineRefund, Percent};
-use marquee_ledger::sales_totals::Day;
+use marquee_ledger::reports::sales_totals::Day;
 use marquee_ledger::{Order, OrderId};
 
-use super::cancellations::Cancellations;
+use super::steps::cancellations::Cancellations;
 use super::oracle::Invariant;
 use super::policy::{ChainHistory, Intent};
 use super::prices::TicketOffer;
@@ -22,7 +28,7 @@ use crate::fixture::{TestLedger, VENUE};
 
 /// A rollback resets the books along with the ledger.
 #[derive(Clone, Default)]
-pub(super) struct Books {
+pub(crate) struct Books {
     pub(super) orders: BTreeMap<OrderId, OrderBooks>,
     /// By the first order of each chain of exchanges.
     pub(super) chains: BTreeMap<OrderId, ChainHistory>,
@@ -45,7 +51,7 @@ pub(super) struct Books {
 }
 
 #[derive(Clone)]
-pub(super) struct OrderBooks {
+pub(crate) struct OrderBooks {
     pub(super) order: Order,
     pub(super) lines: Vec<LineBooks>,
     pub(super) tickets: Vec<TicketOffer>,

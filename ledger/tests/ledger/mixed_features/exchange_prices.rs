@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 
 use marquee_ledger::PerformanceId;
-use marquee_ledger::checkout::HoldOptions;
+use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::pricing::{CodeUse, LineKind, LineRefund, OrderLine, Pricing};
 
 use super::books::OrderBooks;
-use super::codes::code_use;
+use super::steps::codes::code_use;
 use super::policy::{group_of, policy_refund};
 use super::prices::{Quote, TicketOffer, ticket_lines};
 use super::sale_prices::{Fare, Tariff, TicketType, set_amount};

@@ -1,10 +1,14 @@
 //! Recovering exchanges from the histories at the gateway, in the steps of the node's reconciliation. It needs feature
 //! level 15.
 
-use marquee_ledger::lost_payments::{PaymentRecovery, PurchaseHistory, RecoveryCommand};
+use marquee_ledger::recovery::lost_payments::PaymentRecovery;
+use marquee_ledger::recovery::lost_payments::PurchaseHistory;
+use marquee_ledger::recovery::lost_payments::RecoveryCommand;
 use marquee_ledger::{Command, Money, Order, OrderId};
 
-use super::gateway::{GatewayItem, ItemKind, Stage};
+use super::steps::gateway::GatewayItem;
+use super::steps::gateway::ItemKind;
+use super::steps::gateway::Stage;
 use super::policy::Agreed;
 use super::world::{Method, World};
 use crate::fixture::sandbox_payment;

@@ -6,15 +6,20 @@
 
 use std::mem::discriminant;
 
-use marquee_ledger::exchange::Replacement;
-use marquee_ledger::lost_payments::{GatewayRefund, PurchaseHistory, RecoveryCommand};
-use marquee_ledger::order::{GatewayRefundState, RefundStatus, TicketStatus};
+use marquee_ledger::exchanges::Replacement;
+use marquee_ledger::recovery::lost_payments::GatewayRefund;
+use marquee_ledger::recovery::lost_payments::PurchaseHistory;
+use marquee_ledger::recovery::lost_payments::RecoveryCommand;
+use marquee_ledger::orders::order::GatewayRefundState;
+use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::{Command, Order, OrderId};
 
 use super::books::OrderBooks;
-use super::cancellations::Cancellations;
-use super::gateway::{ItemKind, Stage};
+use super::steps::cancellations::Cancellations;
+use super::steps::gateway::ItemKind;
+use super::steps::gateway::Stage;
 use super::oracle::Invariant;
 use super::policy::{ChainHistory, Step, ended_tickets};
 use super::world::World;
@@ -259,7 +264,7 @@ impl World {
     }
 
     /// Checks the tickets, fees and balances of a recovery. Returns the part of its reductions and bad debt that
-    /// [abandoned exchanges](super::abandoned_exchanges) have caused.
+    /// [abandoned exchanges](super::steps::abandoned_exchanges) have caused.
     pub(super) fn check_recovery(
         &mut self,
         before: &[&OrderBooks],

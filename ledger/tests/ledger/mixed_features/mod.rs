@@ -3,37 +3,37 @@
 //! | module | contents |
 //! |---|---|
 //! | [`world`] | the ledger, and the model: money, buyers, admissions and messages in transit |
-//! | [`online`] | web sales, cancellations, transfers, settlements and schedule changes |
-//! | [`counter`] | tills, the branch, the reseller and the door |
-//! | [`gateway`] | refunds and disputes at the payment gateway |
+//! | [`online`](steps::online) | web sales, cancellations, transfers, settlements and schedule changes |
+//! | [`counter`](steps::counter) | tills, the branch, the reseller and the door |
+//! | [`gateway`](steps::gateway) | refunds and disputes at the payment gateway |
 //! | [`recovery`] | backups, rollbacks, venue moves and the reconciliation with the gateway |
-//! | [`waiting_room`] | the scheduled waiting room in front of web sales |
+//! | [`waiting_room`](steps::waiting_room) | the scheduled waiting room in front of web sales |
 //! | [`sellers`] | connected accounts, the operator's fee and marketing consent |
-//! | [`checkout`] | sales rules, holds and exchanges |
-//! | [`codes`] | promo codes and their limits |
-//! | [`bank_transfers`] | web orders that are paid later |
-//! | [`waitlist`] | waiting parties and their offers |
+//! | [`checkout`](steps::checkout) | sales rules, holds and exchanges |
+//! | [`codes`](steps::codes) | promo codes and their limits |
+//! | [`bank_transfers`](steps::bank_transfers) | web orders that are paid later |
+//! | [`waitlist`](steps::waitlist) | waiting parties and their offers |
 //! | [`bookkeeping`] | documents, the accounting journal and its periods |
 //! | [`ticket_limits`] | separate sequences in which a few people try to exceed the limits of two performances |
 //! | [`stock`] | separate sequences with a limited tier and add-on |
-//! | [`answers`] | separate sequences in which staff correct answers |
-//! | [`contacts`] | separate sequences in which staff correct contact details |
-//! | [`imports`] | separate sequences that add imported orders to the newest feature level |
-//! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
+//! | [`answers`](steps::answers) | separate sequences in which staff correct answers |
+//! | [`contacts`](steps::contacts) | separate sequences in which staff correct contact details |
+//! | [`imports`](steps::imports) | separate sequences that add imported orders to the newest feature level |
+//! | [`phone_orders`](steps::phone_orders) | separate sequences in which payment links race tills and deadlines |
 //! | [`baskets`] | separate sequences, with their own model, that mix baskets, series, gift cards, passes and a till |
-//! | [`packages`] | likewise, for season tickets and renewals |
-//! | [`added_dates`] | likewise, for a date that a series gains |
-//! | [`till_invoices`] | likewise, for the payments of a basket's separate invoices |
-//! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
+//! | [`packages`](steps::packages) | likewise, for season tickets and renewals |
+//! | [`added_dates`](steps::added_dates) | likewise, for a date that a series gains |
+//! | [`till_invoices`](steps::till_invoices) | likewise, for the payments of a basket's separate invoices |
+//! | [`corrections`](steps::corrections) | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
 //! | [`coverage`] | the choice of seeds that reach rare states |
 //! | [`pinned_hashes`] | the hashes that some sequences must keep at released levels |
 //! | [`transactions`] | the sequences at the newest feature level, and at the latest release's |
-//! | [`upgrade`], [`staff`], [`tills`], [`lost_exchanges`], [`lost_repayments`], [`performances`] | the actions that this level adds |
+//! | [`upgrade`], [`staff`](steps::staff), [`tills`], [`lost_exchanges`], [`lost_repayments`], [`performances`](steps::performances) | the actions that this level adds |
 //! | [`books`], [`policy`], [`reports`] | its oracle: the sums of the transactions, the seller's rules, and the reports |
 //! | [`opening_books`] | its expected amounts at the upgrade |
 //! | [`quotes`], [`sale_prices`], [`exchange_prices`], [`prices`] | its expected order lines |
-//! | [`lost_refunds`], [`abandoned_exchanges`], [`receipts`], [`rounding`] | its expected recovered amounts and receipt tax |
+//! | [`lost_refunds`], [`abandoned_exchanges`](steps::abandoned_exchanges), [`receipts`], [`rounding`] | its expected recovered amounts and receipt tax |
 //!
 //! `MIXED_SEQUENCES` and `MIXED_FIRST_SEED` select the sequences. A failure prints its seed and commands.
 //!
@@ -48,7 +48,7 @@
 //! - The lines of an exchange can round in the buyer's favor at a later cancellation. The exchange's fee must then cover
 //!   the unrounded difference.
 //! - If the operator gives up a lost exchange, the buyer keeps the old tickets and the
-//!   [refunds for that exchange](abandoned_exchanges). The exchange is not rebooked afterward. The model computes
+//!   [refunds for that exchange](steps::abandoned_exchanges). The exchange is not rebooked afterward. The model computes
 //!   the recovery's exact loss, and attributes it to those refunds first. Any rest needs the seller's consent.
 //!
 //! The model computes the [opening balances](opening_books) at an upgrade from its own record of the money. It reads
@@ -69,34 +69,17 @@
 //! An archive may omit a chargeback that only replaced a pending refund. The model then replays the gateway's events
 //! for that order before it compares the adopted books with the discarded ones.
 
-mod abandoned_exchanges;
-mod added_dates;
-mod answers;
-mod bank_transfers;
-mod basket_links;
+mod steps;
 mod baskets;
 mod bookkeeping;
 mod books;
-mod cancellations;
-mod checkout;
-mod codes;
-mod contacts;
-mod corrections;
-mod counter;
 mod coverage;
 mod exchange_prices;
-mod gateway;
-mod going_live;
-mod imports;
 mod lost_exchanges;
 mod lost_refunds;
 mod lost_repayments;
-mod online;
 mod opening_books;
 mod oracle;
-mod packages;
-mod performances;
-mod phone_orders;
 mod pinned_hashes;
 mod policy;
 mod prices;
@@ -107,21 +90,17 @@ mod reports;
 mod rounding;
 mod sale_prices;
 mod sellers;
-mod staff;
 mod stock;
 mod ticket_limits;
-mod till_baskets;
-mod till_invoices;
 mod tills;
 mod transactions;
 mod upgrade;
-mod waiting_room;
-mod waitlist;
 mod world;
 
 use std::ops::Range;
 
-use marquee_ledger::{Level, levels};
+use marquee_schema::Level;
+use marquee_ledger::levels;
 
 use self::coverage::Seeds;
 use self::oracle::Invariant;

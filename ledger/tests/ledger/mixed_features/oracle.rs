@@ -7,15 +7,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use marquee_ledger::audit::audit;
-use marquee_ledger::money::PostingAccount;
-use marquee_ledger::order::{OrderStatus, RefundId};
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::{Order, OrderId, TicketId, TillId};
 
-use super::counter::BRANCH_SEATS;
-use super::gateway::{GatewayItem, ItemKind, Stage};
+use super::steps::counter::BRANCH_SEATS;
+use super::steps::gateway::GatewayItem;
+use super::steps::gateway::ItemKind;
+use super::steps::gateway::Stage;
 use super::world::{Admission, Incident, Method, Purchase, SEAT_COUNT, World};
 use crate::fixture::{NAMESPACE, PERFORMANCE, VENUE};
-use crate::rollbacks::id_counter;
+use crate::recovery::rollbacks::id_counter;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Invariant {

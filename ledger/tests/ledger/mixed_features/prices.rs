@@ -1,11 +1,11 @@
 //! Compares orders with their [quotes](super::quotes), and checks that no later change undercuts those prices.
 
-use marquee_ledger::exchange::Replacement;
+use marquee_ledger::exchanges::Replacement;
 use marquee_ledger::pricing::{LineKind, OrderLine, Pricing};
 use marquee_ledger::{Order, OrderId};
 
 use super::books::OrderBooks;
-use super::codes::code_use;
+use super::steps::codes::code_use;
 use super::oracle::Invariant;
 use super::quotes::quote_key;
 use super::rounding::apportion;
@@ -13,7 +13,7 @@ use super::world::World;
 
 /// The model's price for a sale or exchange.
 #[derive(Clone)]
-pub(super) struct Quote {
+pub(crate) struct Quote {
     pub(super) pricing: Pricing,
     pub(super) offers: Vec<TicketOffer>,
     /// Whether it predates feature level 15.

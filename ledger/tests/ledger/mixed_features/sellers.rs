@@ -2,11 +2,12 @@
 //! unchanged.
 
 use marquee_ledger::command::PaymentChoice;
-use marquee_ledger::connected_charge::ConnectedCharge;
-use marquee_ledger::marketing::MarketingChoice;
+use marquee_ledger::payments::connected_charge::ConnectedCharge;
+use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_ledger::{Command, OrderId, levels};
 
-use super::gateway::{ItemKind, Stage};
+use super::steps::gateway::ItemKind;
+use super::steps::gateway::Stage;
 use super::oracle::Invariant;
 use super::rounding::divide;
 use super::world::{Method, World};

@@ -1,12 +1,14 @@
 //! Sequences with a limited tier and add-on. After each step, both are recounted from the prices in holds and orders.
 
 use marquee_ledger::command::{Holder, PricedSeat};
-use marquee_ledger::layout::SeatIndex;
+use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_ledger::pricing::{LineKind, OrderLine, Pricing, QuantityLimits};
-use marquee_ledger::{Command, Hold, record};
+use marquee_ledger::Command;
+use marquee_ledger::Hold;
+use marquee_ledger::store::record;
 use redb::{ReadableTable, TableDefinition};
 
-use super::checkout::TIER_DISCOUNT;
+use super::steps::checkout::TIER_DISCOUNT;
 use super::coverage::Seeds;
 use super::quotes::quote_key;
 use super::rounding::WHOLE;

@@ -1,4 +1,4 @@
-//! Model of a two-seat venue that migrates between three groups. See [`marquee_ledger::migration`].
+//! Model of a two-seat venue that migrates between three groups. See [`marquee_ledger::operations::migration`].
 
 use std::collections::BTreeSet;
 

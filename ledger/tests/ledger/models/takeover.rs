@@ -1,5 +1,5 @@
 //! Model of a forced takeover of a two-seat venue from a box office that keeps selling. See
-//! [`marquee_ledger::migration`].
+//! [`marquee_ledger::operations::migration`].
 //!
 //! Two nodes have copies of the box office's ledger, each arbitrarily stale. The directory chooses one copy
 //! and may later choose the other. The cutover may happen at any time. The box office may learn of it at any

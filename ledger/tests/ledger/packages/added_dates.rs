@@ -5,13 +5,16 @@ use marquee_ledger::packages::{
     ActiveSubscription, AddedDateRequest, AddedDateStatus, PackageAction, PackageCommand, PackageKind,
     PackageRefusal, RENEWALS_PER_STEP, RenewalTerms,
 };
-use marquee_ledger::terms::Terms;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{DEADLINE_MS, NEXT, SERIES, definition, renewal_request, request, request_for, terms};
-use crate::baskets::{Shop, basket, performance, seat_request};
+use crate::checkout::baskets::Shop;
+use crate::checkout::baskets::basket;
+use crate::checkout::baskets::performance;
+use crate::checkout::baskets::seat_request;
 use crate::fixture::{self, HALL};
-use crate::imported_orders::go_live;
+use crate::imports::imported_orders::go_live;
 
 /// The performance that the first season gains, and its share of the price then.
 pub(crate) const ADDED: usize = 3;

@@ -1,18 +1,21 @@
 //! Season tickets that a takeover or a restore lost.
 
 use marquee_ledger::command::{SeatOrArea, Secret};
-use marquee_ledger::contact::ContactInput;
-use marquee_ledger::contact_records::{ContactCorrection, CustomerRecord};
+use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::customers::contact_records::ContactCorrection;
+use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::packages::{AddedDateStatus, PackageAction, RenewalStatus, Subscriber};
-use marquee_ledger::unmerged::RecordDifference;
+use marquee_ledger::recovery::unmerged::RecordDifference;
 use marquee_ledger::{Command, OrderId, levels};
 
 use super::added_dates::ADDED;
 use super::remaining_dates::subscription;
 use super::{DEADLINE_MS, NEXT, SERIES, renewal_request, request};
-use crate::baskets::Shop;
+use crate::checkout::baskets::Shop;
 use crate::fixture::{self, VENUE};
-use crate::two_histories::{Fork, PATHS, Path};
+use crate::recovery::two_histories::Fork;
+use crate::recovery::two_histories::PATHS;
+use crate::recovery::two_histories::Path;
 
 fn fork(path: Path, lost: &mut Shop) -> (Fork, Shop) {
     let (fork, current) = Fork::new(path, &mut lost.0);
@@ -42,7 +45,7 @@ fn a_renewal_takes_its_own_kept_seats_unless_it_is_being_paid_again() {
             if attempt != "none" {
                 let holds = current.hold_set(NEXT, renewal_request(&renewal, &[0, 1])).unwrap();
                 if attempt == "ordered" {
-                    current.place(crate::baskets::basket(&holds)).unwrap();
+                    current.place(crate::checkout::baskets::basket(&holds)).unwrap();
                 }
             }
 

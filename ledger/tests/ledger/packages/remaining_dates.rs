@@ -2,20 +2,25 @@
 
 use marquee_ledger::change::{OrderNotice, OutboxTask, TicketNotice};
 use marquee_ledger::command::{BuyerChange, Secret};
-use marquee_ledger::commerce::RefundCommand;
-use marquee_ledger::history::Actor;
-use marquee_ledger::office::OfficeCommand;
-use marquee_ledger::office::door::{DoorCommand, Scan};
-use marquee_ledger::office::till::Tender;
-use marquee_ledger::order::Buyer;
-use marquee_ledger::rules::Prohibition;
-use marquee_ledger::staff_transfer::StaffTransfer;
+use marquee_ledger::refunds::command::RefundCommand;
+use marquee_ledger::orders::history::Actor;
+use marquee_ledger::box_office::OfficeCommand;
+use marquee_ledger::door::DoorCommand;
+use marquee_ledger::door::Scan;
+use marquee_ledger::box_office::till::Tender;
+use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::orders::eligibility::Prohibition;
+use marquee_ledger::transfers::staff_transfer::StaffTransfer;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{DAY_MS, SERIES, SHARES, request, terms};
-use crate::baskets::{Shop, performance, seat_request};
+use crate::checkout::baskets::Shop;
+use crate::checkout::baskets::performance;
+use crate::checkout::baskets::seat_request;
 use crate::fixture;
-use crate::office::basket_till::{BasketTill, CASH, tickets};
+use crate::box_office::basket_till::BasketTill;
+use crate::box_office::basket_till::CASH;
+use crate::box_office::basket_till::tickets;
 
 const STAFF: AccountId = AccountId(5);
 

@@ -10,9 +10,9 @@ mod hall;
 use std::collections::BTreeSet;
 
 pub(crate) use hall::ModelHall;
-use marquee_ledger::capacity::CapacityRefusal;
+use marquee_ledger::catalog::capacity::CapacityRefusal;
 use marquee_ledger::change::SeatStatus;
-use marquee_ledger::order::OrderStatus;
+use marquee_ledger::orders::order::OrderStatus;
 
 /// Lifetime of a hold, in milliseconds.
 pub(crate) const HOLD_MS: u64 = 600_000;

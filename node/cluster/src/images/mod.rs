@@ -27,7 +27,7 @@ use marquee_state::directory::DirectoryView;
 
 pub(crate) use self::transfer::request_assets;
 use crate::context::NodeContext;
-use crate::net::ClusterNetwork;
+use crate::membership::net::ClusterNetwork;
 use crate::replica::Failure;
 
 /// Subdirectory of the data directory for the master (full-size) images that this node must store durably.

@@ -1,5 +1,5 @@
 //! Transfers master images between nodes: one request and one reply per stream of [`TrafficKind::Pictures`], which
-//! has lower priority than sales traffic. [Bundles of scripts](crate::release_assets) use the same streams and limits.
+//! has lower priority than sales traffic. [Bundles of scripts](crate::membership::release_assets) use the same streams and limits.
 //!
 //! A confined box office can only fetch files that the catalog references, and cannot push any. The other
 //! replicas of its group fetch its files instead.
@@ -9,7 +9,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_pictures::MASTER_BYTES_MAX;
-use marquee_replication::transport::{TrafficKind, call, serve_call};
+use marquee_replication::transport::TrafficKind;
+use marquee_replication::transport::call;
+use marquee_replication::transport::call;
+use marquee_replication::transport::serve_call;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::keys::random_bytes;
@@ -17,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 
 use super::ImageStore;
-use crate::net::ClusterNetwork;
+use crate::membership::net::ClusterNetwork;
 use crate::rpc;
 
 /// Timeout for one file transfer.

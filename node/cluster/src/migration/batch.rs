@@ -7,8 +7,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use marquee_ledger::journal;
-use marquee_ledger::migration::{Blob, Digest, HandoverPoint, RowUpdate, StoredAnswer};
+use marquee_ledger::store::command_log;
+use marquee_ledger::operations::migration::Blob;
+use marquee_ledger::operations::migration::Digest;
+use marquee_ledger::operations::migration::HandoverPoint;
+use marquee_ledger::operations::migration::RowUpdate;
+use marquee_ledger::operations::migration::StoredAnswer;
 use marquee_state::catalog::migration::{CatalogRecord, Manifest, RecordId};
 use tokio::sync::{Semaphore, mpsc};
 
@@ -217,7 +221,7 @@ fn read_missing_data(
     }
     let (state, table) = snapshot.parts_journal();
     for answer in
-        journal::venue_answers(state, &table, venue, known.through, since_ms, MAX_IDEMPOTENCY_RECORDS)?
+        command_log::venue_answers(state, &table, venue, known.through, since_ms, MAX_IDEMPOTENCY_RECORDS)?
     {
         dock.reserve(answer.answer.0.len() + 32)?;
         dock.next.part_answers.push(answer);

@@ -11,8 +11,13 @@ use marquee_ledger::audit::{Report, audit, find_ownership_conflicts};
 use marquee_ledger::command::{
     AreaRequest, BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
-use marquee_ledger::migration::{Conflict, ConflictVerdict, GatewayResult, MigrationAction, MigrationStep};
-use marquee_ledger::order::{Buyer, RefundId};
+use marquee_ledger::operations::migration::Conflict;
+use marquee_ledger::operations::migration::ConflictVerdict;
+use marquee_ledger::operations::migration::GatewayResult;
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::MigrationStep;
+use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::waiting_room::RoomCommand;
 use marquee_ledger::{Command, Order, Outcome, PerformanceId};
 use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
@@ -28,7 +33,7 @@ use super::{MoveError, conflicts, takeover};
 use crate::context::NodeContext;
 use crate::queries::venues::{ConflictsQuery, SeatOwnersQuery, order_seats};
 use crate::replica::{Clock, Replica, ReplicaOptions};
-use crate::rpc_handlers;
+use crate::rpc::handlers;
 
 const OFFICE_GROUP: GroupId = GroupId(2);
 const SUCCESSOR_GROUP: GroupId = GroupId(3);
@@ -77,7 +82,7 @@ async fn run_in_memory(copy: &Replica, venue: u32) -> Result<DrillReport, DrillE
     let clock: Clock = Arc::new(move || now_ms);
     let store = Store::open_with(InMemoryBackend::new(), InMemoryBackend::new(), StoreOptions::new("drill"))?;
     let context = NodeContext::standalone(Arc::clone(&clock));
-    rpc_handlers::serve_own_replicas(&context);
+    handlers::serve_own_replicas(&context);
     let options = |group| ReplicaOptions {
         group: GroupOptions::new(group, NodeId(1), Arc::clone(&clock)),
         network: GroupNetwork::standalone(),

@@ -2,7 +2,7 @@
 //!
 //! A venue's placement in the directory requests the move, and the leader of the source group carries it out.
 //! The next step depends only on the placement and on the venue's stage in the local ledger (`next_step`).
-//! Every step is idempotent, so a new leader can resume the move. [`marquee_ledger::migration`] describes the
+//! Every step is idempotent, so a new leader can resume the move. [`marquee_ledger::operations::migration`] describes the
 //! steps and why two groups can never sell at once.
 //!
 //! | module | purpose |
@@ -48,7 +48,9 @@ use coordinator::MoveCoordinator;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationState};
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationState;
 use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::catalog::Refusal;
 use marquee_state::directory::Placement;

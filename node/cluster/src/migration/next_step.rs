@@ -1,6 +1,8 @@
 //! Decides a group leader's next migration action for a venue.
 
-use marquee_ledger::migration::{HandoverPoint, MigrationPhase, MigrationState};
+use marquee_ledger::operations::migration::HandoverPoint;
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationState;
 use marquee_replication::GroupId;
 use marquee_state::directory::Placement;
 
@@ -127,8 +129,10 @@ fn step_after_takeover(group: GroupId, placement: Placement, standing: Migration
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::journal::ChainLink;
-    use marquee_ledger::migration::{DestinationProgress, Digest, SourceProgress};
+    use marquee_ledger::store::command_log::ChainLink;
+    use marquee_ledger::operations::migration::DestinationProgress;
+use marquee_ledger::operations::migration::Digest;
+use marquee_ledger::operations::migration::SourceProgress;
     use marquee_replication::NodeId;
     use marquee_state::directory::ForcedTakeover;
 

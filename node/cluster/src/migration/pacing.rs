@@ -8,7 +8,8 @@ use crate::remote_query;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_ledger::migration::{MigrationPhase, MigrationState};
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationState;
 use marquee_replication::{GroupId, NodeId};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;

@@ -11,14 +11,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::FatalError;
-use marquee_ledger::migration::{MigrationPhase, MoveDecision};
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MoveDecision;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{Change, Command, DirectoryView, NamedRecord, Placement, Refusal};
 use serde::{Deserialize, Serialize};
 
 use super::cancellation::decide_move;
 use crate::context::NodeContext;
-use crate::net::PeerLiveness;
+use crate::membership::net::PeerLiveness;
 use crate::queries::venues::VenueStateQuery;
 use crate::replica::{Failure, Replica};
 use crate::workers::Worker;

@@ -8,22 +8,25 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use marquee_ledger::migration::{
-    HandoverPoint, MigrationAction, MigrationPhase, MigrationState, MigrationStep,
-};
+use marquee_ledger::operations::migration::HandoverPoint;
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::MigrationStep;
 use marquee_replication::GroupId;
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, Placement};
 use marquee_state::machine::{Answer, RegisteredPart};
 
 use super::batch::Batch;
 use super::coordinator::{DELETE_BATCH_SIZE, encode_migration_step, extract_row_count, extract_venue_state};
-use crate::placement_check::{GroupHoldings, directory_of};
+use crate::placement::check::GroupHoldings;
+use crate::placement::check::directory_of;
 
 /// Leaves each venue in one group, with no move in progress, and returns the owner of each venue that needed a
 /// change. `apply` applies an encoded command to a group.
 ///
 /// A venue is left as it is if it has no usable copy, or if a forced takeover is unfinished. Run
-/// [`check_placements`](crate::placement_check::check_placements) afterward.
+/// [`check_placements`](crate::placement::check::check_placements) afterward.
 ///
 /// # Errors
 /// The first error of `apply`.
@@ -54,7 +57,7 @@ pub fn resolve_moves<E>(
     Ok(owners)
 }
 
-/// The directory's decision about a venue of a [re-enrolled](crate::reenrollment) box office.
+/// The directory's decision about a venue of a [re-enrolled](crate::box_office::reenrollment) box office.
 #[derive(Clone, Copy)]
 pub(crate) enum VenueFate {
     Own { epoch: u64 },

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use marquee_ledger::migration::{MigrationPhase, MigrationState};
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationState;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{DirectoryView, GroupKind};
 use serde::{Deserialize, Serialize};
@@ -122,7 +123,8 @@ async fn poll_until_confirmed(
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::migration::{DestinationProgress, Digest};
+    use marquee_ledger::operations::migration::DestinationProgress;
+use marquee_ledger::operations::migration::Digest;
 
     use super::*;
 

@@ -15,8 +15,10 @@ use crate::remote_query;
 use std::time::Duration;
 
 use marquee_ledger::FatalError;
-use marquee_ledger::migration::{HandoverPoint, MigrationPhase, MigrationState};
-use marquee_ledger::read::Reader;
+use marquee_ledger::operations::migration::HandoverPoint;
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::store::read::Reader;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{self, ForcedTakeover, Placement};
 use serde::{Deserialize, Serialize};

@@ -4,9 +4,14 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use marquee_ledger::migration::{
-    Blob, Cutover, MigrationAction, MigrationPhase, MigrationState, MigrationStep, RowBatch, RowUpdate,
-};
+use marquee_ledger::operations::migration::Blob;
+use marquee_ledger::operations::migration::Cutover;
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::MigrationStep;
+use marquee_ledger::operations::migration::RowBatch;
+use marquee_ledger::operations::migration::RowUpdate;
 use marquee_ledger::{AccountId, FatalError, RequestKey};
 use marquee_replication::{EntryPosition, GroupId, Level, Machine as _};
 use marquee_state::accounts::Revocations;
@@ -24,7 +29,9 @@ use parking_lot::Mutex;
 use redb::{Database, ReadTransaction, ReadableDatabase};
 
 use super::restored::resolve_moves;
-use crate::placement_check::{GroupHoldings, check_placements, directory_of};
+use crate::placement::check::GroupHoldings;
+use crate::placement::check::check_placements;
+use crate::placement::check::directory_of;
 
 const VENUE: u32 = 7;
 const EPOCH: u64 = 1;
@@ -137,7 +144,7 @@ impl TestGroup {
 
     fn ledger_rows(&self) -> Vec<RowUpdate> {
         let state = self.snapshot();
-        let ledger = marquee_ledger::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
+        let ledger = marquee_ledger::store::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
         let mut rows = Vec::new();
         let all = ledger.each_row::<FatalError>(VENUE, |name, value| {
             rows.push(RowUpdate { name, value: Some(Blob(value)) });
@@ -150,7 +157,7 @@ impl TestGroup {
     /// Builds the `Settle` step, with the given ledger rows in its last batch.
     fn handover_step(&self, number: u64, rows: Vec<RowUpdate>) -> MigrationAction {
         let state = self.snapshot();
-        let ledger = marquee_ledger::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
+        let ledger = marquee_ledger::store::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
         let (digest, departure) = (ledger.venue_digest(VENUE).unwrap(), ledger.handover_point().unwrap());
         MigrationAction::Settle(Cutover {
             last: RowBatch::new(1, number, rows, Vec::new(), None),
@@ -163,7 +170,7 @@ impl TestGroup {
     /// Returns the epoch at which this group owns the venue.
     fn ownership_epoch(&self) -> u64 {
         let state = self.snapshot();
-        let ledger = marquee_ledger::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
+        let ledger = marquee_ledger::store::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
         let MigrationState { epoch, stage } = ledger.migration_state(VENUE).unwrap();
         assert_eq!(stage, MigrationPhase::Owned);
         epoch
@@ -226,7 +233,7 @@ fn replica_that_missed_a_venues_arrival_cannot_supply_its_takeover() {
     let (creator, lagging, _venue, _hall) = source_and_destination();
     let has_venue = |replica: &TestGroup, epoch: u64, is_published: bool| {
         let (state, prefix) = (replica.snapshot(), replica.group.table_prefix());
-        let ledger = marquee_ledger::read::Reader::open(&state, &prefix).unwrap();
+        let ledger = marquee_ledger::store::read::Reader::open(&state, &prefix).unwrap();
         let catalog = catalog::Snapshot::new(&state, &prefix);
         let placement = directory::Placement { epoch, ..directory::Placement::initial(VENUE, replica.group) };
         super::takeover::has_venue(&ledger, &catalog, &placement, is_published).unwrap()
@@ -319,7 +326,7 @@ fn catalog_is_deleted_in_steps_before_the_ledger_finishes() {
         // A new leader continues for as long as the ledger's stage is not `Gone`.
         let is_gone = |group: &TestGroup| {
             let state = group.snapshot();
-            let ledger = marquee_ledger::read::Reader::open(&state, &prefix).unwrap();
+            let ledger = marquee_ledger::store::read::Reader::open(&state, &prefix).unwrap();
             ledger.migration_state(VENUE).unwrap().stage == MigrationPhase::Gone
         };
         let mut steps = 0;
@@ -350,7 +357,7 @@ fn catalog_idempotency_records_move_with_the_venue() {
     let ledger = MigrationStep { venue: VENUE, epoch: EPOCH, act: from.handover_step(0, from.ledger_rows()) };
     let table = parts_journal_name(&from.group.table_prefix());
     let answers =
-        marquee_ledger::journal::venue_answers(&from.snapshot(), &table, VENUE, 0, 0, usize::MAX).unwrap();
+        marquee_ledger::store::command_log::venue_answers(&from.snapshot(), &table, VENUE, 0, 0, usize::MAX).unwrap();
     assert!(!answers.is_empty());
     let (items, manifest) = (from.catalog_items(), Some(from.manifest()));
     let step = catalog::migration::CatalogMigrationStep { ledger, items, manifest, answers };
@@ -366,7 +373,7 @@ fn yielded_venue_rejects_writes_and_is_not_published() {
     // The venue is taken over from a snapshot while the box office keeps running.
     let base = {
         let state = from.snapshot();
-        let ledger = marquee_ledger::read::Reader::open(&state, &from.group.table_prefix()).unwrap();
+        let ledger = marquee_ledger::store::read::Reader::open(&state, &from.group.table_prefix()).unwrap();
         ledger.handover_point().unwrap()
     };
     to.apply_step(MigrationAction::Await { attempt: 1 }, Vec::new(), None).unwrap();

@@ -94,8 +94,12 @@ fn moved_venue_is_not_treated_as_deleted() {
 }
 
 fn past_performance(id: u128, key: u128) -> PublicChange {
-    use catalog::entity::{HoldTimeouts, Performance, Schedule, TermsOfSale};
-    use marquee_ledger::terms::{PerformanceStatus, RefundPolicy};
+    use marquee_state::catalog::entity::HoldTimeouts;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::entity::Schedule;
+use marquee_state::catalog::entity::TermsOfSale;
+    use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::RefundPolicy;
 
     PublicChange::Catalog(catalog::Change::Performance(Arc::new(Performance {
         id: PerformanceId(id),
@@ -152,9 +156,10 @@ fn snapshot_deletes_only_the_compressed_performances_that_it_omits() {
 
 #[test]
 fn earlier_versions_cannot_decode_a_draft() {
-    use catalog::entity::EventDetails;
-    use catalog::presentation::EventPresentation;
-    use catalog::publication::{DraftState, PreviewKey};
+    use marquee_state::catalog::entity::EventDetails;
+    use marquee_state::catalog::presentation::EventPresentation;
+    use marquee_state::catalog::publication::DraftState;
+use marquee_state::catalog::publication::PreviewKey;
 
     for draft in [None, Some(DraftState { preview: PreviewKey::random(), publish_at_ms: None })] {
         let stamp =
@@ -210,7 +215,7 @@ fn sign_out_outlives_its_tokens_and_then_expires() {
 #[test]
 fn seat_reports_are_readable_across_versions() {
     let totals = SeatAvailability { free: 5, capacity: 9, is_scheduled: true };
-    let by_category = marquee_ledger::category_counts::CategoryCounts::from_parts(
+    let by_category = marquee_ledger::holds::category_counts::CategoryCounts::from_parts(
         (HallId(3), 1),
         vec![[7, 3, 1, 1].into()],
     );

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::packed_map::PackedMap;
+use marquee_ledger::store::packed_map::PackedMap;
 use marquee_replication::GroupId;
 use marquee_replication::feed::{FeedKey, FeedVersion};
 

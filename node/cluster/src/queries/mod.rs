@@ -6,61 +6,14 @@
 //!
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
-pub mod account_details;
-pub mod accounting;
+pub mod stored_orders;
 pub mod accounts;
-pub mod allotments;
-pub mod attendance;
-pub mod audiences;
-pub mod audit;
-pub mod books;
-pub mod branches;
-pub mod campaigns;
-pub mod card_sales;
-pub mod cards;
-pub mod contacts;
-pub mod customer_lookup;
-pub mod customers;
-pub mod dashboard;
-pub mod debts;
-pub mod demand;
-pub mod discarded;
-pub mod disputes;
-pub mod door_rules;
-pub mod email_records;
-pub mod erasure;
-pub mod extras;
 pub mod indexed;
-pub mod invoices;
-pub mod journal_items;
-pub mod kills;
 pub mod registry;
 pub mod variant;
 mod wire;
-pub mod listed_details;
-pub mod lookup;
-pub mod messages;
-pub mod order_imports;
-pub mod order_list;
-pub mod order_records;
-pub mod orders;
-pub mod packages;
-pub mod payment_list;
-pub mod payments;
-pub mod people;
-pub mod phone_orders;
-pub mod promo_codes;
 pub mod rebalancing;
-pub mod reservations;
-pub mod reviews;
-pub mod sales;
-pub mod statements;
-pub mod support;
-pub mod totals;
 pub mod venues;
-pub mod waitlist;
-pub mod webhooks;
-pub mod withdrawals;
 
 pub use wire::{CopyStatus, NamedQuery, Query, RemoteQuery};
 use marquee_replication::GroupId;
@@ -68,7 +21,7 @@ use marquee_state::directory::{DIRECTORY_GROUP, DirectoryView};
 use marquee_state::partition::Partition;
 
 use self::registry::ReceivedQuery;
-use crate::admission::ConfinedSender;
+use crate::box_office::admission::ConfinedSender;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::Reply;
 
@@ -195,6 +148,6 @@ impl Replica {
 }
 
 /// Sorts and deduplicates venue numbers.
-fn distinct_venues(ids: impl Iterator<Item = u32>) -> Vec<u32> {
+pub fn distinct_venues(ids: impl Iterator<Item = u32>) -> Vec<u32> {
     ids.collect::<std::collections::BTreeSet<_>>().into_iter().collect()
 }

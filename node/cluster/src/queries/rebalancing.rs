@@ -3,12 +3,12 @@
 use crate::remote_query;
 use std::collections::BTreeSet;
 
-use marquee_ledger::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationPhase;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-use crate::placement_check::GroupHoldings;
-use crate::queue::SaleState;
+use crate::placement::check::GroupHoldings;
+use crate::waiting_room::queue::SaleState;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::waiting_room::read_sale;
 

@@ -9,7 +9,7 @@ pub use inventory::submit;
 
 use super::variant::Variant;
 use super::{Query, RemoteQuery};
-use crate::admission::ConfinedSender;
+use crate::box_office::admission::ConfinedSender;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::{Reply, decode_message, encode_message};
 
@@ -30,11 +30,11 @@ macro_rules! remote_query {
     };
     (@register $name:ident, $result:expr, $query:ty, $sent:ty) => {
         impl $crate::queries::NamedQuery for $query {
-            const NAME: &'static str = stringify!($name);
+            const NAME: &'pub static str = stringify!($name);
             const RESULT_NAME: Option<&'static str> = $result;
         }
 
-        $crate::queries::registry::submit!($crate::queries::registry::Registration::of::<$sent>());
+        inventory::submit!($crate::queries::registry::Registration::of::<$sent>());
     };
 }
 

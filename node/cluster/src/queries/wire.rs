@@ -6,7 +6,7 @@
 
 use bytes::Bytes;
 use marquee_ledger::FatalError;
-use marquee_ledger::codec::PREFIX;
+use marquee_ledger::store::codec::PREFIX;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

@@ -26,8 +26,8 @@ use bytes::Bytes;
 pub use failure::Failure;
 use failure::{from_propose_error, unexpected_answer};
 use marquee_compile_once::compile_once;
-use marquee_ledger::category_counts::SeatCounter;
-use marquee_ledger::migration::MigrationPhase;
+use marquee_ledger::holds::category_counts::SeatCounter;
+use marquee_ledger::operations::migration::MigrationPhase;
 use marquee_ledger::{AccountId, FatalError, LedgerNamespace, LedgerSnapshot, Limits, Request, RequestKey};
 use marquee_replication::{
     Group, GroupError, GroupId, GroupNetwork, GroupOptions, LeaderView, Level, NodeId, Store,
@@ -52,11 +52,13 @@ pub(crate) use snapshot::SnapshotId;
 use tokio::sync::watch;
 
 use crate::context::NodeContext;
-use crate::move_retry::{self, AttemptOutcome, retry_while_moving};
+use crate::rpc::move_retry;
+use crate::rpc::move_retry::AttemptOutcome;
+use crate::rpc::move_retry::retry_while_moving;
 use crate::opaque_arc::OpaqueArc;
-use crate::pacing::Lane;
+use crate::load::pacing::Lane;
 use crate::public_cache::PublicState;
-use crate::read_witness;
+use crate::rpc::read_witness;
 use crate::rpc::GroupStatus;
 use crate::workers::Worker;
 

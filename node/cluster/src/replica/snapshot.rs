@@ -3,7 +3,7 @@
 use std::sync::{Arc, Weak};
 
 use marquee_ledger::LedgerSnapshot;
-use marquee_ledger::read::Reader;
+use marquee_ledger::store::read::Reader;
 use marquee_state::machine::{self, PublicChange, parts_journal_name};
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::shards::ShardStates;
@@ -18,7 +18,7 @@ use super::Failure;
 pub struct Snapshot(pub(super) Arc<LedgerSnapshot>);
 
 /// Identifies a [`Snapshot`] without keeping it open. Snapshots with equal ids have the same content.
-pub(crate) struct SnapshotId(Weak<LedgerSnapshot>);
+pub struct SnapshotId(Weak<LedgerSnapshot>);
 
 impl PartialEq for SnapshotId {
     fn eq(&self, other: &Self) -> bool {
@@ -27,11 +27,11 @@ impl PartialEq for SnapshotId {
 }
 
 impl Snapshot {
-    pub(crate) fn id(&self) -> SnapshotId {
+    pub fn id(&self) -> SnapshotId {
         SnapshotId(Arc::downgrade(&self.0))
     }
 
-    pub(crate) fn transaction(&self) -> &ReadTransaction {
+    pub fn transaction(&self) -> &ReadTransaction {
         self.0.transaction()
     }
 
@@ -66,7 +66,7 @@ impl Snapshot {
     /// If reading the state fails.
     pub fn index(&self) -> Result<u64, Failure> {
         let head =
-            marquee_ledger::journal::head(self.transaction(), &parts_journal_name(self.0.namespace()))?;
+            marquee_ledger::store::command_log::head(self.transaction(), &parts_journal_name(self.0.namespace()))?;
         Ok(head.map_or(0, |head| head.index))
     }
 

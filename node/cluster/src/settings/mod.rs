@@ -34,10 +34,12 @@ pub(crate) use self::record::Stamp;
 use self::reports::FileReport;
 pub use self::reports::NodeSettings;
 use crate::context::NodeContext;
-use crate::identity::MembershipFileError;
+use crate::membership::identity::MembershipFileError;
 use crate::limits::LimitsChange;
-use crate::net::ClusterNetwork;
-use crate::payment_mode::{admit_live_key, admit_no_gateway, admit_test_payments};
+use crate::membership::net::ClusterNetwork;
+use crate::payments::payment_mode::admit_live_key;
+use crate::payments::payment_mode::admit_no_gateway;
+use crate::payments::payment_mode::admit_test_payments;
 use crate::replica::{Failure, Replica};
 
 /// How often a change is attempted while other changes get ahead of it.

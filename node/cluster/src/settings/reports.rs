@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::SettingsStore;
 use super::record::effective_digest;
-use crate::net::ClusterNetwork;
+use crate::membership::net::ClusterNetwork;
 
 /// The version in effect. It is a hint to ask the directory, and absent while a node uses its file.
 const VERSION_GOSSIP_KEY: &str = "settings-version";

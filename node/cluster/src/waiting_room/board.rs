@@ -14,9 +14,12 @@ use tokio::time::Instant;
 
 use super::RoomQuery;
 use crate::context::NodeContext;
-use crate::queue::{
-    NODE_SAMPLE_PERIOD_MS, REPORT_INTERVAL_MS, RollingSample, RoomMode, RoomStatus, SaleState,
-};
+use crate::waiting_room::queue::NODE_SAMPLE_PERIOD_MS;
+use crate::waiting_room::queue::REPORT_INTERVAL_MS;
+use crate::waiting_room::queue::RollingSample;
+use crate::waiting_room::queue::RoomMode;
+use crate::waiting_room::queue::RoomStatus;
+use crate::waiting_room::queue::SaleState;
 use crate::replica::{Clock, Failure};
 
 /// A cached status is used for this long before the leader is asked again.

@@ -8,12 +8,17 @@ use std::sync::Arc;
 
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
-use marquee_ledger::hold::CustomerKey;
+use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::waiting_room::{Admissions, PASS_LIFETIME_MS, RoomPass, RoomSettings, WaitingRoom};
 
 use super::leader::{ActiveRoom, count_unscheduled, measure_pressure, read_priced_sale};
 use crate::load::WorkClass;
-use crate::queue::{Pressure, QueueKey, RoomMode, Sale, Token, arrival_place};
+use crate::waiting_room::queue::Pressure;
+use crate::waiting_room::queue::QueueKey;
+use crate::waiting_room::queue::RoomMode;
+use crate::waiting_room::queue::Sale;
+use crate::waiting_room::queue::Token;
+use crate::waiting_room::queue::arrival_place;
 use crate::replica::{Failure, Replica, SnapshotId};
 
 /// An unscheduled room ends after it has been empty and without overload for this long.

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_ledger::read::Reader;
-use marquee_ledger::terms::{PerformanceStatus, Terms};
+use marquee_ledger::store::read::Reader;
+use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::waiting_room::{DRAW_DELAY_MS, RoomCommand, WaitingRoom};
 use marquee_ledger::{Command, PerformanceId, Request};
 use marquee_replication::GroupId;
@@ -21,10 +22,15 @@ use crate::context::NodeContext;
 use crate::load::WorkClass;
 use crate::public_cache::{SeatAvailability, ephemeral_term};
 use crate::queries::ReadQuery;
-use crate::queue::{
-    Controller, LEADER_SAMPLE_PERIOD_MS, Pressure, RollingSample, RoomMode, RoomStatus, Sale, SaleState,
-    Sample,
-};
+use crate::waiting_room::queue::Controller;
+use crate::waiting_room::queue::LEADER_SAMPLE_PERIOD_MS;
+use crate::waiting_room::queue::Pressure;
+use crate::waiting_room::queue::RollingSample;
+use crate::waiting_room::queue::RoomMode;
+use crate::waiting_room::queue::RoomStatus;
+use crate::waiting_room::queue::Sale;
+use crate::waiting_room::queue::SaleState;
+use crate::waiting_room::queue::Sample;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Interval at which a room with waiting visitors is checked.

@@ -1,4 +1,4 @@
-//! Runs the [waiting room's protocol](crate::queue) on a node.
+//! Runs the [waiting room's protocol](crate::waiting_room::queue) on a node.
 //!
 //! | module | runs on | responsibility |
 //! |---|---|---|
@@ -7,6 +7,7 @@
 //! | `gate` | the venue's leader | decides whether a request for a hold may proceed; starts unscheduled rooms |
 //! | `gateway_queue` | every node | measures how far the payment gateway is behind |
 
+pub mod queue;
 mod board;
 mod gate;
 mod gateway_queue;

@@ -124,7 +124,7 @@ pub(super) fn map_columns(
 
 /// Splits a column name from its currency, which is returned as written: `Price (EUR)`, `Preis in €`,
 /// `Preis/€`, `$ Price`.
-pub(crate) fn split_currency(name: &str) -> Option<(String, String)> {
+pub fn split_currency(name: &str) -> Option<(String, String)> {
     let name = normalize_to_ascii(name);
     let is_unit = |unit: &str| {
         currency_from_word(unit).is_some()

@@ -8,16 +8,16 @@ use crate::import::builder::format_local_time;
 
 /// The cells that determine a row's start. A "start" column may hold a date, a time or both.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct StartTimeCells<'r> {
-    pub(crate) start: &'r str,
-    pub(crate) date: &'r str,
+pub struct StartTimeCells<'r> {
+    pub start: &'r str,
+    pub date: &'r str,
     /// `None` if the file has no time column.
-    pub(crate) time: Option<&'r str>,
+    pub time: Option<&'r str>,
 }
 
 impl<'r> StartTimeCells<'r> {
     /// Returns the date and time as one string.
-    pub(crate) fn combined_text(self) -> String {
+    pub fn combined_text(self) -> String {
         let (day, time) = self.date_and_time();
         format!("{day} {time}").trim().to_owned()
     }
@@ -28,7 +28,7 @@ impl<'r> StartTimeCells<'r> {
     }
 
     /// Returns an error message for cells that are invalid even though their [text](Self::combined_text) might parse.
-    pub(crate) fn validation_error(self, hand: ConventionDetector, zone: &TimeZone) -> Option<String> {
+    pub fn validation_error(self, hand: ConventionDetector, zone: &TimeZone) -> Option<String> {
         if self.has_conflicting_dates(zone) {
             let (start, date) = (QuotedText(self.start), QuotedText(self.date));
             return Some(format!("{start} and {date} are different days: correct one, or remove its column"));

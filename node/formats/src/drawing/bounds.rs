@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use marquee_ledger::layout::ROW_SEATS_MAX;
+use marquee_ledger::catalog::layout::ROW_SEATS_MAX;
 
 /// Maximum number of sections per hall.
 pub const SECTIONS_MAX: usize = 1_000;

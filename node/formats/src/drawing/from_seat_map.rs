@@ -1,6 +1,6 @@
 //! Converts a stored seat map back to a drawing, seat by seat.
 
-use marquee_ledger::layout::SeatKind;
+use marquee_ledger::catalog::layout::SeatKind;
 use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::best_seats::BestSeatsRule;
 

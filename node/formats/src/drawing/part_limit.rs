@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use marquee_ledger::layout::SEATS_MAX;
+use marquee_ledger::catalog::layout::SEATS_MAX;
 use serde::de::{Deserialize, Deserializer, Error, SeqAccess, Visitor};
 
 use super::form::{Drawing, RowForm, SectionForm};

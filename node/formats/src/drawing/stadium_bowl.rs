@@ -72,7 +72,8 @@ pub(super) fn mark_accessible(
     rows: &mut [PlacedRow],
     faults: &mut FieldFaults,
 ) {
-    use marquee_ledger::layout::SeatKind::{Accessible, Companion};
+    use marquee_ledger::catalog::layout::SeatKind::Accessible;
+use marquee_ledger::catalog::layout::SeatKind::Companion;
     if form.accessible_rows.is_empty() {
         return;
     }

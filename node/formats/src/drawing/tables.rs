@@ -2,7 +2,7 @@
 
 use std::f64::consts::TAU;
 
-use marquee_ledger::layout::SeatKind;
+use marquee_ledger::catalog::layout::SeatKind;
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::block::SectionDefaults;

@@ -81,7 +81,7 @@ pub fn normalize_currency_code(text: &str) -> String {
 }
 
 /// Returns the code of the currency that a word or symbol identifies unambiguously.
-pub(crate) fn currency_from_word(word: &str) -> Option<String> {
+pub fn currency_from_word(word: &str) -> Option<String> {
     let code = normalize_currency_code(word);
     // Lowercase `all` and `top` are words, not the currencies of Albania and Tonga.
     let is_word =

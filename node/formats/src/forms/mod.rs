@@ -3,6 +3,10 @@
 //! A form holds the raw input with defaults applied. Validation converts it to a catalog type such as
 //! `EventDetails` or `VenueDetails`, and reports errors per field. Unknown fields are rejected.
 
+pub mod currency;
+pub mod layer_start;
+pub mod share_terms;
+pub mod warnings;
 pub mod amount;
 pub mod deserialize;
 pub mod event;

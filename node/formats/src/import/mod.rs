@@ -29,10 +29,10 @@
 //!
 //! 1. [`source`] reads the files.
 //! 2. [`check()`] reports all errors with file, line and column ([`diagnostic`]).
-//! 3. [`Plan::new`] compares the result with the catalog.
-//! 4. [`Plan::execute`] creates the missing objects.
+//! 3. `Plan::new` compares the result with the catalog.
+//! 4. `Plan::execute` creates the missing objects.
 //!
-//! [`ImportInput`] performs the first two steps for any format, and [`Importer`] the last two.
+//! [`ImportInput`] performs the first two steps for any format, and `Importer` the last two.
 //!
 //! Objects are identified by their owner's keys, so imports are idempotent. An existing object that differs
 //! is left unchanged unless an update is requested, which changes only the fields that the file states.
@@ -40,17 +40,17 @@
 //! relative start is not moved while it is in the future. Once it has started, the next import creates a new
 //! one.
 
+pub mod fields;
+mod records;
 pub mod builder;
 pub mod check;
 pub mod diagnostic;
 mod document;
 mod encoding;
-pub(crate) mod images;
-mod importer;
+pub mod images;
 mod input;
 mod locate;
-pub(crate) mod patch;
-mod plan;
+pub mod patch;
 pub mod source;
 mod start_time;
 mod upload;
@@ -58,15 +58,9 @@ mod upload;
 pub use check::{CheckedImport, check};
 pub use diagnostic::Diagnostic;
 pub use encoding::Encoding;
-pub use images::ImageImportReport;
-pub use importer::{Confirmation, ImportFailure, ImportOptions, ImportOutcome, Importer};
 pub use input::ImportInput;
 pub use locate::pointer_line_column;
-pub(crate) use plan::{ImportError, MissingPerformance};
-pub use plan::{
-    ImportField, ObjectCounts, PerformanceChange, PerformancePreview, Plan, PlannedAction, PlannedChange,
-    Progress, Report,
-};
+pub use fields::ImportField;
 pub(crate) use source::SourceError;
 pub use source::SourceFile;
 pub(crate) use source::VALUE_BYTES_MAX;

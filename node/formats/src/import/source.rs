@@ -9,7 +9,7 @@ use rust_embed::RustEmbed;
 use super::encoding::Encoding;
 
 /// Magic bytes of ZIP archives, such as `.xlsx`, `.ods` and `.numbers` files.
-pub(crate) const ZIP_SIGNATURE: &[u8] = b"PK\x03\x04";
+pub const ZIP_SIGNATURE: &[u8] = b"PK\x03\x04";
 /// Magic bytes of ZIP archives, legacy or encrypted Office files, and PDFs.
 const BINARY_FILE_SIGNATURES: [&[u8]; 3] = [ZIP_SIGNATURE, b"\xd0\xcf\x11\xe0", b"%PDF-"];
 /// Maximum file size, in bytes.

@@ -13,8 +13,8 @@ const DAYS_MAX: u32 = 3_660;
 
 /// A parsed start time.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum StartTime {
-    /// An absolute time, in a format that [`datetime::parse_start_time_ms`] accepts.
+pub enum StartTime {
+    /// An absolute time, in a format that [`datetime::parse_start_time_ms`](crate::datetime::parse_start_time_ms) accepts.
     Fixed(String),
     /// A number of days after the import.
     Days(u32, Time),
@@ -24,7 +24,7 @@ pub(super) enum StartTime {
 
 impl StartTime {
     /// Returns whether the start depends on the day of the import.
-    pub(super) const fn is_relative(&self) -> bool {
+    pub const fn is_relative(&self) -> bool {
         !matches!(self, Self::Fixed(_))
     }
 
@@ -33,7 +33,7 @@ impl StartTime {
     /// # Errors
     /// Returns a message if a fixed local time is nonexistent or ambiguous. A relative start in a daylight
     /// saving gap is shifted instead, because the author did not choose that day.
-    pub(super) fn to_unix_ms(&self, today: Date, zone: &TimeZone) -> Result<u64, String> {
+    pub fn to_unix_ms(&self, today: Date, zone: &TimeZone) -> Result<u64, String> {
         let (span, time) = match self {
             Self::Fixed(text) => return datetime::parse_start_time_ms(text, zone),
             Self::Days(days, time) => (i64::from(*days).days(), *time),

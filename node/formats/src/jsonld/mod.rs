@@ -20,7 +20,7 @@
 
 mod event_details;
 mod html;
-mod read;
+pub(crate) mod read;
 mod schedule;
 mod screening;
 mod write;

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::terms::{PerformanceStatus, Price, RefundPolicy};
+use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::Price;
+use marquee_ledger::catalog::terms::RefundPolicy;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogCache;

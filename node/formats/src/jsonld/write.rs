@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use jiff::{Timestamp, ZonedDateTime};
 use marquee_ledger::PerformanceId;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Aid, Event, EventKind, Performance, Venue};
 use marquee_state::catalog::presentation::{CatalogImage, IMAGE_WIDTHS, ImageRole};

@@ -29,7 +29,7 @@
 //! category.
 
 mod read;
-mod write;
+pub mod write;
 
 #[cfg(test)]
 mod tests;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::ops::Range;
 
-use marquee_ledger::layout::SeatKind;
+use marquee_ledger::catalog::layout::SeatKind;
 use marquee_ledger::plural::counted;
 use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::seat_map::{MapRow, Section};

@@ -19,7 +19,7 @@ use self::number_format::NumberFormat;
 use self::package::{
     NAME_BYTES_MAX, PARTS_MAX, Package, Part, TOKEN_BYTES_MAX, UNPACKED_BYTES_MAX, Xml, attribute, walk,
 };
-pub(crate) use self::sheet::NO_RESULT;
+pub use self::sheet::NO_RESULT;
 use crate::csv_table::has_header_row;
 
 /// Maximum number of sheets.
@@ -33,19 +33,19 @@ const SHARED_TEXT_FACTOR: usize = 4;
 /// Maximum size of the id of a number format, which is a 32-bit number.
 const FORMAT_ID_BYTES_MAX: usize = 10;
 /// Stands in for a struck-through value, so that a column that needs the value reports an error.
-pub(crate) const STRUCK: &str = "(struck through)";
+pub const STRUCK: &str = "(struck through)";
 
 /// The kind of table to read from a workbook, and its limits.
 #[derive(Clone, Copy)]
-pub(crate) struct TableKind {
+pub struct TableKind {
     /// Recognizes the sheet by its CSV text.
-    pub(crate) has_header_row: fn(&str) -> bool,
+    pub has_header_row: fn(&str) -> bool,
     /// Whether numbers may be barcodes; see [`NumberFormat::format_code`].
-    pub(crate) has_codes: bool,
-    pub(crate) cells_max: usize,
-    pub(crate) sheet_bytes_max: usize,
-    pub(crate) shared_bytes_max: usize,
-    pub(crate) unpacked_bytes_max: usize,
+    pub has_codes: bool,
+    pub cells_max: usize,
+    pub sheet_bytes_max: usize,
+    pub shared_bytes_max: usize,
+    pub unpacked_bytes_max: usize,
 }
 
 impl TableKind {
@@ -64,10 +64,10 @@ impl TableKind {
 
 /// One sheet as CSV.
 #[derive(Debug)]
-pub(crate) struct Table {
-    pub(crate) csv: String,
+pub struct Table {
+    pub csv: String,
     /// Notes for the user, each with its row number.
-    pub(crate) notes: Vec<(usize, String)>,
+    pub notes: Vec<(usize, String)>,
 }
 
 /// The parts of a workbook that cells refer to.
@@ -124,7 +124,7 @@ struct Relationship {
 ///
 /// # Errors
 /// Returns a message if the file is no workbook, is damaged or exceeds a limit.
-pub(crate) fn read(bytes: &[u8], kind: TableKind) -> Result<Table, String> {
+pub fn read(bytes: &[u8], kind: TableKind) -> Result<Table, String> {
     let mut package = Package::open(bytes, kind.unpacked_bytes_max)?;
     let root = read_relationships(&mut package, "")?;
     let main = find_path(&root, "officeDocument").unwrap_or("xl/workbook.xml");

@@ -16,7 +16,7 @@ const ROWS_MAX: usize = 200_000;
 /// Last column that may have a value.
 const COLUMNS_MAX: usize = 1_000;
 /// Stands in for a formula that was never calculated, so that a column that needs its value reports an error.
-pub(crate) const NO_RESULT: &str = "(formula without a saved result)";
+pub const NO_RESULT: &str = "(formula without a saved result)";
 
 /// Converts a worksheet to CSV.
 pub(super) fn read(xml: Part<'_>, context: &CellContext, kind: TableKind) -> Result<Table, String> {

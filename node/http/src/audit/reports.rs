@@ -15,10 +15,10 @@ pub(super) struct ReportRequested;
 
 /// The parts of an entry that only the node that handled the request knows. A preview or a failure has no report.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct AuditReport {
+pub struct AuditReport {
     /// Equal for all retries of a change.
     pub(super) id: u128,
-    pub(super) organization: Option<OrganizationId>,
+    pub organization: Option<OrganizationId>,
     pub(super) detail: String,
 }
 

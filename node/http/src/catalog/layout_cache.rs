@@ -13,12 +13,14 @@ use marquee_state::catalog::SeatMap;
 use moka::sync::Cache;
 use tokio::sync::Semaphore;
 
-use crate::catalog::halls::{HallBody, run_blocking};
+use crate::catalog::hall_body::HallBody;
+use crate::catalog::hall_body::run_blocking;
 use crate::extract::{ETag, IfNoneMatch};
-use crate::problem::Problem;
-use crate::web::precompressed::CachedBody;
-use crate::web::shared_cache::SHORT_CACHE_CONTROL;
-use crate::{App, kinds};
+use marquee_services::problem::Problem;
+use crate::responses::precompressed::CachedBody;
+use crate::caches::shared_cache::SHORT_CACHE_CONTROL;
+use crate::App;
+use marquee_services::problem::kinds;
 
 /// Maximum number of halls serialized concurrently.
 const MAX_CONCURRENT_ENCODES: usize = 2;
@@ -27,7 +29,7 @@ const CACHE_BYTES_MAX: u64 = 64 << 20;
 
 /// The output format of a hall.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum LayoutFormat {
+pub enum LayoutFormat {
     /// The author's original drawing, if it was stored.
     Drawn,
     /// Every seat listed individually.
@@ -37,10 +39,10 @@ pub(crate) enum LayoutFormat {
 }
 
 /// A newly serialized hall.
-pub(crate) struct SerializedLayout {
-    pub(crate) json: Vec<u8>,
+pub struct SerializedLayout {
+    pub json: Vec<u8>,
     /// An additional response header.
-    pub(crate) said: Option<(HeaderName, HeaderValue)>,
+    pub said: Option<(HeaderName, HeaderValue)>,
 }
 
 impl From<Vec<u8>> for SerializedLayout {
@@ -71,7 +73,7 @@ impl Default for HallLayoutCache {
 impl HallLayoutCache {
     /// Returns a hall's seat map, serialized by `write` from the map and the hall's name. Uses the latest
     /// seat map unless a version is given. The `ETag` carries the hall's version.
-    pub(crate) async fn respond(
+    pub async fn respond(
         app: App,
         id: HallId,
         (version, form): (Option<u32>, LayoutFormat),

@@ -1,17 +1,4 @@
-//! Routes for venues, halls, events, performances, images and reviews.
+//! The cache of hall layouts.
 
-pub(crate) mod event_request;
-pub(crate) mod events;
-pub(crate) mod gift_card_products;
-pub(crate) mod halls;
-pub(crate) mod images;
-pub(crate) mod imports;
+pub mod hall_body;
 pub mod layout_cache;
-pub(crate) mod organizer_access;
-pub(crate) mod performances;
-pub mod publishing;
-pub(crate) mod repetitions;
-pub mod reviews;
-pub(crate) mod seating_plans;
-pub(crate) mod terms;
-pub(crate) mod venues;

@@ -21,9 +21,9 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::{has_credentials, is_event_stream};
-use crate::kinds;
-use crate::problem::Problem;
-use crate::web::cookies;
+use marquee_services::problem::kinds;
+use marquee_services::problem::Problem;
+use crate::credentials::cookies;
 
 /// Larger responses are streamed to the client and not stored.
 const BODY_BYTES_MAX: usize = 8 << 20;

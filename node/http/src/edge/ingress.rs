@@ -17,10 +17,15 @@ use tokio::task::JoinSet;
 
 use super::unknown_hosts::{UNKNOWN_HOST_HEADER, unknown_host};
 use super::{CLIENT_IP_HEADER, queue};
-use crate::problem::Problem;
-use crate::web::group_servers::{GroupServer, GroupServers};
-use crate::web::request_pipeline::{self, HttpService, PeerIp};
-use crate::{App, kinds, routes};
+use marquee_services::problem::Problem;
+use crate::pipeline::group_servers::GroupServer;
+use crate::pipeline::group_servers::GroupServers;
+use crate::pipeline::request_pipeline;
+use crate::pipeline::request_pipeline::HttpService;
+use crate::pipeline::request_pipeline::PeerIp;
+use crate::App;
+use marquee_services::problem::kinds;
+use crate::routes;
 
 /// Maximum number of edge connections per node. The rest of the transport's connections stay free for members.
 const EDGE_CONNECTIONS_MAX: usize = 1_024;

@@ -28,7 +28,7 @@ use axum::http::{Extensions, HeaderMap, HeaderName, StatusCode, Version, header}
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use futures_util::{FutureExt, StreamExt};
-use marquee_cluster::edge_protocol::EdgeCredential;
+use marquee_cluster::membership::edge_protocol::EdgeCredential;
 use marquee_cluster::load::Gauge;
 use marquee_compile_once::compile_once;
 use marquee_config::{Limits, Network, Settings};
@@ -41,13 +41,15 @@ pub use self::ingress::serve_edges;
 use self::queue::EdgeQueues;
 use self::upstream::Upstream;
 use crate::monitor::{Exposition, health_response, write_process_metrics};
-use crate::problem::Problem;
-use crate::web::campaigns::Landing;
-use crate::web::connection_admission::ConnectionAdmission;
-use crate::web::rate_limits::RateLimiter;
-use crate::web::request_pipeline::{HttpService, PeerIp};
-use crate::web::server;
-use crate::{kinds, routes};
+use marquee_services::problem::Problem;
+use crate::extract::campaigns::Landing;
+use crate::listener::connection_admission::ConnectionAdmission;
+use crate::limits::rate_limits::RateLimiter;
+use crate::pipeline::request_pipeline::HttpService;
+use crate::pipeline::request_pipeline::PeerIp;
+use crate::listener::server;
+use marquee_services::problem::kinds;
+use crate::routes;
 
 /// The client's IP address. An edge node sets it on every forwarded request, so a request without it is the edge
 /// node's own. It has no meaning on other connections.
@@ -205,7 +207,7 @@ fn build_service(edge: Arc<Edge>) -> impl HttpService {
 }
 
 fn has_credentials(request: &HeaderMap) -> bool {
-    crate::web::cookies::has_own_except(request, &[]) || request.contains_key(header::AUTHORIZATION)
+    crate::credentials::cookies::has_own_except(request, &[]) || request.contains_key(header::AUTHORIZATION)
 }
 
 fn is_event_stream(headers: &HeaderMap) -> bool {

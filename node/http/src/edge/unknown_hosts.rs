@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 use crate::App;
 use crate::extract::StorefrontUrl;
-use crate::web::seller_hosts::HostGuard;
+use crate::pipeline::seller_hosts::HostGuard;
 
 /// The response header in which a full node repeats an unknown host.
 pub(super) const UNKNOWN_HOST_HEADER: HeaderName = HeaderName::from_static("marquee-unknown-host");

@@ -12,7 +12,8 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, Uri, Version, header};
 use axum::response::Response;
 use hyper_util::rt::TokioIo;
-use marquee_cluster::edge_protocol::{CERTIFICATE_LIFETIME, EdgeCredential};
+use marquee_cluster::membership::edge_protocol::CERTIFICATE_LIFETIME;
+use marquee_cluster::membership::edge_protocol::EdgeCredential;
 use marquee_cluster::trace;
 use marquee_config::Limits;
 use marquee_replication::transport::{EdgeAdmission, EdgeStream, EdgeUplink};
@@ -21,11 +22,11 @@ use parking_lot::RwLock;
 
 use super::CLIENT_IP_HEADER;
 use super::unknown_hosts::UnknownHosts;
-use crate::kinds;
-use crate::problem::Problem;
-use crate::web::body_budget::BodyBudget;
-use crate::web::rate_limits::ClientNetwork;
-use crate::web::trace_headers;
+use marquee_services::problem::kinds;
+use marquee_services::problem::Problem;
+use crate::limits::body_budget::BodyBudget;
+use marquee_services::holds::unpaid_limit::ClientNetwork;
+use crate::pipeline::trace_headers;
 
 /// Maximum size of a request body that is buffered so that it can be resent. Larger bodies are streamed once.
 const RESEND_BYTES_MAX: usize = 64 << 10;

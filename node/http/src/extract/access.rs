@@ -6,17 +6,23 @@ use axum::http::request::Parts;
 use marquee_ledger::{
     AccountId, AllotmentId, HallId, OfficeId, Order, OrderId, PackageId, PerformanceId, VenueId,
 };
-use marquee_services::access;
-use marquee_services::office::staff::office_venue;
-use marquee_services::selling::permissions::OrderRole;
+use marquee_services::context::access;
+use marquee_services::box_office::staff::office_venue;
+use marquee_services::orders::permissions::OrderRole;
 use marquee_state::accounts::{Claims, Role, Roles};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
-use marquee_state::organizations::{Denial, Grant, OrganizationId, Permission, Resource};
+use marquee_state::organizations::Denial;
+use marquee_state::organizations::Grant;
+use marquee_ledger::OrganizationId;
+use marquee_state::organizations::Permission;
+use marquee_state::organizations::Resource;
 
 use super::Caller;
 use crate::routing::{Route, RouteFlag, decoded_id};
-use crate::web::cookies;
-use crate::{App, Problem, kinds};
+use crate::credentials::cookies;
+use crate::App;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
 
 /// The header with which an API client selects one of the caller's organizations.
 pub(crate) const ORGANIZATION_HEADER: &str = "marquee-organization";
@@ -46,7 +52,7 @@ fn missing_permission(parts: &Parts) -> Problem {
 
 impl Access {
     /// Authorizes a request to a route for members.
-    pub(crate) fn check(app: &App, route: &Route, caller: &Caller, parts: &Parts) -> Result<Self, Problem> {
+    pub fn check(app: &App, route: &Route, caller: &Caller, parts: &Parts) -> Result<Self, Problem> {
         let claims = caller.account()?;
         if !app.is_seller(claims) {
             caller.require(Role::Organizer)?;

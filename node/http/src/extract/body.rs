@@ -16,10 +16,10 @@ use super::caller::client_ip;
 use super::idempotency::RequestFingerprint;
 use super::json_size::{JsonLimits, JsonSizeError};
 use crate::App;
-use crate::kinds;
-use crate::problem::Problem;
+use marquee_services::problem::kinds;
+use marquee_services::problem::Problem;
 use crate::routing::BodyLimit as Size;
-use crate::web::body_budget::BodyReservation;
+use crate::limits::body_budget::BodyReservation;
 
 /// How long a rejected body is drained before the response is sent.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -60,7 +60,7 @@ pub(crate) async fn read_body(
     let limit = match size {
         Size::Small => limits.body.as_usize(),
         Size::Large => limits.upload.as_usize(),
-        Size::Photo => marquee_services::catalog::images::UPLOAD_BYTES_MAX,
+        Size::Photo => marquee_pictures::UPLOAD_BYTES_MAX,
     };
     let announced = parts.headers.get(header::CONTENT_LENGTH);
     let announced: Option<usize> = announced.and_then(|length| length.to_str().ok()?.parse().ok());
@@ -158,7 +158,7 @@ impl<T: DeserializeOwned> FromRequest<App> for Json<T> {
 
 /// Like [`Json`], with the tighter list limits of a batch.
 #[derive(Debug)]
-pub(crate) struct BatchJson<T>(pub(crate) T);
+pub struct BatchJson<T>(pub T);
 
 impl<T: DeserializeOwned> FromRequest<App> for BatchJson<T> {
     type Rejection = Problem;
@@ -179,7 +179,7 @@ async fn read_json_body(request: Request, app: &App) -> Result<Bytes, Problem> {
 
 /// Parses JSON. A syntax error reports its line and column; a schema error also reports its JSON pointer. A
 /// document with more items than any valid request is rejected before it is parsed.
-pub(crate) fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
+pub fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
     parse_json_within(bytes, JsonLimits::DEFAULT)
 }
 
@@ -232,7 +232,7 @@ mod tests {
     use serde::Deserialize;
 
     use super::*;
-    use crate::web::body_budget::BodyBudget;
+    use crate::limits::body_budget::BodyBudget;
 
     #[derive(Debug, Deserialize)]
     #[serde(deny_unknown_fields)]

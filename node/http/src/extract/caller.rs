@@ -8,18 +8,19 @@ use axum::http::header;
 use axum::http::request::Parts;
 use marquee_ledger::AccountId;
 use marquee_ledger::command::{Holder, Secret};
-use marquee_services::office::staff::hash_secret;
+use marquee_services::box_office::staff::hash_secret;
 use marquee_state::accounts::{Claims, Role};
 
 use super::page_caller::PageCaller;
 use crate::App;
-use crate::accounts::staff_policy;
-use crate::kinds;
-use crate::office::staff::parse_member_key;
-use crate::problem::Problem;
-use crate::web::cookies::{self, VisitorId};
-use crate::web::csrf;
-use crate::web::request_pipeline::PeerIp;
+use crate::credentials::staff_policy;
+use marquee_services::problem::kinds;
+use crate::extract::headers::parse_member_key;
+use marquee_services::problem::Problem;
+use crate::credentials::cookies;
+use crate::credentials::cookies::VisitorId;
+use crate::credentials::csrf;
+use crate::pipeline::request_pipeline::PeerIp;
 
 /// The sender of a request.
 #[derive(Debug, Clone, Copy)]
@@ -31,7 +32,7 @@ pub enum Caller {
 }
 
 /// The claims of a verified access token.
-pub(crate) type VerifiedClaims = Claims;
+pub type VerifiedClaims = Claims;
 
 impl Caller {
     /// Returns the caller's account.
@@ -61,13 +62,13 @@ impl Caller {
     /// `unauthenticated` for guests; `forbidden` for other accounts.
     pub fn require(&self, role: Role) -> Result<&VerifiedClaims, Problem> {
         let signed = self.account()?;
-        marquee_services::access::require_role(signed, role).map(|()| signed)
+        marquee_services::context::access::require_role(signed, role).map(|()| signed)
     }
 
     /// Returns the identity that the per-customer hold limit is counted against. A guest without a cookie is
     /// identified by the new hold's secret.
     pub fn hold_owner(&self, secret: Secret) -> Holder {
-        marquee_services::selling::use_cases::hold_owner(self.account_id(), self.guest_id(), secret)
+        marquee_services::holds::use_cases::hold_owner(self.account_id(), self.guest_id(), secret)
     }
 
     pub(crate) const fn guest_id(&self) -> Option<u128> {
@@ -99,7 +100,7 @@ impl Caller {
     ///
     /// # Errors
     /// If a token or cookie is invalid, or the account exceeds its rate limit.
-    pub(crate) fn authenticate(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
+    pub fn authenticate(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         if let Some(known) = parts.extensions.get::<Self>() {
             return Ok(*known);
         }
@@ -107,7 +108,7 @@ impl Caller {
         // A box office sees the tokens of forwarded requests, so a key's token is as restricted as the key.
         if matches!(&caller, Self::Account(claims) if claims.is_api_key()) {
             let found = crate::routing::find_route(&parts.method, parts.uri.path());
-            crate::web::api_keys::check_route(found.map(|found| found.route))?;
+            crate::credentials::api_keys::check_route(found.map(|found| found.route))?;
         }
         parts.extensions.insert(caller);
         Ok(caller)

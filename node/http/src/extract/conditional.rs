@@ -8,8 +8,8 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 
 use crate::App;
-use crate::kinds;
-use crate::problem::Problem;
+use marquee_services::problem::kinds;
+use marquee_services::problem::Problem;
 
 /// An entity tag.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub struct ETag(String);
 
 impl ETag {
     /// Returns the tag for a version of a mutable resource.
-    pub(crate) fn from_version(version: u64) -> Self {
+    pub fn from_version(version: u64) -> Self {
         Self(format!("\"{version}\""))
     }
 
@@ -37,7 +37,7 @@ impl ETag {
     }
 
     /// Returns the tag as a header value.
-    pub(crate) fn to_header_value(&self) -> HeaderValue {
+    pub fn to_header_value(&self) -> HeaderValue {
         // Tags contain only visible ASCII characters, so this cannot fail.
         HeaderValue::try_from(&self.0).unwrap_or(HeaderValue::from_static("W/\"\""))
     }
@@ -84,7 +84,7 @@ impl IfNoneMatch {
 
 /// The `If-Match` header: the version that a write applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum IfMatch {
+pub enum IfMatch {
     /// `*`: any version.
     Any,
     /// Exactly this version.
@@ -93,7 +93,7 @@ pub(crate) enum IfMatch {
 
 impl IfMatch {
     /// Returns the required version, or `None` for `*`.
-    pub(crate) const fn version(self) -> Option<u64> {
+    pub const fn version(self) -> Option<u64> {
         match self {
             Self::Any => None,
             Self::Version(version) => Some(version),

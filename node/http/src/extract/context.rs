@@ -7,30 +7,33 @@ use std::time::Duration;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use marquee_cluster::geo::GeoRouter;
-use marquee_cluster::net::ClusterNetwork;
+use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::replica::Replica;
 use marquee_config::{Settings, TillDevices};
 use marquee_ledger::{OfficeId, TillId};
 use marquee_replication::NodeId;
 use marquee_services::accounts::AccountService;
 use marquee_services::catalog::images::ImageService;
-use marquee_services::cluster::HealthBoard;
+use marquee_services::operations::HealthBoard;
 use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
 use marquee_services::search::SearchService;
-use marquee_services::selling::SalesService;
-use marquee_services::selling::unpaid_limit::ClientNetwork;
-use marquee_services::selling::wallets::PassComposer;
+use marquee_services::sales::SalesService;
+use marquee_services::holds::unpaid_limit::ClientNetwork;
+use marquee_services::tickets::wallets::PassComposer;
 use marquee_services::{NodeServices, RequestContext};
 use marquee_state::keys::SecretKey;
 use marquee_texts::Locale;
 
 use super::{Caller, ClientIp};
-use crate::accounts::second_factor::code_from;
-use crate::office::staff::parse_member_key;
-use crate::selling::guest_tokens::{self, X_ORDER_TOKEN, X_TICKET_TOKEN};
-use crate::web::seller_hosts;
-use crate::{App, Problem};
+use crate::extract::headers::code_from;
+use crate::extract::headers::parse_member_key;
+use crate::credentials::guest_tokens;
+use crate::credentials::guest_tokens::X_ORDER_TOKEN;
+use crate::credentials::guest_tokens::X_TICKET_TOKEN;
+use crate::pipeline::seller_hosts;
+use crate::App;
+use marquee_services::problem::Problem;
 
 impl FromRequestParts<App> for RequestContext {
     type Rejection = Problem;
@@ -115,7 +118,7 @@ impl NodeServices for App {
         Self::is_box_office_only(self, venue)
     }
     fn is_directory_current(&self) -> bool {
-        crate::web::staleness::is_directory_current(self)
+        crate::pipeline::staleness::is_directory_current(self)
     }
     fn till_devices(&self, till: TillId) -> Option<&TillDevices> {
         self.settings.tills.iter().find(|devices| devices.id.parse() == Ok(till))

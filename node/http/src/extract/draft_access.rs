@@ -15,13 +15,13 @@ use crate::{App, routing};
 /// Whether the path's `{id}` names a draft event or an unpublished performance that the caller may see. The
 /// caller is authenticated only if the id belongs to a draft.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct DraftAccess(pub(crate) bool);
+pub struct DraftAccess(pub bool);
 
 impl DraftAccess {
-    pub(crate) const CACHE_CONTROL: &str = "private, no-store";
+    pub const CACHE_CONTROL: &str = "private, no-store";
 
     /// Prevents caching of a response that contains a draft.
-    pub(crate) fn prevent_caching(self, mut response: Response) -> Response {
+    pub fn prevent_caching(self, mut response: Response) -> Response {
         if self.0 {
             response
                 .headers_mut()
@@ -31,7 +31,7 @@ impl DraftAccess {
     }
 
     /// Returns whether the performance is visible to the caller.
-    pub(crate) fn can_see_performance(self, app: &App, id: PerformanceId) -> bool {
+    pub fn can_see_performance(self, app: &App, id: PerformanceId) -> bool {
         self.0 || app.selling.performance(id).is_some()
     }
 }

@@ -11,14 +11,14 @@ use marquee_ledger::RequestKey;
 
 use super::caller::{Caller, ClientIp};
 use crate::App;
-use crate::kinds;
-use crate::problem::Problem;
-use crate::web::rate_limits::ClientNetwork;
-use crate::web::request_secrets;
+use marquee_services::problem::kinds;
+use marquee_services::problem::Problem;
+use marquee_services::holds::unpaid_limit::ClientNetwork;
+use crate::pipeline::request_secrets;
 
 const HEADER: &str = "idempotency-key";
 /// Maximum length of a key.
-pub(crate) const KEY_BYTES_MAX: usize = 255;
+pub const KEY_BYTES_MAX: usize = 255;
 /// An idempotency key with at least this many characters is assumed to be random and unguessable. It is the
 /// length of the shortest common format, which has 126 random bits.
 const UNGUESSABLE_KEY_LEN: usize = 21;
@@ -29,11 +29,11 @@ const UNGUESSABLE_KEY_LEN: usize = 21;
 /// identity and may choose the same short key, so a short key is scoped to the guest's network. A long key is
 /// valid from any network, because retries often follow a change of network.
 ///
-/// A second hash covers the method, URL and body. Both hashes are keyed with a [secret](request_secrets), because they are
+/// A second hash covers the method, URL and body. Both hashes are keyed with a [secret](crate::pipeline::request_secrets), because they are
 /// stored and a body may contain a password. The body is added to the hash by the extractor that reads it
 /// (such as [`Json`](super::Json)), which axum always runs after this one.
 #[derive(Debug, Clone)]
-pub(crate) struct IdempotencyKey(Option<Arc<RequestFingerprint>>);
+pub struct IdempotencyKey(Option<Arc<RequestFingerprint>>);
 
 pub(super) struct RequestFingerprint {
     id: u128,
@@ -63,7 +63,7 @@ impl RequestFingerprint {
 
 impl IdempotencyKey {
     /// Returns the key to attach to the request's command.
-    pub(crate) fn key(&self) -> Option<RequestKey> {
+    pub fn key(&self) -> Option<RequestKey> {
         let key = self
             .0
             .as_ref()
@@ -74,7 +74,7 @@ impl IdempotencyKey {
 
     /// Returns an unpredictable secret for `purpose`. A retry with the same key gets the same secret as the
     /// first request.
-    pub(crate) fn derive_secret(&self, purpose: &str) -> [u8; 32] {
+    pub fn derive_secret(&self, purpose: &str) -> [u8; 32] {
         audit_notes::note_key(self.key());
         match &self.0 {
             None => marquee_state::keys::random_bytes(),

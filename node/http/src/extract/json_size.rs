@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use marquee_ledger::layout::SEATS_MAX;
+use marquee_ledger::catalog::layout::SEATS_MAX;
 use marquee_state::catalog::command::EVENT_BATCH_MAX;
 use marquee_state::quoted::{MESSAGE_BYTES_MAX, abbreviate};
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};

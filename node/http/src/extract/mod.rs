@@ -1,4 +1,4 @@
-//! Request extractors. Each rejects a bad request with a [`Problem`](super::Problem).
+//! Request extractors. Each rejects a bad request with a [`Problem`](marquee_services::problem::Problem).
 //!
 //! | extractor | provides |
 //! |---|---|
@@ -17,6 +17,8 @@
 //! | [`CanonicalUrl`] | the URL for links that are stored or passed on |
 //! | [`ClientIp`] | the client's IP address |
 
+pub mod campaigns;
+pub mod headers;
 mod access;
 mod body;
 mod caller;
@@ -33,20 +35,23 @@ mod storefront;
 
 pub(crate) use access::acting_organization;
 pub use access::{Access, ORGANIZATION_COOKIE, selected_organization};
-pub(crate) use body::parse_json;
-pub(crate) use body::{BatchJson, UploadLimit, read_body};
+pub use body::parse_json;
+pub use body::BatchJson;
+pub(crate) use body::UploadLimit;
+pub(crate) use body::read_body;
 pub use body::{Json, RawBody};
-pub(crate) use caller::VerifiedClaims;
+pub use caller::VerifiedClaims;
 pub use caller::{Caller, ClientIp};
-pub(crate) use conditional::IfMatch;
+pub use conditional::IfMatch;
 pub use conditional::{ETag, IfNoneMatch};
-pub(crate) use draft_access::DraftAccess;
-pub(crate) use idempotency::{IdempotencyKey, KEY_BYTES_MAX};
+pub use draft_access::DraftAccess;
+pub use idempotency::IdempotencyKey;
+pub use idempotency::KEY_BYTES_MAX;
 pub use page_caller::PageCaller;
-pub(crate) use pagination::PAGE_SIZE_RANGE;
-pub(crate) use pagination::PagedList;
+pub use pagination::PAGE_SIZE_RANGE;
+pub use pagination::PagedList;
 pub use pagination::{Pagination, Query, encode_cursor};
 pub use path::Id;
-pub(crate) use path::PreferHeader;
-pub(crate) use path::ResourceId;
+pub use path::PreferHeader;
+pub use path::ResourceId;
 pub use storefront::{CanonicalUrl, StorefrontUrl};

@@ -5,12 +5,12 @@ use axum::http::request::Parts;
 
 use super::caller::{Caller, VerifiedClaims};
 use crate::App;
-use crate::kinds;
-use crate::problem::Problem;
+use marquee_services::problem::kinds;
+use marquee_services::problem::Problem;
 
 /// The visitor of a web page: an account authenticated by cookies, or a guest. A guest has a guest cookie, except
-/// while a public page is rendered for the [page cache](crate::web::page_cache).
-/// Available only behind the [`page_session::session_middleware`](crate::web::page_session::session_middleware) middleware.
+/// while a public page is rendered for the [page cache](crate::caches::page_cache).
+/// Available only behind the [`page_session::session_middleware`](crate::credentials::page_session::session_middleware) middleware.
 #[derive(Debug, Clone, Copy)]
 pub struct PageCaller(Caller);
 

@@ -6,7 +6,7 @@ use axum::extract::FromRequestParts;
 use axum::http::Uri;
 use axum::http::request::Parts;
 use data_encoding::BASE64URL_NOPAD;
-use marquee_services::selling::order_lists::OrderPage;
+use marquee_services::orders::account_lists::OrderPage;
 use marquee_state::sanitize::strip_invisible;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -14,12 +14,12 @@ use utoipa::openapi::path::{Parameter, ParameterIn};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::App;
-use crate::kinds;
-use crate::problem::Problem;
+use marquee_services::problem::kinds;
+use marquee_services::problem::Problem;
 
 const DEFAULT_PAGE_SIZE: usize = 50;
 /// Allowed page sizes.
-pub(crate) const PAGE_SIZE_RANGE: RangeInclusive<usize> = 1..=200;
+pub const PAGE_SIZE_RANGE: RangeInclusive<usize> = 1..=200;
 
 /// The query string, without control and direction characters, because responses repeat its values.
 #[derive(Debug)]
@@ -59,9 +59,9 @@ fn sanitize_query(uri: &Uri) -> Option<String> {
 #[derive(Debug)]
 pub struct Pagination {
     /// Maximum number of items.
-    pub(crate) limit: usize,
+    pub limit: usize,
     /// The encoded position that was passed to [`PagedList::new`] for the previous page.
-    pub(crate) after: Option<Vec<u8>>,
+    pub after: Option<Vec<u8>>,
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -96,7 +96,7 @@ impl FromRequestParts<App> for Pagination {
 
 impl Pagination {
     /// Parses a cursor. The caller has checked `limit`.
-    pub(crate) fn from_cursor(limit: usize, cursor: Option<String>) -> Result<Self, Problem> {
+    pub fn from_cursor(limit: usize, cursor: Option<String>) -> Result<Self, Problem> {
         let decode = |cursor: String| BASE64URL_NOPAD.decode(cursor.as_bytes());
         let after = cursor.map(decode).transpose().map_err(|_garbage| Self::invalid_cursor())?;
         Ok(Self { limit, after })
@@ -120,25 +120,25 @@ impl Pagination {
 /// A page of a list.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = List)]
-pub(crate) struct PagedList<T> {
+pub struct PagedList<T> {
     /// The items of this page.
-    pub(crate) items: Vec<T>,
+    pub items: Vec<T>,
     /// The `cursor` of the next page; null on the last page.
-    pub(crate) next: Option<String>,
+    pub next: Option<String>,
     /// Ids of items that may belong on this page but cannot be read right now, for example because their
     /// box office is offline. Only an account's bookings, tickets and box offices have it, and only if there are any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) unavailable: Vec<String>,
+    pub unavailable: Vec<String>,
 }
 
 impl<T> PagedList<T> {
     /// Creates a page. `last` is the position of its last item, if more items follow.
-    pub(crate) fn new(items: Vec<T>, last: Option<impl Serialize>) -> Self {
+    pub fn new(items: Vec<T>, last: Option<impl Serialize>) -> Self {
         Self { items, next: last.and_then(encode_cursor), unavailable: Vec::new() }
     }
 
     /// Creates a page from `items`, which were rendered from `orders`.
-    pub(crate) fn of_orders(items: Vec<T>, orders: &OrderPage) -> Self {
+    pub fn of_orders(items: Vec<T>, orders: &OrderPage) -> Self {
         let unavailable = orders.unavailable.iter().map(ToString::to_string).collect();
         Self { unavailable, ..Self::new(items, orders.next) }
     }

@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
-use marquee_ledger::ids;
 
 use crate::App;
-use crate::problem::Problem;
+use marquee_services::problem::Problem;
 
 /// The path's `{id}`. A malformed id is rejected with 404.
 #[derive(Debug, Clone, Copy)]
@@ -27,14 +26,14 @@ impl<T: ResourceId + FromStr> FromRequestParts<App> for Id<T> {
 
 /// The `Prefer: wait=SECONDS` header (RFC 7240). Unknown preferences are ignored, as the RFC requires.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct PreferHeader {
+pub struct PreferHeader {
     /// The longest time that the client is willing to wait.
     wait: Option<Duration>,
 }
 
 impl PreferHeader {
     /// Returns the client's preferred wait, or else `usual`, capped at `longest`.
-    pub(crate) fn wait_duration(self, usual: Duration, longest: Duration) -> Duration {
+    pub fn wait_duration(self, usual: Duration, longest: Duration) -> Duration {
         self.wait.unwrap_or(usual).min(longest)
     }
 }
@@ -54,14 +53,14 @@ impl FromRequestParts<App> for PreferHeader {
 }
 
 /// An id type that appears in paths.
-pub(crate) trait ResourceId {
+pub trait ResourceId {
     /// Name of the resource type, as used in the problem code `unknown-…`.
     const WHAT: &'static str;
 }
 
 macro_rules! named {
     ($($id:ident $what:literal),* $(,)?) => {
-        $(impl ResourceId for ids::$id { const WHAT: &'static str = $what; })*
+        $(impl ResourceId for ids::$id { const WHAT: &'pub static str = $what; })*
     };
 }
 

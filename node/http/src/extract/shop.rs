@@ -6,8 +6,10 @@ use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use marquee_services::organizations::storefronts::Shop;
 
-use crate::web::seller_hosts;
-use crate::{App, Problem, kinds};
+use crate::pipeline::seller_hosts;
+use crate::App;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
 
 impl FromRequestParts<App> for Shop {
     type Rejection = Problem;

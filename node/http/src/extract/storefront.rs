@@ -7,7 +7,8 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 
 use crate::App;
-use crate::web::seller_hosts::{self, requested_host};
+use crate::pipeline::seller_hosts;
+use crate::pipeline::seller_hosts::requested_host;
 
 /// The base URL that the customer connected to, and therefore has cookies for, without a trailing slash. It is taken
 /// from the request's host if that belongs to the shop, a seller or a node, and is the shop's URL otherwise. A forwarded

@@ -1,6 +1,7 @@
 //! Monitoring endpoints on a separate listener (`http.monitor`): liveness for supervisors, readiness for load
 //! balancers, and Prometheus metrics. They require no authentication.
 
+pub mod conditions;
 mod archive;
 mod exposition;
 mod last_backup;
@@ -28,7 +29,7 @@ use self::readiness::not_ready_reason;
 pub use self::readiness::report_readiness;
 pub use self::recorder::MetricsRecorder;
 use crate::App;
-pub use crate::problem::ProblemCode;
+use marquee_services::problem::ProblemCode;
 
 /// Response counters since startup.
 #[derive(Debug, Default)]

@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use crate::App;
-use crate::web::host_names::NameCoverage;
-use crate::web::staleness::warm_up_reason;
+use crate::listener::host_names::NameCoverage;
+use crate::pipeline::staleness::warm_up_reason;
 
 const GOSSIP_KEY: &str = "readiness";
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);

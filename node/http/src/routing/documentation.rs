@@ -11,31 +11,31 @@ type Describe = fn(ErasedHandler<&'static HandlerFn>) -> UtoipaMethodRouter<App>
 
 /// An API handler, and the function that generates its documentation.
 #[derive(Clone, Copy)]
-pub(crate) struct ApiHandler {
+pub struct ApiHandler {
     pub(super) call: ErasedHandler<&'static HandlerFn>,
     describe: Describe,
     id_suffix: &'static str,
 }
 
 impl ApiHandler {
-    pub(crate) const fn new(call: &'static HandlerFn, describe: Describe) -> Self {
+    pub const fn new(call: &'static HandlerFn, describe: Describe) -> Self {
         Self { call: ErasedHandler(call), describe, id_suffix: "" }
     }
 
     /// Extends the operation id, so that the handler can serve a second route.
-    pub(crate) const fn with_id_suffix(self, id_suffix: &'static str) -> Self {
+    pub const fn with_id_suffix(self, id_suffix: &'static str) -> Self {
         Self { id_suffix, ..self }
     }
 }
 
 /// The documented handlers of a router.
 #[derive(Default)]
-pub(crate) struct Documentation(pub(super) Vec<(&'static Route, ApiHandler)>);
+pub struct Documentation(pub(super) Vec<(&'static Route, ApiHandler)>);
 
 impl Documentation {
     /// Panics if a handler documents another method or path than its route has, or if two different schemas share a name.
     /// Either mistake fails every test that reads the document.
-    pub(crate) fn generate(&self) -> OpenApi {
+    pub fn generate(&self) -> OpenApi {
         let (mut document, mut components) = (OpenApi::default(), Components::new());
         for (route, handler) in &self.0 {
             let (schemas, paths, _router) = (handler.describe)(handler.call);

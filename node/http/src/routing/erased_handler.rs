@@ -14,7 +14,7 @@ pub(crate) type HandlerFn = dyn Fn(Request, App) -> BoxFuture<'static, Response>
 
 /// A handler behind the pointer `P`.
 #[derive(Clone, Copy)]
-pub(crate) struct ErasedHandler<P = Arc<HandlerFn>>(pub(crate) P);
+pub struct ErasedHandler<P = Arc<HandlerFn>>(pub(crate) P);
 
 impl ErasedHandler {
     pub(super) fn new<T: 'static>(handler: impl Handler<T, App>) -> Self {
@@ -44,4 +44,4 @@ macro_rules! routes {
         )
     };
 }
-pub(crate) use routes;
+pub use routes;

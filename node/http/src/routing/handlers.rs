@@ -7,7 +7,7 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{MethodRouter, on};
 use axum::{Extension, Router};
-use marquee_services::access::require_capability;
+use marquee_services::context::access::require_capability;
 use marquee_state::accounts::Role;
 use marquee_state::organizations::Capability;
 use utoipa::openapi::OpenApi;
@@ -16,9 +16,12 @@ use super::documentation::{ApiHandler, Documentation};
 use super::erased_handler::ErasedHandler;
 use super::{AccessRule, Auditing, BodyLimit, Route, RouteFlag, capabilities, seller_scope, visibility};
 use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
-use crate::office::staff::parse_member_key;
-use crate::web::{csrf, large_bodies, staleness};
-use crate::{App, Problem};
+use crate::extract::headers::parse_member_key;
+use crate::credentials::csrf;
+use crate::limits::large_bodies;
+use crate::pipeline::staleness;
+use crate::App;
+use marquee_services::problem::Problem;
 
 /// A set of routes with their handlers.
 pub struct Routes {
@@ -48,7 +51,7 @@ impl Routes {
 
     /// Registers an API handler for a route, together with its OpenAPI documentation.
     #[must_use]
-    pub(crate) fn api_route(mut self, route: &'static Route, handler: ApiHandler) -> Self {
+    pub fn api_route(mut self, route: &'static Route, handler: ApiHandler) -> Self {
         self.handlers.push((route, add_api_layers(&self.app, route, on(route.filter, handler.call))));
         self.documentation.0.push((route, handler));
         self
@@ -56,7 +59,7 @@ impl Routes {
 
     /// Registers an API handler that the OpenAPI document omits.
     #[must_use]
-    pub(crate) fn undocumented_api_route<T: 'static>(
+    pub fn undocumented_api_route<T: 'static>(
         mut self,
         route: &'static Route,
         handler: impl Handler<T, App>,
@@ -68,7 +71,7 @@ impl Routes {
 
     /// Adds an extension to all handlers registered so far.
     #[must_use]
-    pub(crate) fn with_extension<T: Clone + Send + Sync + 'static>(mut self, shared: T) -> Self {
+    pub fn with_extension<T: Clone + Send + Sync + 'static>(mut self, shared: T) -> Self {
         for (_route, handler) in &mut self.handlers {
             *handler = std::mem::take(handler).route_layer(Extension(shared.clone()));
         }
@@ -90,7 +93,7 @@ impl Routes {
     }
 
     /// Removes the documentation, so that the caller can generate it later.
-    pub(crate) fn take_documentation(&mut self) -> Documentation {
+    pub fn take_documentation(&mut self) -> Documentation {
         std::mem::take(&mut self.documentation)
     }
 }
@@ -163,7 +166,7 @@ async fn auth_middleware(
             let token = form_urlencoded::parse(&form).find(|(name, _value)| name == "csrf");
             csrf::check_form(&app, caller, &parts, &token.map(|(_name, token)| token).unwrap_or_default())?;
         }
-        return Err(crate::accounts::staff_policy::explain(&parts, refused));
+        return Err(crate::credentials::staff_policy::explain(&parts, refused));
     }
     Ok(next.run(Request::from_parts(parts, body)).await)
 }
@@ -180,7 +183,7 @@ pub(crate) async fn authorize(app: &App, route: &Route, parts: &mut Parts) -> Re
     // A forwarded request can arrive before the record of its key.
     if let Some(key) = caller.account().ok().filter(|claims| claims.is_api_key()).map(|claims| claims.account)
     {
-        Box::pin(crate::web::api_keys::await_new_key(app, key)).await;
+        Box::pin(crate::credentials::api_keys::await_new_key(app, key)).await;
     }
     match (route.who, route.who.required_role()) {
         (AccessRule::Organizer, _) => {

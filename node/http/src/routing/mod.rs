@@ -5,13 +5,13 @@
 //! its route's role check. Registering a handler requires a table entry, so no handler can bypass the table.
 
 mod capabilities;
-pub(crate) mod documentation;
-pub(crate) mod erased_handler;
+pub mod documentation;
+pub mod erased_handler;
 mod handlers;
 mod partition_lookup;
 mod policy;
 pub(crate) mod seller_scope;
-pub(crate) mod visibility;
+pub mod visibility;
 
 use std::borrow::Cow;
 use std::sync::LazyLock;

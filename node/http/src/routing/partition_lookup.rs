@@ -9,7 +9,7 @@ use marquee_ledger::{
     TillId, VenueId,
 };
 use marquee_services::accounts::signed_links::AccountLink;
-use marquee_services::selling::codes::TicketClaims;
+use marquee_services::tickets::codes::TicketClaims;
 use marquee_state::accounts::{EmailAddress, RefreshToken, Role, shard_of};
 use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
@@ -17,11 +17,13 @@ use serde_json::Value;
 
 use super::{AccessRule, RouteMatch, RoutingRule};
 use crate::extract::acting_organization;
-use crate::office::staff::parse_member_key;
-use crate::{App, routes, web::cookies};
+use crate::extract::headers::parse_member_key;
+use crate::App;
+use crate::routes;
+use crate::credentials::cookies;
 
 /// The parts of a request that determine its partition.
-pub(crate) struct RoutingInput<'r> {
+pub struct RoutingInput<'r> {
     pub(crate) found: RouteMatch<'r>,
     pub(crate) headers: &'r HeaderMap,
     pub(crate) body: &'r [u8],
@@ -51,7 +53,7 @@ impl RoutingRule {
 
 impl RoutingInput<'_> {
     /// Returns the partition that owns the request, or `None` if any node can handle it.
-    pub(crate) fn partition(&self) -> Option<Partition> {
+    pub fn partition(&self) -> Option<Partition> {
         match self.found.route.decider {
             RoutingRule::Copy | RoutingRule::Anywhere => None,
             RoutingRule::Id => match self.found.id? {

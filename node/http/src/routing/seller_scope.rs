@@ -6,12 +6,14 @@ use axum::response::Response;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::{HoldId, OrderId, PackageId, TicketId};
 use marquee_services::SellerHost;
-use marquee_services::selling::packages::find_package;
+use marquee_services::packages::find_package;
 use marquee_state::organizations::{Resource, VenueShare};
 
 use super::{AccessRule, Route, RoutingRule, decoded_id};
-use crate::web::seller_hosts;
-use crate::{App, Problem, kinds};
+use crate::pipeline::seller_hosts;
+use crate::App;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
 
 /// Returns whether the receiving node checks the route, instead of [`hide_other_sellers`]. The public API needs only
 /// the catalog for that, and its responses may come from a cache that all hosts share.

@@ -5,12 +5,14 @@ use axum::extract::{Path, Request, State};
 use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::Response;
-use marquee_services::access;
+use marquee_services::context::access;
 use marquee_state::organizations::{Capability, Permission, Resource};
 
 use super::Route;
 use crate::extract::{Caller, DraftAccess, PageCaller};
-use crate::{App, Problem, kinds};
+use crate::App;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
 
 /// Guards a route with [`RouteFlag::Moderated`](super::RouteFlag::Moderated).
 pub(super) async fn hide_unless_public(
@@ -35,14 +37,14 @@ pub(super) async fn hide_unless_public(
 }
 
 /// A draft's preview link and images count as publishing, because the seller can still edit the draft.
-pub(crate) fn is_public(app: &App, resource: Resource) -> bool {
+pub fn is_public(app: &App, resource: Resource) -> bool {
     let catalog = app.replica.catalog_cache().read();
     let is_draft = resource.event(&catalog).is_some_and(|event| catalog.draft(event).is_some());
     catalog.allows(if is_draft { Capability::Publish } else { Capability::BePublic }, resource)
 }
 
 /// Returns whether the caller is an operator, or a member who may view the resource.
-pub(crate) fn may_view(app: &App, parts: &mut Parts, resource: Resource) -> bool {
+pub fn may_view(app: &App, parts: &mut Parts, resource: Resource) -> bool {
     let caller = parts.extensions.get::<PageCaller>().map(|caller| *caller.caller());
     matches!(
         caller.or_else(|| Caller::authenticate(parts, app).ok()),

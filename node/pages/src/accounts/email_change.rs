@@ -5,9 +5,10 @@
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_http::accounts::deserialize_password;
+use marquee_views::accounts::bodies::deserialize_password;
 use marquee_http::extract::Query;
-use marquee_http::{Problem, kinds};
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::accounts::{AccountPatch, authentication, emails, use_cases};
 use marquee_state::accounts::Password;
@@ -16,10 +17,15 @@ use serde::Deserialize;
 use crate::accounts::profile::update_own_account;
 use crate::accounts::recovery::{LinkTokenParams, NewPasswordForm, require_email_enabled};
 use crate::accounts::sessions::{continue_sign_in, parse_email, session_request};
-use crate::seller_sign_up::return_to_sign_up;
-use crate::selling::waiting_room::return_to_queue;
-use crate::web::error_pages::ProblemView;
-use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::organizations::seller_sign_up::return_to_sign_up;
+use crate::waiting_room::queue::return_to_queue;
+use crate::site::error_pages::ProblemView;
+use crate::site::page_context::EmptyForm;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::PostedForm;
+use crate::site::page_context::redirect_to;
 
 #[derive(Template)]
 #[template(path = "prove_address.html")]

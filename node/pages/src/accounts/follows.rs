@@ -4,10 +4,11 @@ use askama::Template;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
 use marquee_http::extract::Id;
-use marquee_http::search::performer_path;
-use marquee_http::{App, Problem};
+use marquee_views::search::body::performer_path;
+use marquee_http::App;
+use marquee_services::problem::Problem;
 use marquee_ledger::EventId;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_services::accounts::interests;
 use marquee_state::accounts::FollowTarget;
 use marquee_state::catalog::cache::{CatalogIndex, EventScope};
@@ -19,10 +20,14 @@ use serde::Deserialize;
 use crate::catalog::event_card::EventCard;
 use crate::catalog::images::ImageView;
 use crate::catalog::performer::find_portrait;
-use crate::web::formatting::type_label;
-use crate::web::visit::{
-    NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to, safe_redirect_path,
-};
+use crate::site::formatting::type_label;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::PostedForm;
+use crate::site::page_context::ok_within_timeout;
+use crate::site::page_context::redirect_to;
+use crate::site::page_context::safe_redirect_path;
 
 /// View model of the `follow_button` macro.
 pub(crate) struct FollowButton {

@@ -1,6 +1,5 @@
 //! Pages and e-mails for signing in and managing an account.
 
-pub(crate) mod account_emails;
 pub(crate) mod buyer_sessions;
 pub(crate) mod email_change;
 pub(crate) mod follows;

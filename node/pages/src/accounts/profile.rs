@@ -4,17 +4,22 @@ use std::time::Duration;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::Problem;
-use marquee_http::accounts::deserialize_password;
+use marquee_services::problem::Problem;
+use marquee_views::accounts::bodies::deserialize_password;
 use marquee_http::extract::Query;
-use marquee_http::messaging::notification_text::describe_device;
+use marquee_views::messaging::notification_text::describe_device;
 use marquee_services::accounts::{AccountPatch, use_cases};
 use marquee_state::accounts::{Claims, EmailAddress, Password, Session, SessionId};
 use serde::Deserialize;
 
 use crate::accounts::sessions::{parse_name, parse_zip, signed_out_redirect};
-use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
+use crate::site::error_pages::ProblemView;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::PostedForm;
+use crate::site::page_context::format_age;
+use crate::site::page_context::redirect_to;
 
 #[derive(Template)]
 #[template(path = "account.html")]
@@ -113,7 +118,7 @@ fn session_view(page_context: &PageContext, by: &Claims, session: &Session) -> S
 pub(crate) async fn export_account_data(page_context: PageContext) -> Result<Response, Problem> {
     let context = page_context.context();
     let data = marquee_services::accounts::export::load_account_data(&context).await?;
-    marquee_http::accounts::export::render_export(&page_context.app, &context, data)
+    marquee_views::accounts::export::render_export(&page_context.app, &context, data)
 }
 
 /// Form with the profile details.

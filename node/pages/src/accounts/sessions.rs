@@ -4,11 +4,14 @@ use askama::Template;
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::Response;
-use marquee_http::accounts::deserialize_password;
-use marquee_http::accounts::sessions::user_agent;
+use marquee_views::accounts::bodies::deserialize_password;
+use marquee_http::extract::headers::user_agent;
 use marquee_http::extract::Query;
-use marquee_http::web::cookies;
-use marquee_http::{App, Problem, kinds, routes};
+use marquee_http::credentials::cookies;
+use marquee_http::App;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
+use marquee_http::routes;
 use marquee_services::accounts::authentication::SignInStep;
 use marquee_services::accounts::sign_in::SessionRequest;
 use marquee_services::accounts::signed_links::AccountLink;
@@ -19,11 +22,16 @@ use marquee_state::accounts::{Claims, EmailAddress, Password, PersonName, Role, 
 use serde::Deserialize;
 
 use super::buyer_sessions::{redirect_to_platform, signed_out_url};
-use crate::operator_setup;
-use crate::web::error_pages::ProblemView;
-use crate::web::visit::{
-    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to, safe_redirect_path,
-};
+use crate::operations::setup;
+use crate::site::error_pages::ProblemView;
+use crate::site::page_context::EmptyForm;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::PostedForm;
+use crate::site::page_context::random_token;
+use crate::site::page_context::redirect_to;
+use crate::site::page_context::safe_redirect_path;
 
 #[derive(Template)]
 #[template(path = "sign_in.html")]
@@ -269,7 +277,7 @@ pub(crate) fn parse_zip(
         "" => Ok(None),
         text if before.is_some_and(|before| before.as_str() == text) => Ok(before.cloned()),
         text => {
-            let code = marquee_http::search::locations::location_parser(page_context.texts())
+            let code = marquee_views::search::locations::location_parser(page_context.texts())
                 .qualify_account_postal_code(text, page_context.app.finder.index());
             code.parse().map(Some).map_err(|error| Problem::invalid("/zip", &format!("{error}")))
         }
@@ -325,7 +333,7 @@ pub(super) fn continue_sign_in(
 /// Returns the page with an account's work, for a sign-in that has no page to return to.
 fn landing_page(app: &App, claims: &Claims) -> &'static str {
     if claims.roles.contains(Role::Operator) {
-        operator_setup::landing_page(app, claims.roles).unwrap_or(routes::PAGE_CLUSTER.path)
+        setup::landing_page(app, claims.roles).unwrap_or(routes::PAGE_CLUSTER.path)
     } else if claims.roles.contains(Role::Support) {
         routes::PAGE_SUPPORT.path
     } else if app.is_seller(claims) {

@@ -18,7 +18,7 @@ use crate::catalog::event::details::summarize_event;
 use crate::catalog::event_card::EventCard;
 use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::SaleState;
-use crate::web::visit::PageContext;
+use crate::site::page_context::PageContext;
 
 /// Number of recommended events to request. It is several shelves' worth, because events that the visitor
 /// follows come first and would otherwise crowd out nearby ones.

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use marquee_http::App;
-use marquee_http::api::price_text::order_fee_notice;
-use marquee_http::api::start_text::format_start;
+use marquee_views::pricing::price_text::order_fee_notice;
+use marquee_views::catalog::start_text::format_start;
 use marquee_ledger::EventId;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance, VenueDetails};
@@ -15,7 +15,7 @@ use marquee_texts::{FormattedTime, Texts};
 
 use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::event_sale_notice;
-use crate::web::formatting::type_label;
+use crate::site::formatting::type_label;
 
 /// Maximum number of upcoming performances counted for a card. Beyond it, the card shows "more than" this
 /// number.

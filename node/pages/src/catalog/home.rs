@@ -4,28 +4,34 @@ use askama::Template;
 use axum::http::{HeaderMap, HeaderValue, Uri, header};
 use axum::response::Response;
 use marquee_formats::datetime::parse_date;
-use marquee_http::Problem;
+use marquee_services::problem::Problem;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
-use marquee_http::web::cookies;
+use marquee_http::credentials::cookies;
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_search::places::PlaceResolver;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::entity::EventKind;
-use marquee_state::catalog::query::{
-    CityName, CursorPosition, EventCursor, EventFilter, LocationFilter, TimeBound,
-};
+use marquee_search::places::CityName;
+use marquee_state::catalog::query::CursorPosition;
+use marquee_state::catalog::query::EventCursor;
+use marquee_state::catalog::query::EventFilter;
+use marquee_state::catalog::query::LocationFilter;
+use marquee_state::catalog::query::TimeBound;
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::billboard::HomeHighlights;
 use crate::catalog::event_card::EventCard;
 use crate::catalog::storefront_card::StorefrontCard;
 use crate::catalog::visitor_location::VisitorLocation;
-use crate::operator_setup::landing_page;
-use crate::selling::packages::overview::PackageCard;
-use crate::web::error_pages::{
-    INVALID_DATE_MESSAGE, INVALID_KIND_MESSAGE, ProblemView, UNKNOWN_LOCATION_MESSAGE,
-};
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::operations::setup::landing_page;
+use crate::packages::overview::PackageCard;
+use crate::site::error_pages::INVALID_DATE_MESSAGE;
+use crate::site::error_pages::INVALID_KIND_MESSAGE;
+use crate::site::error_pages::ProblemView;
+use crate::site::error_pages::UNKNOWN_LOCATION_MESSAGE;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
 
 /// Events per page. The smaller size applies when recommendations are shown above the list.
 const PAGE_SIZE: usize = 24;
@@ -118,7 +124,7 @@ pub(crate) async fn list_events(
         applied.place.clone_from(&location.label);
     }
     let (wanted, problem) = match applied
-        .to_event_filter(&page_context.app, Some(marquee_http::search::locations::location_parser(texts)))
+        .to_event_filter(&page_context.app, Some(marquee_views::search::locations::location_parser(texts)))
     {
         Ok(wanted) => (wanted, None),
         Err(problem) => (EventFilter::default(), Some(ProblemView::new(&problem))),

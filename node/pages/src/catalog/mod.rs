@@ -1,5 +1,9 @@
 //! Public pages and feeds for events, venues and performers.
 
+pub(crate) mod capacity;
+pub(crate) mod events;
+pub(crate) mod performances;
+pub(crate) mod venues;
 pub(crate) mod billboard;
 pub(crate) mod day_picker;
 pub(crate) mod embed;

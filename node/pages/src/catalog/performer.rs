@@ -5,10 +5,10 @@ use std::sync::Arc;
 use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
-use marquee_http::Problem;
+use marquee_services::problem::Problem;
 use marquee_http::extract::{Pagination, encode_cursor};
-use marquee_http::search::body::search_path;
-use marquee_http::search::performer_path;
+use marquee_views::search::body::search_path;
+use marquee_views::search::body::performer_path;
 use marquee_search::fold::fold;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::accounts::FollowTarget;
@@ -18,7 +18,10 @@ use marquee_state::catalog::entity::Event;
 use crate::accounts::follows::{FollowButton, load_follows};
 use crate::catalog::event_card::EventCard;
 use crate::catalog::images::ImageView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::redirect_to;
 
 const PAGE_SIZE: usize = 60;
 

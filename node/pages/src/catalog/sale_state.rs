@@ -3,7 +3,7 @@
 use marquee_cluster::availability::PublicAvailability;
 use marquee_http::App;
 use marquee_ledger::EventId;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::Texts;
 

@@ -1,11 +1,11 @@
 //! The name and links of a [`Shop`]. Storefronts have no pages of their own: the marketplace's handlers serve them.
 
 use marquee_http::App;
-use marquee_services::branding::Branding;
+use marquee_services::organizations::branding::Branding;
 use marquee_services::organizations::storefronts::{Shop, event_url};
 use marquee_state::catalog::entity::Event;
 
-use crate::web::visit::PageContext;
+use crate::site::page_context::PageContext;
 
 impl PageContext {
     /// Returns the shop at `/` on the request's host.

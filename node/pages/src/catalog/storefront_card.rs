@@ -8,7 +8,7 @@ use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::query::ListedEvent;
 
 use crate::catalog::images::ImageView;
-use crate::selling::gift_card_shop::card_shop_path;
+use marquee_views::checkout::links::card_shop_path;
 
 const STOREFRONTS_MAX: usize = 6;
 const POSTERS_MAX: usize = 3;

@@ -8,8 +8,8 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use jiff::civil::Date;
-use marquee_http::api::start_text::format_program_day;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_views::catalog::start_text::format_program_day;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, VenueId};
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::cache::CatalogIndex;
@@ -20,7 +20,7 @@ use marquee_texts::FormattedTime;
 use super::event::details::key_facts;
 use super::event::showtimes::{ShowtimeButton, listed_day, shared_price_notice};
 use super::images::ImageView;
-use crate::web::visit::PageContext;
+use crate::site::page_context::PageContext;
 
 const PERIOD_DAYS: usize = 14;
 /// A period is busy if its days average more performances than this.

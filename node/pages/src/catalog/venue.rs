@@ -2,8 +2,8 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::Problem;
-use marquee_http::api::display_text::directions_url;
+use marquee_services::problem::Problem;
+use marquee_views::catalog::display_text::directions_url;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::VenueId;
 use marquee_services::organizations::storefronts::Shop;
@@ -17,10 +17,13 @@ use crate::catalog::event_card::EventCard;
 use crate::catalog::home::EventListPosition;
 use crate::catalog::images::ImageView;
 use crate::catalog::timetable::{Timetable, TimetableScope};
-use crate::selling::gift_card_shop::card_shop_path;
-use crate::selling::packages::overview::PackageCard;
-use crate::web::formatting::type_label;
-use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
+use marquee_views::checkout::links::card_shop_path;
+use crate::packages::overview::PackageCard;
+use crate::site::formatting::type_label;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::redirect_to;
 
 /// Events per page.
 const PAGE_SIZE: usize = 24;

@@ -2,11 +2,11 @@
 
 use axum::http::{HeaderMap, HeaderValue};
 use marquee_http::App;
-use marquee_http::search::locations::location_parser;
-use marquee_http::web::cookies;
+use marquee_views::search::locations::location_parser;
+use marquee_http::credentials::cookies;
 use marquee_search::places::{Country, Point};
 
-use crate::web::visit::PageContext;
+use crate::site::page_context::PageContext;
 
 const COOKIE_SECONDS: u64 = 365 * 24 * 60 * 60;
 

@@ -3,8 +3,10 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::{Pagination, encode_cursor};
-use marquee_http::messaging::notification_text::{RenderedNotification, render_notification};
-use marquee_http::{Problem, kinds};
+use marquee_views::messaging::notification_text::RenderedNotification;
+use marquee_views::messaging::notification_text::render_notification;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
 use marquee_services::messaging::inbox::{self, NotificationCursor};
 use marquee_services::messaging::preferences;
 use marquee_services::messaging::seller_opt_outs::load_seller_opt_outs;
@@ -12,7 +14,12 @@ use marquee_state::messages::{MessageId, OptOuts, Topic};
 use marquee_texts::Texts;
 use serde::Deserialize;
 
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::PostedForm;
+use crate::site::page_context::format_age;
+use crate::site::page_context::redirect_to;
 
 /// Notifications per page.
 const PAGE_SIZE: usize = 30;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::Problem;
+use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
 use marquee_services::messaging::preferences;
 use marquee_state::messages::command::ProfileChange;
@@ -14,8 +14,13 @@ use marquee_texts::Texts;
 use serde::Deserialize;
 
 use crate::messaging::notifications::{SavedFlagQuery, topic_label};
-use crate::web::error_pages::ProblemView;
-use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::site::error_pages::ProblemView;
+use crate::site::page_context::EmptyForm;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::PostedForm;
+use crate::site::page_context::redirect_to;
 
 const PAGE_PATH: &str = "/account/preferences";
 const SAVED_REDIRECT_PATH: &str = "/account/preferences?saved=yes";

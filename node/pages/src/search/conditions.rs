@@ -2,7 +2,7 @@
 
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
-use marquee_http::search::body::ConditionsBody;
+use marquee_views::search::body::ConditionsBody;
 use marquee_search::query::{Audience, TimeOfDay};
 use marquee_texts::Texts;
 

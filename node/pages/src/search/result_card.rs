@@ -2,10 +2,11 @@
 
 use marquee_cluster::availability::PublicAvailability;
 use marquee_http::App;
-use marquee_http::api::price_text::order_fee_notice;
-use marquee_http::api::start_text::format_start;
-use marquee_http::search::body::{HighlightedText, SearchHitBody};
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_views::pricing::price_text::order_fee_notice;
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::search::body::HighlightedText;
+use marquee_views::search::body::SearchHitBody;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Texts};
@@ -13,7 +14,7 @@ use marquee_texts::{FormattedTime, Texts};
 use crate::catalog::event_card::{first_with_tickets, no_dates_note, performance_query};
 use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::{SaleState, availability_note, event_sale_notice};
-use crate::web::formatting::type_label;
+use crate::site::formatting::type_label;
 
 /// Maximum number of an event's performances among which its lowest price is sought.
 const PERFORMANCES_MAX: usize = 60;

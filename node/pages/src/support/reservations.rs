@@ -1,9 +1,9 @@
 //! The open reservations among the results of a staff search.
 
-use marquee_cluster::queries::reservations::ReservationMatch;
-use marquee_http::api::display_text::format_venue;
+use marquee_services::box_office::queries::reservations::ReservationMatch;
+use marquee_views::catalog::display_text::format_venue;
 
-use crate::web::visit::PageContext;
+use crate::site::page_context::PageContext;
 
 /// A row of `support/reservations.html`.
 pub(crate) struct ReservationHit {

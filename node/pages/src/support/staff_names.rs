@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use marquee_ledger::AccountId;
 use marquee_services::organizations::api_keys;
 
-use crate::web::visit::PageContext;
+use crate::site::page_context::PageContext;
 
 /// Looks up the names of accounts and API keys, omitting accounts that are deleted or unavailable.
 pub(crate) async fn load_account_names(

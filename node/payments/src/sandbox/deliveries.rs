@@ -14,7 +14,8 @@ use super::{
     server::{ServerState, StartError},
     wire::{EventView, WebhookBody, WebhookKind},
 };
-use crate::{StandardWebhook, http::HttpClient};
+use marquee_outbound::StandardWebhook;
+use crate::http::HttpClient;
 
 /// The timeout of one delivery attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);

@@ -15,7 +15,8 @@ use super::{
     settings::RunConfig,
     state::SandboxState,
 };
-use crate::{InvalidWebhookSecret, Secret};
+use marquee_outbound::InvalidWebhookSecret;
+use marquee_outbound::Secret;
 
 /// Settings of a sandbox server.
 #[derive(Debug)]

@@ -15,12 +15,22 @@ use serde_json::{Value, json};
 use tokio::{net::TcpListener, sync::mpsc, task::AbortHandle};
 
 use super::{Client, ClientOptions, Delays, Faults, Limits, SandboxOptions, Server, WebhookTarget};
-use crate::{
-    DisputeStatus, EventKind, FailureOutcome, GatewayError, GatewayEvent, Intent, IntentStatus,
-    PaymentGateway, RefundStatus, Secret,
-    contract_tests::{self, GatewayFixture, charge_request, refund_request},
-    http::{HttpClient, HttpResponse},
-};
+use crate::DisputeStatus;
+use crate::EventKind;
+use crate::FailureOutcome;
+use crate::GatewayError;
+use crate::GatewayEvent;
+use crate::Intent;
+use crate::IntentStatus;
+use crate::PaymentGateway;
+use crate::RefundStatus;
+use marquee_outbound::Secret;
+use crate::contract_tests;
+use crate::contract_tests::GatewayFixture;
+use crate::contract_tests::charge_request;
+use crate::contract_tests::refund_request;
+use crate::http::HttpClient;
+use crate::http::HttpResponse;
 
 mod connected_accounts;
 

@@ -14,11 +14,16 @@ use parking_lot::Mutex;
 use tokio::{net::TcpListener, task::AbortHandle};
 
 use super::*;
-use crate::{
-    DisputeStatus, EventKind, FailureOutcome, Money, RefundStatus,
-    contract_tests::{self, GatewayFixture, charge_request, refund_request},
-    signature::hmac_sha256,
-};
+use crate::DisputeStatus;
+use crate::EventKind;
+use crate::FailureOutcome;
+use crate::Money;
+use crate::RefundStatus;
+use crate::contract_tests;
+use crate::contract_tests::GatewayFixture;
+use crate::contract_tests::charge_request;
+use crate::contract_tests::refund_request;
+use marquee_outbound::signature::hmac_sha256;
 
 mod account_variants;
 mod all_requests;

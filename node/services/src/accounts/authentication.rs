@@ -8,7 +8,7 @@ use marquee_state::accounts::{Account, Claims, EmailAddress, Password, UserAgent
 use crate::accounts::sign_in::SessionRequest;
 use crate::accounts::signed_links::AccountLink;
 use crate::accounts::{Error, NewAccount, SessionTokens, emails, recovery};
-use crate::quotas::Quotas;
+use crate::context::quotas::Quotas;
 use crate::{Problem, RequestContext, kinds};
 
 /// A new session, and the folded e-mail address under which its browser becomes known.

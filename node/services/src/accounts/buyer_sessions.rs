@@ -12,7 +12,7 @@ use marquee_state::accounts::{Claims, Roles, SessionId};
 use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 
-use crate::quotas::Quotas;
+use crate::context::quotas::Quotas;
 use crate::{HostCipher, NodeServices, Problem, RequestContext, SellerHost, kinds};
 
 /// The lifetime of a session. It is not extended, because the seller may have a copy of the cookie.

@@ -21,7 +21,8 @@ use crate::accounts::{
 };
 use crate::messaging::email_preferences;
 use crate::messaging::queueing::{queue_messages, submit_message_command};
-use crate::outbox::{apply_email_changes, store_email_change};
+use crate::accounts::pending_email_changes::apply_email_changes;
+use crate::accounts::pending_email_changes::store_email_change;
 
 /// The window in which repeated requests of one kind produce one e-mail.
 const DEDUP_WINDOW_MS: u64 = 5 * 60_000;

@@ -9,7 +9,7 @@ use marquee_state::messages::{Command, DirectEmail, DirectSubject};
 use crate::RequestContext;
 use crate::accounts::{email_change, new_device_alerts, second_factor};
 use crate::messaging::notice_retries::queue_notice;
-use crate::selling::unpaid_limit::ClientNetwork;
+use crate::holds::unpaid_limit::ClientNetwork;
 
 const DAY_MS: u64 = 86_400_000;
 

@@ -1,11 +1,11 @@
 //! Reads the caller's personal data for an export. Long histories are read in batches.
 
-use marquee_cluster::queries::account_details::account_details;
-use marquee_cluster::queries::contacts::CustomerRecords;
+use crate::accounts::detail_queries::account_details;
+use crate::customers::queries::contacts::CustomerRecords;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::contact::ContactDetails;
+use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::{ConversationId, OrderId};
 use marquee_state::accounts::event_lists::EventList;
 use marquee_state::accounts::{Account, Follow, Session};
@@ -18,9 +18,10 @@ use marquee_state::webhooks::Endpoint;
 
 use crate::messaging::preferences;
 use crate::messaging::seller_opt_outs::{SellerOptOut, load_seller_opt_outs};
-use crate::selling::order_lists::{OrderFilter, OrderPage};
-use crate::selling::packages::SubscriberData;
-use crate::selling::remote_records::RemoteRecords;
+use crate::orders::account_lists::OrderFilter;
+use crate::orders::account_lists::OrderPage;
+use crate::packages::SubscriberData;
+use crate::orders::remote_records::RemoteRecords;
 use crate::{Problem, RequestContext};
 
 /// Number of orders read per batch.

@@ -1,5 +1,8 @@
 //! Account operations, independent of HTTP: authorization, passwords, tokens and the resulting commands.
 
+mod account_orders;
+pub mod detail_queries;
+pub(crate) mod pending_email_changes;
 pub mod authentication;
 pub mod buyer_sessions;
 pub mod email_change;
@@ -20,7 +23,7 @@ use std::time::Duration;
 use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, FatalError, OrderId, Request, RequestKey};
 use marquee_state::accounts::command::{
     Command, CreateAccount, RefreshSession, SessionGrant, TokenLifetimes, UpdateAccount, ZipChange,
@@ -469,7 +472,7 @@ impl<'a> AccountService<'a> {
             email_change::send_change_warning(self.replica, id, &account.email, &patch.language).await?;
         }
         if let Some(email) = &email {
-            crate::outbox::store_email_change(self.replica, &account, email).await?;
+            crate::accounts::pending_email_changes::store_email_change(self.replica, &account, email).await?;
             email_preferences::before_email_change(self.replica, id, &account.email, email).await;
         }
         let update = UpdateAccount {
@@ -595,7 +598,7 @@ impl<'a> AccountService<'a> {
         }
         let (next, left) = (account.address.next, account.address.left.map(|left| left.email));
         for address in std::iter::once(account.email).chain(next).chain(left) {
-            Box::pin(crate::selling::waitlist_offers::erase_entries(self.replica, &address, Some(id)))
+            Box::pin(crate::waitlist::offers::erase_entries(self.replica, &address, Some(id)))
                 .await?;
             queueing::delete_account_messages(self.replica, address, id).await?;
         }
@@ -638,7 +641,7 @@ impl<'a> AccountService<'a> {
             let owned = index.of_member(id).filter(|record| record.is_last_owner(id));
             let mut closed: Vec<_> = owned.map(|record| record.id.owner()).collect();
             if index
-                .get(organizations::OrganizationId::from_owner(id))
+                .get(marquee_ledger::OrganizationId::from_owner(id))
                 .is_none_or(|own| own.members.is_empty())
             {
                 closed.push(id);
@@ -670,12 +673,12 @@ impl<'a> AccountService<'a> {
         let now_ms = self.replica.now_ms();
         let index = self.replica.catalog_cache().read();
         // An applicant has no buyers, and its drafts are deleted with the application.
-        if !index.organizations().status(organizations::OrganizationId::from_owner(id)).is_approved() {
+        if !index.organizations().status(marquee_ledger::OrganizationId::from_owner(id)).is_approved() {
             return Ok(());
         }
         let is_scheduled = |shown: &&Arc<Performance>| shown.status == PerformanceStatus::Scheduled;
         let mut own =
-            index.unfinished_organization_schedule(organizations::OrganizationId::from_owner(id), now_ms);
+            index.unfinished_organization_schedule(marquee_ledger::OrganizationId::from_owner(id), now_ms);
         match own.find(is_scheduled).and_then(|performance| index.event_or_draft(performance.event)) {
             Some(event) => Err(Error::Sells { event: event.id, title: event.facts.title.clone() }),
             None => Ok(()),

@@ -11,7 +11,7 @@ use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 
 use crate::accounts::email_change;
 use crate::messaging::queueing::queue_messages;
-use crate::selling::imported_buyers::find_imported_orders;
+use crate::imports::imported_buyers::find_imported_orders;
 
 /// The window in which repeated requests produce one message.
 const DEDUP_WINDOW_MS: u64 = 5 * 60_000;

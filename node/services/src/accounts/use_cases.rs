@@ -1,7 +1,7 @@
 //! Changes to an account and its second factor by a signed-in caller.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::erasure::RetainedData;
+use marquee_ledger::privacy::erasure::RetainedData;
 use marquee_ledger::{AccountId, RequestKey};
 use marquee_state::accounts::second_factor::{SecondFactorNotice, TotpSecret};
 use marquee_state::accounts::{Account, Command, EmailAddress, Password, Role, Roles};
@@ -11,8 +11,8 @@ use crate::accounts::email_change::is_claimable;
 use crate::accounts::emails::{queue_password_notice, queue_second_factor_notice};
 use crate::accounts::{AccountPatch, Error, load_account, second_factor};
 use crate::organizations::team;
-use crate::quotas::Quotas;
-use crate::selling::use_cases::preview_account_erasure;
+use crate::context::quotas::Quotas;
+use crate::privacy::use_cases::preview_account_erasure;
 use crate::{Problem, RequestContext, kinds};
 
 /// Returns the caller's account. Call it on the account's group.

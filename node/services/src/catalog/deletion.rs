@@ -1,7 +1,7 @@
 //! Deleting an event, optionally with its performances.
 
 use futures_util::future::try_join_all;
-use marquee_cluster::queries::sales::InventoryQuery;
+use crate::reports::queries::sales::InventoryQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, PerformanceId, RequestKey};
@@ -85,7 +85,7 @@ impl CatalogWriter {
     }
 
     /// Asks the venue's leader, so that an unreachable venue also fails the request before anything is deleted.
-    pub(super) async fn has_orders(&self, id: PerformanceId) -> Result<bool, Failure> {
+    pub(crate) async fn has_orders(&self, id: PerformanceId) -> Result<bool, Failure> {
         let (context, venue) = (self.replica.context(), Partition::Venue(id.partition()));
         if !context.home_client.is_standalone() {
             let inventories =

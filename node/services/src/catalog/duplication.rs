@@ -9,7 +9,9 @@ use marquee_state::catalog::images::{ImageEdit, ImageOwner};
 use marquee_state::catalog::{Action, Command};
 use marquee_state::organizations::{Permission, Resource};
 
-use super::terms::{TermsLayer, TermsRequest, TermsScope};
+use marquee_state::catalog::terms::TermsLayer;
+use marquee_state::catalog::terms::TermsRequest;
+use marquee_state::catalog::terms::TermsScope;
 use super::{CatalogWriter, WriteError, derive_idempotency_key};
 use crate::{Problem, RequestContext};
 

@@ -3,12 +3,15 @@
 //! The catalog's state machine trusts its input. All input is sanitized and validated here, whether it comes
 //! from the API, a web page or an import.
 
-pub mod card_products;
+pub mod capacity;
+pub mod hall;
+pub mod rescheduling_impact;
+pub mod review_queries;
+mod table_detection;
 mod deletion;
 pub mod duplication;
 mod event_extensions;
 pub mod images;
-mod package_impact;
 mod placement;
 pub mod planner;
 pub mod publishing;
@@ -20,15 +23,17 @@ pub mod scheduling;
 pub mod standing;
 pub(crate) mod step_keys;
 pub mod strict_times;
-pub mod terms;
 pub mod venue_updates;
 
+use crate::gift_cards::products;
 use futures_util::FutureExt as _;
 use jiff::{Timestamp, ZonedDateTime};
 use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
+use marquee_ledger::catalog::terms::DEFAULT_DURATION_MS;
+use marquee_ledger::catalog::terms::HallOccupancy;
+use marquee_ledger::catalog::terms::Rescheduling;
 use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey, VenueId};
 use marquee_state::catalog::ActionRequest;
 use marquee_state::catalog::cache::CatalogIndex;
@@ -39,16 +44,19 @@ use marquee_state::catalog::rules::{TaxSetting, validate_currency_change};
 use marquee_state::catalog::terms::TicketPolicy;
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::directory;
-use marquee_state::organizations::{Grant, OrganizationId, Resource, is_hall_shared_with};
+use marquee_state::organizations::Grant;
+use marquee_ledger::OrganizationId;
+use marquee_state::organizations::Resource;
+use marquee_state::organizations::is_hall_shared_with;
 use marquee_state::partition::Partition;
 use marquee_state::sanitize::strip_invisible_in_place;
 use quotas::QuotaExceeded;
 pub(crate) use restrictions::DecodedWriteError;
 pub use step_keys::derive_idempotency_key;
-use terms::RecordExtension;
+use marquee_state::catalog::terms::RecordExtension;
 
 use crate::organizations::shares;
-use crate::selling::promo_codes::copy_to_venues;
+use crate::pricing::promo_codes::copy_to_venues;
 
 /// The maximum length of a cancellation reason, in characters.
 pub const REASON_CHARS_MAX: usize = 1_000;
@@ -60,16 +68,16 @@ const FULL_REFUND_WINDOW_MS: u64 = 14 * 24 * 60 * 60 * 1_000;
 /// Writes to the catalog on behalf of an organization or an operator.
 #[derive(Clone)]
 pub struct CatalogWriter {
-    replica: Replica,
-    by: Actor,
+    pub(crate) replica: Replica,
+    pub(crate) by: Actor,
     /// The member's authorization, whose venue limit applies to every write.
-    grant: Option<Grant>,
+    pub(crate) grant: Option<Grant>,
     /// Whether [`Self::check_total_quotas`] has already counted this writer's actions.
     is_within_quotas: bool,
 }
 
 /// Data that is stored with an action's result, and that the released action has no field for.
-enum ActionExtension {
+pub(crate) enum ActionExtension {
     Terms(Box<RecordExtension>),
     /// The notes for visitors and the ticket policies.
     Events(Vec<String>, Vec<TicketPolicy>),
@@ -152,7 +160,7 @@ impl CatalogWriter {
         Ok(by)
     }
 
-    fn validate(&self, action: &mut Action) -> Result<(), WriteError> {
+    pub(crate) fn validate(&self, action: &mut Action) -> Result<(), WriteError> {
         let mut faults = FieldFaults::default();
         self.preserve_publication(action, &mut faults);
         validate_action(action, &mut faults);
@@ -164,7 +172,7 @@ impl CatalogWriter {
     }
 
     #[compile_once]
-    async fn execute(
+    pub(crate) async fn execute(
         &self,
         key: Option<RequestKey>,
         mut action: Action,
@@ -245,7 +253,7 @@ impl CatalogWriter {
     }
 
     /// Checks the member's venue limit, and returns the command's actor. The state machine checks ownership.
-    fn authorize(&self, action: &Action) -> Result<Actor, Refusal> {
+    pub(crate) fn authorize(&self, action: &Action) -> Result<Actor, Refusal> {
         let catalog = self.replica.catalog_cache().read();
         let organization = self.organization();
         if let Some(grant) = &self.grant
@@ -416,7 +424,7 @@ impl CatalogWriter {
                     return Err(Refusal::HasPerformances.into());
                 }
             }
-            Action::DeleteVenue { venue, .. } if card_products::has_cards(&self.replica, *venue)? => {
+            Action::DeleteVenue { venue, .. } if products::has_cards(&self.replica, *venue)? => {
                 return Err(Refusal::HasPerformances.into());
             }
             Action::CreateVenue { number: Some(_), .. }

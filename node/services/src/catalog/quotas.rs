@@ -12,7 +12,7 @@ use marquee_state::catalog::entity::TermsOfSale;
 use marquee_state::catalog::images::ImageEdit;
 use marquee_state::catalog::publication::PublicationAction;
 
-use super::terms::RecordExtension;
+use marquee_state::catalog::terms::RecordExtension;
 use super::{CatalogWriter, WriteError};
 
 /// The approximate stored size of one price.
@@ -110,7 +110,7 @@ impl CatalogWriter {
         self.check_added_bytes(added)
     }
 
-    pub(super) fn check_added_bytes(&self, added: u64) -> Result<(), QuotaExceeded> {
+    pub(crate) fn check_added_bytes(&self, added: u64) -> Result<(), QuotaExceeded> {
         let (catalog, settings) = (self.replica.catalog_cache().read(), self.replica.context().settings());
         let (quota, configured) = match catalog.organizations().get(self.organization()) {
             Some(record) if !record.status.is_approved() => {

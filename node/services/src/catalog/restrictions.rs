@@ -3,7 +3,10 @@
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Refusal};
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_state::organizations::{Capability, OrganizationId, Resource, Restriction};
+use marquee_state::organizations::Capability;
+use marquee_ledger::OrganizationId;
+use marquee_state::organizations::Resource;
+use marquee_state::organizations::Restriction;
 
 use super::{CatalogWriter, WriteError, affected_resources};
 
@@ -24,7 +27,7 @@ impl CatalogWriter {
         self.require_editing(Resource::Organization(self.organization()))
     }
 
-    pub(super) fn require_editing(&self, resource: Resource) -> Result<(), WriteError> {
+    pub(crate) fn require_editing(&self, resource: Resource) -> Result<(), WriteError> {
         let catalog = self.replica.catalog_cache().read();
         let is_public = self.require(Capability::BePublic).is_ok() && !is_draft(&catalog, resource);
         self.require(if is_public { Capability::Publish } else { Capability::Prepare })
@@ -89,7 +92,7 @@ impl CatalogWriter {
         }
     }
 
-    pub(super) const fn organization(&self) -> OrganizationId {
+    pub(crate) const fn organization(&self) -> OrganizationId {
         OrganizationId::from_owner(self.by.account)
     }
 

@@ -8,7 +8,8 @@ use std::sync::{Arc, Weak};
 
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
-use marquee_ledger::terms::{DEFAULT_DURATION_MS, PerformanceStatus};
+use marquee_ledger::catalog::terms::DEFAULT_DURATION_MS;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Outcome, PerformanceOffer};
@@ -16,7 +17,7 @@ use marquee_state::catalog::entity::{Performance, Schedule};
 use tokio::sync::Mutex;
 
 use super::step_keys::derive_key;
-use super::terms::RecordExtension;
+use marquee_state::catalog::terms::RecordExtension;
 use super::{CatalogWriter, WriteError};
 use crate::Problem;
 
@@ -26,9 +27,9 @@ pub(super) const HALL_IN_USE: &str = "the hall is in use at that time";
 
 /// A performance to create.
 pub struct NewPerformance {
-    pub(super) event: EventId,
-    pub(super) hall: HallId,
-    pub(super) offer: PerformanceOffer,
+    pub(crate) event: EventId,
+    pub(crate) hall: HallId,
+    pub(crate) offer: PerformanceOffer,
     extension: RecordExtension,
     /// Whether it shares the hall only with its own event, as the slots of timed entry do.
     pub(super) is_timed_slot: bool,
@@ -197,7 +198,7 @@ impl CatalogWriter {
 }
 
 impl<'c> SlotChecker<'c> {
-    pub(super) const fn new(catalog: &'c CatalogIndex) -> Self {
+    pub(crate) const fn new(catalog: &'c CatalogIndex) -> Self {
         Self { catalog, ends_ms: BTreeMap::new() }
     }
 

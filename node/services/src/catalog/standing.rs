@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::capacity::{AreaChange, CAPACITY_MAX, CapacityChange};
+use marquee_ledger::catalog::capacity::AreaChange;
+use marquee_ledger::catalog::capacity::CAPACITY_MAX;
+use marquee_ledger::catalog::capacity::CapacityChange;
 use marquee_ledger::{Command, EventId, HallId, RequestKey, VenueId};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer};
@@ -14,7 +16,7 @@ use marquee_state::catalog::seat_map::{SeatColumns, SeatMap, Section, StandingAr
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::Capability;
 
-use super::terms::RecordExtension;
+use marquee_state::catalog::terms::RecordExtension;
 use super::{CatalogWriter, WriteError, derive_idempotency_key};
 use crate::{Problem, kinds};
 

@@ -9,7 +9,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_cluster::reports::order_search::{Keywords, OrderSearchQuery, START_CURSOR};
+use crate::orders::search::keywords::Keywords;
+use crate::orders::search::order_search::OrderSearchQuery;
+use crate::orders::search::order_search::START_CURSOR;
 use marquee_cluster::workers::Worker;
 use marquee_ledger::{AccountId, Order, PerformanceId};
 use marquee_retry::Backoff;

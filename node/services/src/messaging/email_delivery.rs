@@ -13,8 +13,9 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, stream};
 use marquee_cluster::load::WorkClass;
-use marquee_cluster::pacing::{Lane, SLICE_COST};
-use marquee_cluster::queries::messages::OrderMessagesQuery;
+use marquee_cluster::load::pacing::Lane;
+use marquee_cluster::load::pacing::SLICE_COST;
+use crate::messaging::queries::OrderMessagesQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::trace::{self, BOOKING_TARGET};
 use marquee_cluster::workers::Worker;
@@ -35,8 +36,8 @@ use tokio::time::Instant;
 
 use crate::messaging::email_preferences;
 use crate::messaging::queueing::{queue_messages, submit_message_command};
-use crate::office::member_notices;
-use crate::selling::waitlist::is_office_offline;
+use crate::box_office::member_notices;
+use crate::waitlist::notifications::is_office_offline;
 
 /// The maximum number of e-mails that a group renders and sends concurrently.
 const MAX_CONCURRENT_SENDS: usize = 16;
@@ -241,7 +242,7 @@ pub async fn run_email_worker(
     worker.run_on_leader(start).await;
 }
 
-/// Returns the [pacing](marquee_cluster::pacing) cost of an e-mail that one action can cause by the thousand.
+/// Returns the [pacing](marquee_cluster::load::pacing) cost of an e-mail that one action can cause by the thousand.
 fn bulk_cost(message: &StoredMessage) -> Option<usize> {
     let draft = &message.listed()?.draft;
     (draft.about.is_audience_notice() || draft.about.topic().is_some()).then_some(SLICE_COST / 2)

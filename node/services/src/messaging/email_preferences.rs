@@ -9,7 +9,7 @@
 
 use data_encoding::BASE64URL_NOPAD;
 use marquee_cluster::queries::accounts::AccountById;
-use marquee_cluster::queries::messages::OptOutsQuery;
+use crate::messaging::queries::OptOutsQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
@@ -20,7 +20,7 @@ use marquee_state::partition::Partition;
 use subtle::ConstantTimeEq;
 
 use crate::messaging::queueing::submit_message_command;
-use crate::organizations::payment_blocks::seller_id;
+use crate::organizations::payouts::payment_blocks::seller_id;
 
 /// The topics that a recipient can stop for one seller.
 pub const SELLER_TOPICS: [Topic; 3] = [Topic::Reminders, Topic::Announcements, Topic::Returns];

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, PerformanceId};
 use marquee_search::fold::fold;
 use marquee_search::places::{self, Point};

@@ -1,5 +1,7 @@
 //! E-mail, SMS and push messages: scheduling, queueing, delivery and preferences.
 
+pub(crate) mod forwarding;
+pub mod queries;
 pub mod announcements;
 pub mod bounces;
 pub mod email_delivery;

@@ -3,13 +3,14 @@
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::commerce::PurchaseCancellation;
-use marquee_ledger::history::OrderAction;
-use marquee_ledger::money::PostingAccount;
-use marquee_ledger::order::{Refund, RefundId};
+use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
+use marquee_ledger::orders::history::OrderAction;
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::orders::order::Refund;
+use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::{Order, OrderId, PerformanceId};
 
-use crate::selling::order_history::sum;
+use crate::orders::history::sum;
 
 /// Returns those orders of a `purchase` that the notice for `order` is about. `cancellation` is the purchase's latest
 /// cancellation of all remaining dates.

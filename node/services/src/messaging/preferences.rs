@@ -13,8 +13,8 @@ use marquee_state::sanitize::normalize_one_time_code;
 
 use crate::accounts::use_cases::own_account;
 use crate::messaging::email_preferences;
-use crate::quotas::Quotas;
-use crate::selling::unpaid_limit::ClientNetwork;
+use crate::context::quotas::Quotas;
+use crate::holds::unpaid_limit::ClientNetwork;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Returns the channels that the operator has enabled.

@@ -13,8 +13,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use marquee_cluster::pacing::Lane;
-use marquee_cluster::queries::messages::RecipientLanguageQuery;
+use marquee_cluster::load::pacing::Lane;
+use crate::messaging::queries::RecipientLanguageQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::{AccountId, FatalError};

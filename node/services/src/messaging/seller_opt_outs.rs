@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
-use marquee_cluster::queries::messages::OrdersByEmailQuery;
+use crate::messaging::queries::OrdersByEmailQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{OrganizationId, PerformanceId};
@@ -16,7 +16,7 @@ use marquee_state::messages::{MailboxId, Topic};
 
 use super::email_preferences::{SELLER_TOPICS, UnsubscribeLink, fetch_opt_outs, seller_mailbox};
 use crate::accounts::use_cases::own_account;
-use crate::branding::Branding;
+use crate::organizations::branding::Branding;
 use crate::{Problem, RequestContext};
 
 /// The number of sellers that are looked up concurrently.

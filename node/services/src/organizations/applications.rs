@@ -7,7 +7,7 @@ use std::time::Duration;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_config::SignUpMode;
-use marquee_ledger::rows_read;
+use marquee_ledger::store::rows_read;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
-use marquee_cluster::queries::branches::{OfficeMembersQuery, VenueBranchesQuery};
-use marquee_cluster::queries::webhooks::EndpointCreatorsQuery;
+use crate::box_office::queries::branches::OfficeMembersQuery;
+use crate::box_office::queries::branches::VenueBranchesQuery;
+use crate::webhooks::queries::EndpointCreatorsQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::office::member::OfficeRole;
+use marquee_ledger::box_office::member::OfficeRole;
 use marquee_ledger::{AccountId, OfficeId, OrganizationId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::organizations::{Organization, Permission};
@@ -18,8 +19,8 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{api_keys, use_cases};
-use crate::office::members::role_name;
-use crate::office::staff::is_revoked;
+use crate::box_office::members::role_name;
+use crate::box_office::staff::is_revoked;
 use crate::{Problem, RequestContext};
 
 /// How long a list waits for a group, which may be offline.

@@ -3,6 +3,10 @@
 //! Any full node can make a change. It returns once this node's catalog copy has the result. The state machine checks
 //! the caller's role, and this module checks the input against the catalog, which spans several groups.
 
+pub mod audit_log;
+pub mod audit_queries;
+pub mod branding;
+pub mod seller_branding;
 pub mod account_mapping;
 pub mod api_keys;
 pub mod applications;
@@ -16,8 +20,6 @@ pub mod invitations;
 pub mod invoicing;
 pub mod moderation;
 pub mod owner_notices;
-pub mod payment_blocks;
-pub mod payment_checks;
 pub mod payouts;
 pub mod shares;
 pub mod storefront_settings;

@@ -1,10 +1,13 @@
 //! Sets and enforces the terms of shared venues. The checks read this node's catalog copy, so they work offline.
 
+use marquee_formats::forms::share_terms::OVERLAP_FAULT;
+use marquee_formats::forms::share_terms::check_start;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::office::member::ClerkPermission;
-use marquee_ledger::office::till::{Operation, Tender};
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::box_office::member::ClerkPermission;
+use marquee_ledger::box_office::till::Operation;
+use marquee_ledger::box_office::till::Tender;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{OfficeId, Order, OrderId, OrganizationId, PerformanceId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, PerformanceOffer};
@@ -15,10 +18,10 @@ use marquee_state::organizations::{
 };
 
 use super::use_cases::load;
-use crate::office::read_ledger;
+use crate::box_office::read_ledger;
 use crate::{Problem, RequestContext};
 
-const OVERLAP_FAULT: &str = "only the venue's host can allow an overlap";
+
 
 /// Lists the shares in which an organization is the host or the guest. A guest also sees ended shares at whose venues
 /// it has performances.
@@ -130,21 +133,7 @@ fn terms_of_performance(replica: &Replica, id: PerformanceId) -> Option<ShareTer
     Some(share_terms(&catalog, VenueShare { venue, guest }))
 }
 
-/// Checks the start and `shares_hall` of a new or changed performance against the host's terms.
-pub fn check_start(
-    terms: ShareTerms,
-    before: Option<&Performance>,
-    starts_at_ms: u64,
-    shares_hall: bool,
-    faults: &mut FieldFaults,
-) {
-    if shares_hall && !terms.allows_overlap && before.is_none_or(|before| !before.schedule.shares_hall()) {
-        faults.add("/shares_hall", OVERLAP_FAULT);
-    }
-    if terms.has_ended && before.is_some_and(|before| before.schedule.starts_at_ms != starts_at_ms) {
-        faults.add("/starts_at", "cannot change, because the host no longer shares the venue");
-    }
-}
+
 
 /// Applies the host's terms to an action of `guest` whose hall occupancy is already set.
 pub(crate) fn check_schedule(

@@ -7,7 +7,7 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Event;
 
 use super::host_names::url_of_seller;
-use crate::branding::single_seller;
+use crate::organizations::branding::single_seller;
 use crate::{Problem, SellerHost, kinds};
 
 /// The marketplace or one storefront. It decides which events a public page shows, and where its links lead.

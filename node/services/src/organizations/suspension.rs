@@ -3,14 +3,16 @@
 //! The check reads this node's catalog copy. An offline box office therefore keeps selling until it reconnects.
 
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::office::OfficeCommand;
-use marquee_ledger::office::allotment::BranchCommand;
-use marquee_ledger::office::till::{DeskCommand, Operation, TillCommand};
+use marquee_ledger::box_office::OfficeCommand;
+use marquee_ledger::box_office::allotment::BranchCommand;
+use marquee_ledger::box_office::till::DeskCommand;
+use marquee_ledger::box_office::till::Operation;
+use marquee_ledger::box_office::till::TillCommand;
 use marquee_ledger::{Order, OrderId, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::organizations::{Capability, Resource};
 
-use crate::selling::SalesError;
+use crate::sales::SalesError;
 
 /// Returns whether a performance is off sale because of its organization's status or a takedown.
 #[must_use]

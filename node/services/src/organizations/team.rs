@@ -14,7 +14,7 @@ use super::audit_detail::describe_edit;
 use super::owner_notices::OwnerNotice;
 use super::use_cases::{confirm, load};
 use super::{credentials, record_or_implicit};
-use crate::office::members;
+use crate::box_office::members;
 use crate::webhooks::{self, EndpointPatch, WebhookEndpoints};
 use crate::{NodeServices, Problem, RequestContext};
 

@@ -38,91 +38,54 @@
 //! | `organizer_webhooks` | queues webhooks to organizers' endpoints |
 //! | `account_orders` | indexes an account's orders and anonymizes those of deleted accounts |
 
-mod account_orders;
-mod call_log;
-mod charges;
-mod comparison_job;
-mod comparison_tally;
-mod disputes;
-mod erased_buyers;
-mod expiry;
-mod external_reversals;
-mod gateway_jobs;
-mod gateway_metadata;
-mod gateway_webhooks;
-mod hold_extension;
-mod in_flight;
-mod legacy_faults;
-mod lost_exchanges;
-mod lost_payments;
-mod merchant_probe;
-mod merchants;
-mod missed_events;
-mod notifications;
-mod organizer_webhooks;
-mod paid_order_check;
-mod payout_import;
-mod pending_email_changes;
-mod pending_erasures;
-mod polling;
-mod reconciliation;
-mod refund_alerts;
-mod refund_clearance;
-mod refund_matching;
-mod refund_rejections;
-mod refund_slots;
-mod refunds;
-mod relay;
-mod settlement;
-mod task_channel;
+pub(crate) mod task_channel;
 #[cfg(test)]
 mod tests;
-mod wallet_domains;
 
+use crate::payments::gateway_metadata;
+use crate::payments::polling;
+use crate::refunds::slots;
+use crate::messaging::forwarding;
+use crate::payments::charges;
+use crate::refunds::gateway_refunds;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-pub(crate) use charges::is_card_decline;
-pub(crate) use comparison_job::compare_or_resume;
-pub use comparison_job::{ComparisonProgress, start_comparison};
-pub use gateway_jobs::run_gateway_jobs;
-pub(crate) use gateway_webhooks::GatewayWebhookError;
-use in_flight::{InFlightCalls, SettledPayments};
-pub use lost_payments::{LostPayment, RecoveryError, RecoveryOutcome};
+use crate::payments::in_flight::InFlightCalls;
+use crate::payments::in_flight::SettledPayments;
+use crate::recovery::lost_payments::LostPayment;
+use crate::recovery::lost_payments::RecoveryOutcome;
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
 use marquee_cluster::opaque_arc::OpaqueArc;
-use marquee_cluster::pacing::{COMMAND_COST, Lane, SLICE_COST};
+use marquee_cluster::load::pacing::COMMAND_COST;
+use marquee_cluster::load::pacing::Lane;
+use marquee_cluster::load::pacing::SLICE_COST;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::trace::{self, TraceContext};
 use marquee_cluster::workers::Worker;
 use marquee_ledger::change::{OrderNotice, OutboxTask, TicketNotice};
-use marquee_ledger::migration::{GatewayResult, MigrationAction, MigrationStep};
+use marquee_ledger::operations::migration::GatewayResult;
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::MigrationStep;
 use marquee_ledger::{Command, Money, OrderId, Outcome, PerformanceId, Refusal, Request};
 use marquee_payments::{PaymentForm, PaymentGateway, TraceHeaders};
 use marquee_retry::{Backoff, Delays, jitter};
-pub use merchants::Onboarding;
-pub use missed_events::run_event_polling;
-use notifications::NotificationTask;
-pub(crate) use payout_import::PayoutImportStatus;
-pub(crate) use pending_email_changes::{apply_email_changes, store_email_change};
-pub(crate) use pending_erasures::store_pending_erasure;
-pub use reconciliation::{DiscrepancyKind, LegacyFinding};
-pub use settlement::{ComparisonError, GatewayComparison, GatewayDifference};
+use crate::messaging::forwarding::NotificationTask;
+use crate::payments::reconciliation::DiscrepancyKind;
 pub use task_channel::TaskChannel;
 use tokio::sync::{Notify, Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-pub use wallet_domains::{run_wallet_registration, wallet_domains};
 
 use crate::ProviderClients;
-use crate::selling::SalesService;
+use crate::sales::SalesService;
 
 /// The maximum number of concurrent tasks; the rest wait in the table. Most are payments waiting for their
 /// customer, at a few hundred bytes each.
-const MAX_CONCURRENT_TASKS: usize = 100_000;
+pub(crate) const MAX_CONCURRENT_TASKS: usize = 100_000;
 /// The batch size for reading the task table.
 const TASK_BATCH_SIZE: usize = 1_000;
 /// The number of orders of a canceled performance that one command cancels.
@@ -136,42 +99,42 @@ pub type Gateways = BTreeMap<String, Arc<dyn PaymentGateway>>;
 
 /// Executes the ledger's tasks. Cheap to clone.
 #[derive(Clone)]
-pub struct Outbox(OpaqueArc<Inner>);
+pub struct Outbox(pub(crate) OpaqueArc<Inner>);
 
-struct Inner {
-    replica: Replica,
+pub(crate) struct Inner {
+    pub(crate) replica: Replica,
     /// Reports the health of the dispatcher and of the tasks that it starts.
-    worker: Worker,
-    providers: ArcSwap<ProviderClients>,
+    pub(crate) worker: Worker,
+    pub(crate) providers: ArcSwap<ProviderClients>,
     /// Whether a full node makes the gateway calls for orders on connected accounts, and on the operator's.
-    relays_connected: AtomicBool,
-    relays_operator: AtomicBool,
-    metadata_key: OnceLock<gateway_metadata::MetadataKey>,
-    cluster_tag: OnceLock<String>,
-    sales: OnceLock<SalesService>,
-    settled: SettledPayments,
+    pub(crate) relays_connected: AtomicBool,
+    pub(crate) relays_operator: AtomicBool,
+    pub(crate) metadata_key: OnceLock<gateway_metadata::MetadataKey>,
+    pub(crate) cluster_tag: OnceLock<String>,
+    pub(crate) sales: OnceLock<SalesService>,
+    pub(crate) settled: SettledPayments,
     under_way: AtomicUsize,
     /// The orders with a gateway call in flight.
-    asking: InFlightCalls,
-    poll_requests: polling::PollRequests,
-    deletions: Notify,
-    notices: mpsc::Sender<NotificationTask>,
+    pub(crate) asking: InFlightCalls,
+    pub(crate) poll_requests: polling::PollRequests,
+    pub(crate) deletions: Notify,
+    pub(crate) notices: mpsc::Sender<NotificationTask>,
     /// Whether the task table has notification tasks that are not queued in memory.
-    notices_left: AtomicBool,
+    pub(crate) notices_left: AtomicBool,
     /// Whether dispute and refund e-mails to organizers are enabled.
-    writes: AtomicBool,
-    noticed: tokio::sync::Mutex<mpsc::Receiver<NotificationTask>>,
+    pub(crate) writes: AtomicBool,
+    pub(crate) noticed: tokio::sync::Mutex<mpsc::Receiver<NotificationTask>>,
     door: Arc<TaskChannel>,
     /// The current or most recent run.
-    work: ArcSwap<RunHandle>,
+    pub(crate) work: ArcSwap<RunHandle>,
 }
 
 /// The tasks and stop signal of one run, from `begin` to `rest`.
 #[derive(Default)]
-struct RunHandle {
+pub(crate) struct RunHandle {
     tracker: TaskTracker,
     stopping: CancellationToken,
-    refunds: refund_slots::RefundSlots,
+    refunds: slots::RefundSlots,
 }
 
 /// The dispatcher's progress. It survives a restart of the dispatcher, so that no task runs twice at the same
@@ -185,7 +148,7 @@ struct DispatcherState {
 
 /// The final result of a payment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum FinalPaymentStatus {
+pub(crate) enum FinalPaymentStatus {
     /// The money was captured.
     Captured,
     /// The payment was declined. A later capture must still be reported.
@@ -194,14 +157,14 @@ enum FinalPaymentStatus {
 
 impl FinalPaymentStatus {
     /// Returns whether the ledger needs no report of `other` once it has this result.
-    fn supersedes(self, other: Self) -> bool {
+    pub(crate) fn supersedes(self, other: Self) -> bool {
         self == Self::Captured || self == other
     }
 }
 
 /// Whether a task may already have been started.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum PriorAttempt {
+pub(crate) enum PriorAttempt {
     /// The task is new: it was committed while this outbox was running.
     NotYet,
     /// The task may have been started: it was read from the table or moved here with its venue. A previous
@@ -213,7 +176,7 @@ impl Outbox {
     /// Creates a stopped outbox.
     #[must_use]
     pub fn new(replica: Replica, gateways: Gateways, door: Arc<TaskChannel>) -> Self {
-        let (notices, noticed) = mpsc::channel(notifications::QUEUE_CAPACITY);
+        let (notices, noticed) = mpsc::channel(forwarding::QUEUE_CAPACITY);
         Self(OpaqueArc::new(Inner {
             worker: replica.register_worker(TASKS_WORKER_NAME),
             replica,
@@ -266,7 +229,7 @@ impl Outbox {
         self.0.cluster_tag.get_or_init(|| gateway_metadata::cluster_tag(cluster_secret));
     }
 
-    fn cluster_tag(&self) -> Option<&str> {
+    pub(crate) fn cluster_tag(&self) -> Option<&str> {
         self.0.cluster_tag.get().map(String::as_str)
     }
 
@@ -331,7 +294,7 @@ impl Outbox {
         work.tracker.wait().await;
     }
 
-    fn stop_token(&self) -> CancellationToken {
+    pub(crate) fn stop_token(&self) -> CancellationToken {
         self.0.work.load().stopping.clone()
     }
 
@@ -455,7 +418,7 @@ impl Outbox {
 
     /// Executes a task, and retries it after a panic. The interrupted attempt may have reached the gateway,
     /// so the retry resumes the task as a new leader would.
-    async fn execute_catching_panics(&self, number: u64, task: &OutboxTask, mut asked: PriorAttempt) {
+    pub(crate) async fn execute_catching_panics(&self, number: u64, task: &OutboxTask, mut asked: PriorAttempt) {
         let mut pause = RetryBackoff::new();
         while self.0.worker.catch_panic(self.execute_task(number, task, asked)).await.is_err() {
             asked = PriorAttempt::Perhaps;
@@ -503,7 +466,7 @@ impl Outbox {
                     (None, None) => String::new(),
                 };
                 let (gateway, intent, connected) = (gateway.clone(), intent.clone(), connected.clone());
-                let task = refunds::RefundTask {
+                let task = gateway_refunds::RefundTask {
                     order,
                     refund,
                     amount,
@@ -553,7 +516,7 @@ impl Outbox {
 
     /// Proposes a command without an idempotency key, retrying until there is a response. Use only for
     /// inherently idempotent commands.
-    async fn submit_with_retry(&self, command: Command) -> Result<Outcome, Refusal> {
+    pub(crate) async fn submit_with_retry(&self, command: Command) -> Result<Outcome, Refusal> {
         let mut pause = RetryBackoff::new();
         loop {
             match self.0.replica.submit_ledger(Request { key: None, command: command.clone() }).await {
@@ -573,7 +536,7 @@ impl Outbox {
 
     /// Reports a payment, refund or dispute result to the ledger of the group that owns the venue. If the
     /// venue was taken over and only this group has the order, reports it to this group's ledger.
-    async fn report_gateway_result(&self, order: OrderId, news: GatewayResult) -> Result<Outcome, Refusal> {
+    pub(crate) async fn report_gateway_result(&self, order: OrderId, news: GatewayResult) -> Result<Outcome, Refusal> {
         let mut pause = RetryBackoff::new();
         loop {
             let command = match (ledger_for_order(&self.0.replica, order), &news) {
@@ -607,14 +570,14 @@ impl Outbox {
     }
 
     /// Backs off within a task. If the outbox stops, never returns, and the task is dropped.
-    async fn back_off_in_task(&self, pause: &mut RetryBackoff) {
+    pub(crate) async fn back_off_in_task(&self, pause: &mut RetryBackoff) {
         if self.back_off(pause).await.is_none() {
             std::future::pending::<()>().await;
         }
     }
 
     /// Backs off. Returns `None` if the outbox stops.
-    async fn back_off(&self, pause: &mut RetryBackoff) -> Option<()> {
+    pub(crate) async fn back_off(&self, pause: &mut RetryBackoff) -> Option<()> {
         let stopping = self.stop_token();
         tokio::select! {
             () = tokio::time::sleep(pause.next_delay()) => Some(()),
@@ -625,17 +588,17 @@ impl Outbox {
 
 /// Exponential backoff from 100 ms to 30 s, with jitter so that tasks that failed together do not retry
 /// together.
-struct RetryBackoff(Delays);
+pub(crate) struct RetryBackoff(pub(crate) Delays);
 
 impl RetryBackoff {
     const INITIAL_DELAY: Duration = Duration::from_millis(100);
-    const MAX_DELAY: Duration = Duration::from_secs(30);
+    pub(crate) const MAX_DELAY: Duration = Duration::from_secs(30);
 
-    const fn new() -> Self {
+    pub(crate) const fn new() -> Self {
         Self(Backoff::exponential(Self::INITIAL_DELAY, Self::MAX_DELAY).delays())
     }
 
-    fn next_delay(&mut self) -> Duration {
+    pub(crate) fn next_delay(&mut self) -> Duration {
         jitter(self.0.advance(), 0.25, marquee_state::keys::random_bytes())
     }
 }

@@ -15,7 +15,7 @@ use super::PriorAttempt;
 /// The capacity of the task channel.
 const CHANNEL_CAPACITY: usize = 32_768;
 /// The placeholder expiry time until the ledger reports one.
-pub(super) const EXPIRY_UNKNOWN: u64 = 0;
+pub(crate) const EXPIRY_UNKNOWN: u64 = 0;
 
 /// The commit thread's end of the channel. Tasks committed while no outbox is attached remain in the task
 /// table.
@@ -115,7 +115,7 @@ impl TaskReceiver {
 
     /// Returns the next item. An overflow is reported first, because the tasks in the table are older than
     /// those sent after them.
-    pub(super) async fn next(&mut self) -> ChannelEvent {
+    pub(crate) async fn next(&mut self) -> ChannelEvent {
         loop {
             if self.overflow.happened.swap(false, Ordering::AcqRel) {
                 return ChannelEvent::InTable;

@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use crate::accounts as service;
 use crate::catalog::{DecodedWriteError, WriteError};
-use marquee_cluster::divergence_resolution::ReconcileError;
-use marquee_cluster::planning::PlanError;
+use marquee_cluster::recovery::divergence_resolution::ReconcileError;
+use marquee_cluster::placement::planning::PlanError;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::Refusal;
-use marquee_ledger::attendees::NamingRefusal;
-use marquee_ledger::bank_transfer::BankTransferRefusal;
-use marquee_ledger::office::OfficeRefusal;
+use marquee_ledger::tickets::attendees::NamingRefusal;
+use marquee_ledger::payments::bank_transfer::BankTransferRefusal;
+use marquee_ledger::box_office::OfficeRefusal;
 use marquee_ledger::pricing::PricingRefusal;
-use marquee_ledger::rules::Prohibition;
+use marquee_ledger::orders::eligibility::Prohibition;
 use marquee_ledger::waitlist::WaitlistRefusal;
 use marquee_state::accounts;
 use marquee_state::accounts::passwords::PasswordError;
@@ -24,7 +24,7 @@ use marquee_state::directory;
 use super::hashed_text;
 use crate::kinds;
 use crate::problem::{CommandDisposition, Problem};
-use crate::timestamps::format_timestamp;
+use marquee_formats::timestamps::format_timestamp;
 
 /// `Retry-After` for overload and other transient failures.
 const TRANSIENT_RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -52,7 +52,7 @@ impl From<WriteError> for Problem {
 
 impl From<catalog::Refusal> for Problem {
     fn from(refusal: catalog::Refusal) -> Self {
-        use catalog::Refusal as Of;
+        use marquee_state::catalog::Refusal as Of;
         let detail = refusal.to_string();
         match refusal {
             Of::UnknownVenue => Self::new(kinds::UNKNOWN_VENUE),
@@ -340,7 +340,7 @@ impl From<accounts::Refusal> for Problem {
 
 impl From<directory::Refusal> for Problem {
     fn from(refusal: directory::Refusal) -> Self {
-        use directory::Refusal as Of;
+        use marquee_state::directory::Refusal as Of;
         let detail = refusal.to_string();
         match refusal {
             Of::UnknownNode => Self::new(kinds::UNKNOWN_NODE),
@@ -435,7 +435,7 @@ impl From<ReconcileError> for Problem {
 
 impl From<service::Error> for Problem {
     fn from(error: service::Error) -> Self {
-        use service::Error;
+        use crate::accounts::Error;
         let detail = error.to_string();
         match error {
             Error::Refused(refusal) => refusal.into(),

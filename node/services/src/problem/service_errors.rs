@@ -3,18 +3,22 @@
 use std::time::Duration;
 
 use marquee_cluster::images::ReplicateError;
-use marquee_cluster::queue::{QueueError, SaleState};
+use marquee_cluster::waiting_room::queue::QueueError;
+use marquee_cluster::waiting_room::queue::SaleState;
 use marquee_cluster::settings::SettingsError;
-use marquee_ledger::exchange::ExchangeRefusal;
-use marquee_ledger::promo_codes::PromoRefusal;
-use marquee_payments::{GatewayError, WebhookError};
+use marquee_ledger::exchanges::ExchangeRefusal;
+use marquee_ledger::pricing::promo_codes::PromoRefusal;
+use marquee_payments::GatewayError;
+use marquee_outbound::WebhookError;
 use marquee_state::accounts::tokens::TokenError;
 use marquee_state::organizations::{Denial, Restriction};
 
-use crate::catalog::images::{self, AddImageError, InvalidImage};
+use crate::catalog::images;
+use crate::catalog::images::AddImageError;
+use marquee_pictures::InvalidImage;
 use crate::catalog::reviews;
-use crate::outbox::GatewayWebhookError;
-use crate::selling::SalesError;
+use crate::payments::gateway_webhooks::GatewayWebhookError;
+use crate::sales::SalesError;
 use crate::{Problem, kinds, organizations, support, webhooks};
 
 impl From<TokenError> for Problem {
@@ -50,7 +54,7 @@ impl From<Restriction> for Problem {
 impl From<organizations::Error> for Problem {
     fn from(error: organizations::Error) -> Self {
         use marquee_state::organizations::Refusal;
-        use organizations::Error;
+        use crate::organizations::Error;
         let detail = error.to_string();
         let refusal = match error {
             Error::Refused(refusal) => refusal,
@@ -131,7 +135,7 @@ impl From<AddImageError> for Problem {
 impl From<reviews::Error> for Problem {
     fn from(error: reviews::Error) -> Self {
         use marquee_state::reviews::Refusal;
-        use reviews::Error as Of;
+        use crate::catalog::reviews::Error as Of;
         match error {
             Of::UnknownEvent => Self::new(kinds::UNKNOWN_EVENT),
             Of::NotThere => Self::new(kinds::NO_TICKET),
@@ -146,7 +150,7 @@ impl From<reviews::Error> for Problem {
 impl From<support::Error> for Problem {
     fn from(error: support::Error) -> Self {
         use marquee_state::support::command::Refusal;
-        use support::Error as Of;
+        use crate::support::Error as Of;
         let detail = error.to_string();
         match error {
             Of::Unknown | Of::Refused(Refusal::Unknown) => Self::new(kinds::UNKNOWN_CONVERSATION),
@@ -264,7 +268,7 @@ impl From<GatewayWebhookError> for Problem {
 impl From<webhooks::Error> for Problem {
     fn from(error: webhooks::Error) -> Self {
         use marquee_state::webhooks::Refusal;
-        use webhooks::Error;
+        use crate::webhooks::Error;
         match error {
             Error::Refused(refusal @ (Refusal::UnknownEndpoint | Refusal::UnknownDelivery)) => {
                 Self::new(kinds::NOT_FOUND).detail(refusal.to_string())

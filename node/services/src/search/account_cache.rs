@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use super::use_cases::account_location;
 use crate::NodeServices;
-use crate::selling::order_lists::GROUP_TIMEOUT;
+use crate::orders::account_lists::GROUP_TIMEOUT;
 
 /// How long a write through another node can go unnoticed.
 pub(super) const MAX_AGE: Duration = Duration::from_secs(55);

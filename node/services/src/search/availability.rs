@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use marquee_cluster::public_cache::PublicCache;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::document::{Accessibility, DocumentKey};
 use marquee_search::query::Money;
@@ -14,7 +14,7 @@ use marquee_state::catalog::entity::Performance;
 
 use super::documents::accessibility_flags;
 use crate::NodeServices;
-use crate::selling::SalesService;
+use crate::sales::SalesService;
 
 /// The conditions of a search that one and the same performance must meet. It can be used on another thread.
 #[derive(Clone)]

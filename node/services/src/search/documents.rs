@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::document::{
     Accessibility, Currency, Document, DocumentExtension, DocumentKey, EntityClass, Kind, PriceRange, Rating,

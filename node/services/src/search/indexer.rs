@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use marquee_cluster::load::{LoadShedder, WorkClass};
 use marquee_cluster::workers::{self, Workers};
-use marquee_ledger::rows_read;
+use marquee_ledger::store::rows_read;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::document::{Document, DocumentExtension, DocumentKey, EntityClass};
 use marquee_search::fold::fold;

@@ -11,7 +11,7 @@ use jiff::civil::Weekday;
 use jiff::tz::TimeZone;
 use marquee_cluster::availability::PublicAvailability;
 use marquee_cluster::public_cache::SeatAvailability;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{PerformanceId, VenueId};
 use marquee_search::places::Point;
 use marquee_state::catalog::cache::CatalogIndex;

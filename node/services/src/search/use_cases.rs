@@ -18,7 +18,7 @@ use marquee_search::suggest::Suggestion;
 use marquee_state::accounts::Account;
 
 use super::availability::PerformanceFilter;
-use crate::report_params::invalid_param;
+use crate::reports::params::invalid_param;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Timeout for looking up the account's postal code.

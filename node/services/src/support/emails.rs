@@ -13,7 +13,9 @@ use marquee_ledger::{AccountId, ConversationId};
 use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::machine::CommitListener;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
-use marquee_state::organizations::{OrganizationId, Permission, is_notified_about};
+use marquee_ledger::OrganizationId;
+use marquee_state::organizations::Permission;
+use marquee_state::organizations::is_notified_about;
 use marquee_state::support::{Author, Command, Conversation};
 use tokio::sync::Notify;
 

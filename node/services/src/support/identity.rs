@@ -7,7 +7,7 @@
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::AccountId;
-use marquee_ledger::order::Buyer;
+use marquee_ledger::orders::order::Buyer;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::has_email;
 use marquee_state::support::Requester;

@@ -4,6 +4,7 @@
 //! link. Support staff can handle all conversations, and organizers those about orders for their own events.
 //! Conversations are sharded, so listing the queue queries every group and reports how many did not respond.
 
+pub mod queries;
 pub mod booking_reference;
 pub mod emails;
 pub mod identity;
@@ -15,26 +16,29 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_cluster::queries::orders::OrdersByIdQuery;
-use marquee_cluster::queries::support::{
-    AccountConversationsQuery, ConversationById, ConversationSearchPage, ConversationSearchQuery,
-    ConversationThread,
-};
+use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
+use queries::AccountConversationsQuery;
+use queries::ConversationById;
+use queries::ConversationSearchPage;
+use queries::ConversationSearchQuery;
+use queries::ConversationThread;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, ConversationId, OrderId, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{Claims, EmailAddress, Role};
 use marquee_state::directory::SHARD_COUNT;
-use marquee_state::organizations::{OrganizationId, Permission, Resource};
+use marquee_ledger::OrganizationId;
+use marquee_state::organizations::Permission;
+use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
 use marquee_state::support::command::{Command, OpenConversation, Outcome, Refusal};
 use marquee_state::support::{
     Author, Conversation, ConversationStatus, QueueCursor, Requester, SupportMessage,
 };
 
-use crate::access;
-use crate::selling::permissions::CallerCredentials;
+use crate::context::access;
+use crate::orders::permissions::CallerCredentials;
 
 /// The timeout per group when querying all groups.
 const GROUP_QUERY_TIMEOUT: Duration = Duration::from_secs(2);

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use marquee_cluster::queries::support::ConversationSearchQuery;
+use crate::support::queries::ConversationSearchQuery;
 use marquee_cluster::replica::Replica;
-use marquee_cluster::reports::order_search::Keywords;
+use crate::orders::search::keywords::Keywords;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::Claims;

@@ -1,6 +1,6 @@
 //! Opening, reading, answering and closing a conversation.
 
-use marquee_cluster::queries::support::ConversationThread;
+use crate::support::queries::ConversationThread;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, BookingNumber, ConversationId, OrderId, RequestKey};
@@ -10,8 +10,9 @@ use marquee_state::support::command::OpenConversation;
 use marquee_state::support::entity::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
 use marquee_state::support::{Author, ConversationStatus, Requester};
 
-use crate::quotas::Quotas;
-use crate::selling::use_cases::{Contact, validate_line};
+use crate::context::quotas::Quotas;
+use crate::sales::input::Contact;
+use crate::sales::input::validate_line;
 use crate::support::{AgentScope, NewSupportMessage};
 use crate::{Problem, RequestContext};
 

@@ -3,12 +3,15 @@
 //! Webhook events originate in the [outbox](crate::outbox) of each venue's group. [`delivery`] sends them
 //! from the leader of the group that owns the organizer's account.
 
+mod forwarding;
+pub mod queries;
 pub mod delivery;
 mod prices;
 pub mod use_cases;
 
-use marquee_cluster::pacing::{Lane, SLICE_COST};
-use marquee_cluster::queries::webhooks::EndpointCreatorsQuery;
+use marquee_cluster::load::pacing::Lane;
+use marquee_cluster::load::pacing::SLICE_COST;
+use queries::EndpointCreatorsQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, FatalError};

@@ -10,7 +10,7 @@ use marquee_ledger::pricing::{OrderLine, TaxTotal, tax_totals};
 use marquee_state::webhooks::{WebhookEvent, WebhookEventType};
 use marquee_webhooks::{Amount, BookingPrices, PayloadLine, PayloadTaxTotal};
 
-use crate::selling::wallets::fetch_orders;
+use crate::tickets::wallets::fetch_orders;
 
 /// An offline box office must not hold up its organizer's webhooks for longer than this.
 const READ_TIMEOUT: Duration = Duration::from_secs(2);

@@ -1,7 +1,7 @@
 //! The use cases for an organization's webhook endpoints. They must run in the group that stores its shard.
 
 use marquee_cluster::queries::ReadQuery as _;
-use marquee_cluster::queries::webhooks::EndpointCreatorsQuery;
+use crate::webhooks::queries::EndpointCreatorsQuery;
 use marquee_compile_once::compile_once;
 use marquee_config::AllowedEndpoints;
 use marquee_ledger::OrganizationId;

@@ -2,7 +2,8 @@
 
 use std::process::ExitCode;
 
-use marquee_http::cluster::assignments::{AssignmentBody, AssignmentsBody};
+use marquee_api::box_office::assignments::AssignmentBody;
+use marquee_api::box_office::assignments::AssignmentsBody;
 use serde_json::{Value, json};
 
 use super::show::{ClusterStatus, CommandOutput};

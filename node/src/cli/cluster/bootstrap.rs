@@ -4,9 +4,10 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::Path;
 use std::process::ExitCode;
 
-use marquee_cluster::identity::ClusterMembership;
-use marquee_cluster::join_protocol::{self, JoinError};
-use marquee_cluster::net;
+use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_cluster::membership::join_protocol;
+use marquee_cluster::membership::join_protocol::JoinError;
+use marquee_cluster::membership::net;
 use marquee_config::{FailoverMode, NodeNetwork, Settings};
 use marquee_replication::trust::JoinToken;
 use marquee_state::directory::NodeDescription;
@@ -15,7 +16,7 @@ use serde::Serialize;
 
 use super::reenrollment;
 use crate::cli::{CliError, build_runtime, load_settings, output};
-use crate::node::describe_node;
+use marquee_server::node::describe_node;
 
 /// JSON output of both commands.
 #[derive(Serialize)]
@@ -93,7 +94,7 @@ pub(in crate::cli) fn join(
         Ok(join_protocol::join(&settings, facts, member, &token).await)
     });
     let belonging = build_runtime()?.block_on(joining)?;
-    crate::replica_deletion::keep_standalone_data(&settings.storage.data_dir)?;
+    marquee_server::workers::replica_deletion::keep_standalone_data(&settings.storage.data_dir)?;
     report_plain_keys(&settings);
     let told = MembershipOutput::new(&belonging, &settings);
     if json {

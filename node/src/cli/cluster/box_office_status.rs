@@ -10,8 +10,9 @@ use super::client::RESPONSE_TIMEOUT;
 use super::show::{CommandOutput, format_finding};
 use crate::cli::deadline::Deadline;
 use crate::cli::{CliError, build_runtime};
-use crate::control;
-use crate::diagnostics::{BoxOfficeStatus, Diagnostics};
+use marquee_server::control;
+use marquee_server::diagnostics::BoxOfficeStatus;
+use marquee_server::diagnostics::Diagnostics;
 
 /// A node checks its clock and conditions within seconds of its start, even if it is offline.
 const FIRST_CHECKS_TIMEOUT: Duration = Duration::from_secs(20);
@@ -80,7 +81,7 @@ fn render(status: &BoxOfficeStatus) -> CommandOutput {
 
 #[cfg(test)]
 mod tests {
-    use marquee_services::cluster::status_types::HealthFinding;
+    use marquee_services::operations::status_types::HealthFinding;
 
     use super::*;
 

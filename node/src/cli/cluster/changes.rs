@@ -2,7 +2,8 @@
 
 use std::process::ExitCode;
 
-use marquee_http::cluster::status_types::{ChangePlanBody, JoinTokenBody};
+use marquee_api::operations::status_types::ChangePlanBody;
+use marquee_api::operations::status_types::JoinTokenBody;
 use serde_json::{Value, json};
 
 use super::client::OperatorClient;
@@ -101,7 +102,7 @@ pub(super) fn format_steps(told: &ChangePlanBody) -> String {
 
 #[cfg(test)]
 mod tests {
-    use marquee_http::cluster::status_types::PlanStepBody;
+    use marquee_api::operations::status_types::PlanStepBody;
 
     use super::*;
 

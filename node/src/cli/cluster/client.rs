@@ -15,9 +15,10 @@ use hyper_util::client::legacy;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use marquee_cluster::geo::public_url;
-use marquee_cluster::identity::ClusterMembership;
-use marquee_http::cluster::status_types::ClusterStatusBody;
-use marquee_payments::http::connector;
+use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_services::operations::status_types::ClusterStatusBody;
+use marquee_outbound::connector;
+use marquee_outbound::connector;
 use marquee_state::accounts::tokens::AccessTokens;
 use marquee_state::keys::{KeyError, KeyFolder};
 use marquee_state::secret_files::SecretFiles;
@@ -30,7 +31,7 @@ use super::ConnectionArgs;
 use super::printed_commands::ConnectionOptions;
 use crate::cli::deadline::Deadline;
 use crate::cli::{CliError, account, format_error_chain, load_file_settings};
-use crate::control;
+use marquee_server::control;
 
 /// The node to call if the options name none.
 pub(super) const DEFAULT_NODE_URL: &str = "http://127.0.0.1:8080";
@@ -250,7 +251,7 @@ impl OperatorClient {
     ) -> Result<Option<String>, CliError> {
         let is_required = *status == StatusCode::FORBIDDEN
             && serde_json::from_slice::<ProblemResponse>(answer)
-                .is_ok_and(|problem| problem.code == marquee_http::kinds::CODE_REQUIRED.code);
+                .is_ok_and(|problem| problem.code == marquee_services::problem::kinds::CODE_REQUIRED.code);
         if !is_required {
             return Ok(None);
         }
@@ -323,7 +324,7 @@ impl OperatorClient {
             request = request.header(header::AUTHORIZATION, format!("Bearer {}", token.as_str()));
         }
         if let Some(code) = code {
-            request = request.header(marquee_http::accounts::second_factor::CODE_HEADER, code);
+            request = request.header(marquee_http::extract::headers::CODE_HEADER, code);
         }
         // The key lets the node resend a command to the next leader.
         if matches!(method, Method::POST | Method::PUT) {

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use marquee_http::cluster::status_types::{ChangePlanBody, GroupStatusBody};
+use marquee_api::operations::status_types::ChangePlanBody;
+use marquee_services::operations::status_types::GroupStatusBody;
 
 use super::changes::{format_change, format_steps};
 use super::client::OperatorClient;

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use marquee_http::cluster::status_types::LimitsChangeBody;
+use marquee_api::operations::status_types::LimitsChangeBody;
 use serde_json::{Map, Value};
 
 use super::client::OperatorClient;
@@ -66,7 +66,8 @@ fn format_limits(told: &LimitsChangeBody) -> String {
 
 #[cfg(test)]
 mod tests {
-    use marquee_http::cluster::status_types::{GroupLimitsBody, HoldLimitsBody};
+    use marquee_api::operations::status_types::GroupLimitsBody;
+use marquee_services::operations::status_types::HoldLimitsBody;
 
     use super::*;
 

@@ -5,18 +5,18 @@ use std::collections::btree_map::Entry;
 use std::path::Path;
 use std::process::ExitCode;
 
-use marquee_http::api::timestamps::format_timestamp;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::Order;
-use marquee_ledger::order::OrderStatus;
+use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::plural::counted;
-use marquee_ledger::read::Reader;
+use marquee_ledger::store::read::Reader;
 use marquee_replication::{GroupId, applied_index, inspect_log, inspect_state};
 use serde::{Deserialize, Serialize};
 
 use super::client::OperatorClient;
 use crate::cli::ledger::list_groups;
 use crate::cli::{CliError, load_settings, output};
-use crate::node::store_options;
+use marquee_server::node::store_options;
 
 /// Number of consecutive orders found in the cluster that ends the scan, which runs from newest to oldest.
 /// Older orders are very likely in the cluster too, because the node's log and the cluster's are identical up

@@ -37,7 +37,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use client::OperatorClient;
-use marquee_cluster::identity::ClusterMembership;
+use marquee_cluster::membership::identity::ClusterMembership;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -491,7 +491,7 @@ pub(super) enum DrillCommand {
 
 /// Connection and authentication options.
 #[derive(Debug, Default, Args)]
-pub(super) struct ConnectionArgs {
+pub(crate) struct ConnectionArgs {
     /// URL of any node in the cluster. Default: the node of --config, or else port 8080 on 127.0.0.1.
     #[arg(long, env = "MARQUEE_NODE", value_name = "URL")]
     node: Option<String>,
@@ -522,7 +522,7 @@ pub(super) struct ConnectionArgs {
 
 /// Options for commands that change the cluster.
 #[derive(Debug, Args)]
-pub(super) struct ChangeArgs {
+pub(crate) struct ChangeArgs {
     /// Show what would happen, without changing anything.
     #[arg(long)]
     plan: bool,

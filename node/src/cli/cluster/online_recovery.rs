@@ -14,8 +14,9 @@ use super::printed_commands::ConnectionOptions;
 use super::recovery::{AFTER_RECOVERY, to_strings};
 use super::rollback_report::RollbackReport;
 use crate::cli::{CliError, build_runtime, load_settings, output};
-use crate::control;
-use crate::recovery::{RecoveryPlan, RecoveryRequest};
+use marquee_server::control;
+use marquee_server::recovery::RecoveryPlan;
+use marquee_server::recovery::RecoveryRequest;
 
 /// Timeout for the whole recovery. Each of its steps has a shorter one.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(300);

@@ -4,9 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use marquee_http::cluster::placement_rules::PlacementRulesBody;
-use marquee_http::cluster::rebalance::{RebalanceMoveBody, RebalancePlanBody};
-use marquee_http::cluster::status_types::{ChangePlanBody, PlanStepBody, VenueMoveBody};
+use marquee_api::operations::placement_rules::PlacementRulesBody;
+use marquee_api::operations::rebalance::RebalanceMoveBody;
+use marquee_api::operations::rebalance::RebalancePlanBody;
+use marquee_api::operations::status_types::ChangePlanBody;
+use marquee_api::operations::status_types::PlanStepBody;
+use marquee_api::operations::status_types::VenueMoveBody;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::sleep;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::SystemTime;
 
-use marquee_cluster::identity::ClusterMembership;
+use marquee_cluster::membership::identity::ClusterMembership;
 use marquee_config::Settings;
 use marquee_replication::{GroupId, NodeId, StrandedGroup, SurvivingNode, inspect_state};
 use marquee_state::directory::{Change, DIRECTORY_GROUP, Snapshot as Directory};
@@ -17,7 +17,7 @@ use super::ConnectionArgs;
 use super::printed_commands::{ConnectionOptions, shell_quote};
 use super::recovery_steps::FIRST_STEP;
 use crate::cli::{CliError, load_settings, output};
-use crate::node::store_options;
+use marquee_server::node::store_options;
 
 /// The advice that follows the steps for paused sales.
 pub(super) const AFTER_RECOVERY: &str = "Afterward, run `marquee cluster token` for each replacement node. \

@@ -7,8 +7,9 @@
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
-use marquee_http::cluster::paused_sales::SalesPausesBody;
-use marquee_http::cluster::status_types::{ClusterStatusBody, GroupStatusBody};
+use marquee_api::recovery::paused_sales::SalesPausesBody;
+use marquee_services::operations::status_types::ClusterStatusBody;
+use marquee_services::operations::status_types::GroupStatusBody;
 use marquee_ledger::VenueId;
 
 use super::client::OperatorClient;

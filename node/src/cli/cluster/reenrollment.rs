@@ -2,7 +2,7 @@
 //!
 //! The box office's group is copied under its new id into a staging directory. The report is written last and marks
 //! the copy as complete. Only then are the old files moved aside; they are never deleted. Running the command again
-//! repeats an incomplete copy, or finishes the swap. See [`marquee_cluster::reenrollment`] for the protocol.
+//! repeats an incomplete copy, or finishes the swap. See [`marquee_cluster::box_office::reenrollment`] for the protocol.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -11,11 +11,13 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use bytes::Bytes;
-use marquee_cluster::identity::ClusterMembership;
-use marquee_cluster::join_key::JoinKey;
-use marquee_cluster::reenrollment::{
-    EXPORT_COMMAND, FormerBranches, ReenrolledVenues, Reenrollment, ReenrollmentRequest,
-};
+use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_cluster::membership::join_key::JoinKey;
+use marquee_cluster::box_office::reenrollment::EXPORT_COMMAND;
+use marquee_cluster::box_office::reenrollment::FormerBranches;
+use marquee_cluster::box_office::reenrollment::ReenrolledVenues;
+use marquee_cluster::box_office::reenrollment::Reenrollment;
+use marquee_cluster::box_office::reenrollment::ReenrollmentRequest;
 use marquee_config::Settings;
 use marquee_replication::trust::JoinToken;
 use marquee_replication::{
@@ -30,9 +32,9 @@ use redb::ReadTransaction;
 use serde::{Deserialize, Serialize};
 
 use super::bootstrap::try_members;
-use crate::backup::steps::new_machine;
+use marquee_server::backup::restore::new_machine;
 use crate::cli::{CliError, build_runtime, output};
-use crate::node::store_options;
+use marquee_server::node::store_options;
 
 const STAGING_DIR: &str = "reenrolling";
 const REPORT_FILE: &str = "report.json";

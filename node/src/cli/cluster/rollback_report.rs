@@ -9,8 +9,8 @@ use std::time::Duration;
 use jiff::Timestamp;
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::replica::Replica;
-use marquee_http::cluster::paused_sales::SalesPausesBody;
-use marquee_http::cluster::status_types::ClusterStatusBody;
+use marquee_api::recovery::paused_sales::SalesPausesBody;
+use marquee_services::operations::status_types::ClusterStatusBody;
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 

@@ -7,7 +7,7 @@ use std::process::{ExitCode, Stdio};
 use std::time::Duration;
 
 use clap::{Args, value_parser};
-use marquee_http::cluster::onsale_plan::OnSalePlanBody;
+use marquee_api::operations::onsale_plan::OnSalePlanBody;
 use marquee_http::routes;
 use marquee_retry::Backoff;
 use serde::Serialize;

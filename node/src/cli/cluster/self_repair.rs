@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::ValueEnum;
-use marquee_services::cluster::RepairBody;
+use marquee_services::operations::RepairBody;
 use serde_json::json;
 
 use super::table::Table;

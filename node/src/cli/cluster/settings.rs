@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use marquee_config::{InvalidSetting, SharedSettings};
-use marquee_http::cluster::settings::ClusterSettingsBody;
+use marquee_api::operations::settings::ClusterSettingsBody;
 use serde_json::{Value, json};
 
 use super::table::Table;

@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use marquee_http::cluster::status_types::{
-    ClusterStatusBody, GroupStatusBody, HealthFinding, NodeStatusBody, ReplicaStatusBody, VenuePlacementBody,
-};
+use marquee_services::operations::status_types::ClusterStatusBody;
+use marquee_services::operations::status_types::GroupStatusBody;
+use marquee_services::operations::status_types::HealthFinding;
+use marquee_services::operations::status_types::NodeStatusBody;
+use marquee_services::operations::status_types::ReplicaStatusBody;
+use marquee_services::operations::status_types::VenuePlacementBody;
 use marquee_ledger::VenueId;
 use marquee_ledger::plural::counted;
 use serde_json::{Value, json};
@@ -338,7 +341,7 @@ fn format_ranges(numbers: &[u32]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use marquee_http::cluster::status_types::FeedPositionBody;
+    use marquee_services::operations::status_types::FeedPositionBody;
 
     use super::*;
 

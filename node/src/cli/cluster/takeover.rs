@@ -5,9 +5,12 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use marquee_formats::amount::format_decimal;
-use marquee_http::cluster::status_types::{
-    CatalogChange, ChangePlanBody, ClusterStatusBody, ConflictBody, ConflictsBody, TakeoverBody,
-};
+use marquee_api::operations::status_types::CatalogChange;
+use marquee_api::operations::status_types::ChangePlanBody;
+use marquee_services::operations::status_types::ClusterStatusBody;
+use marquee_api::operations::status_types::ConflictBody;
+use marquee_api::operations::status_types::ConflictsBody;
+use marquee_services::operations::status_types::TakeoverBody;
 use serde_json::{Value, json};
 
 use super::changes::format_change;
@@ -388,7 +391,8 @@ fn format_resolution(conflict: &ConflictBody) -> String {
 
 #[cfg(test)]
 mod tests {
-    use marquee_http::cluster::status_types::{ConflictSeat, NodeStatusBody};
+    use marquee_api::operations::status_types::ConflictSeat;
+use marquee_services::operations::status_types::NodeStatusBody;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! The demo customer's booking, and her question about it in the support inbox.
 
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice};
-use marquee_ledger::order::Buyer;
+use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Request, RequestKey};
 use marquee_services::support::{list_for_requester, open_conversation};
 use marquee_state::support::Requester;
@@ -11,7 +11,7 @@ use super::history::{SELLER, best_seats, random_secret};
 use super::staff::claims_for;
 use super::{CUSTOMER_EMAIL, CUSTOMER_NAME};
 use crate::cli::CliError;
-use crate::node::Node;
+use marquee_server::node::Node;
 
 /// A film that is refundable until two hours before it starts.
 const EVENT_KEY: &str = "last-orchard";

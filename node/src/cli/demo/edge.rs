@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::sync::Arc;
 
-use marquee_http::cluster::edge_credentials::NewEdgeCredentialBody;
+use marquee_api::operations::edge_credentials::NewEdgeCredentialBody;
 use marquee_launcher::{Process, ReservedPort};
 use parking_lot::Mutex;
 use serde_json::json;

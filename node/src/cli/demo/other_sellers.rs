@@ -4,13 +4,20 @@ use std::sync::Arc;
 
 use futures_util::future::try_join_all;
 use marquee_formats::import::SourceFile;
-use marquee_ledger::office::door::AdmissionRules;
+use marquee_ledger::door::AdmissionRules;
 use marquee_ledger::{OfficeId, OrganizationId, VenueId};
-use marquee_pages::demo::{CLUB_EMAIL, CLUB_KEY, MUSEUM_EMAIL, MUSEUM_KEY, venue_by_key};
-use marquee_services::office::door;
-use marquee_services::selling::capacity::{AreaEdit, change_capacity, editable_performances};
-use marquee_services::selling::guest_lines;
-use marquee_services::selling::guest_list::{self, NewGuests};
+use marquee_pages::operations::demo::CLUB_EMAIL;
+use marquee_pages::operations::demo::CLUB_KEY;
+use marquee_pages::operations::demo::MUSEUM_EMAIL;
+use marquee_pages::operations::demo::MUSEUM_KEY;
+use marquee_pages::operations::demo::venue_by_key;
+use marquee_services::door::scanning;
+use marquee_services::catalog::capacity::AreaEdit;
+use marquee_services::catalog::capacity::change_capacity;
+use marquee_services::catalog::capacity::editable_performances;
+use marquee_services::checkout::guest_lines;
+use marquee_services::checkout::guest_list;
+use marquee_services::checkout::guest_list::NewGuests;
 use marquee_services::{Problem, RequestContext};
 use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::Performance;
@@ -20,7 +27,7 @@ use super::history::random_secret;
 use super::staff::claims_for;
 use super::{create_demo_account, sales_rules};
 use crate::cli::{CliError, import};
-use crate::node::Node;
+use marquee_server::node::Node;
 
 const MINUTE_MS: u64 = 60_000;
 /// The guests take 12 of these.
@@ -63,7 +70,7 @@ struct Seller {
 pub(super) async fn add_museum(node: &Node) -> Result<(), CliError> {
     let replica = &node.app().replica;
     let office = OfficeId::for_venue(MUSEUM.add(node).await?.partition());
-    let rules = door::rules(replica, office, None)?;
+    let rules = scanning::rules(replica, office, None)?;
     if rules.has_default_closing && rules.opens_ms_before.is_none() {
         let window = AdmissionRules {
             opens_ms_before: Some(15 * MINUTE_MS),
@@ -71,7 +78,7 @@ pub(super) async fn add_museum(node: &Node) -> Result<(), CliError> {
             has_default_closing: false,
             ..rules
         };
-        door::set_rules(replica, office, None, window).await?;
+        scanning::set_rules(replica, office, None, window).await?;
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 
-use marquee_http::web::server;
+use marquee_http::listener::server;
 use marquee_launcher::ReservedPort;
 use tokio::net::TcpListener;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use marquee_ledger::VenueId;
 use marquee_ledger::packages::{PackageDefinition, PackageKind, PackagePrice, RenewalTerms};
-use marquee_services::selling::packages;
+use marquee_services::packages;
 use marquee_services::{Problem, RequestContext};
 use marquee_state::catalog::entity::Performance;
 

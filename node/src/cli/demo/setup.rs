@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use futures_util::future::try_join_all;
-use marquee_cluster::identity::ClusterMembership;
-use marquee_cluster::join_protocol;
+use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_cluster::membership::join_protocol;
 use marquee_config::Settings;
 use marquee_launcher::Process;
 use marquee_replication::trust::JoinToken;
@@ -23,7 +23,7 @@ use super::three_nodes::{FULL_NODES, POLL_INTERVAL, config_files};
 use super::{DemoArguments, add_sample_data, box_office, create_demo_accounts, warn_if_incomplete};
 use crate::cli::cluster::bootstrap::describe_joining_node;
 use crate::cli::{CliError, build_runtime, load_settings, logging};
-use crate::node::Node;
+use marquee_server::node::Node;
 
 /// Timeout for the nodes to form a cluster, and for each import.
 const READY_TIMEOUT: Duration = Duration::from_secs(180);

@@ -12,7 +12,8 @@ use super::{
 };
 use crate::cli::serve::serve_until_shutdown;
 use crate::cli::{CliError, build_runtime, gateway, logging, signals};
-use crate::node::{Node, confirm_clock};
+use marquee_server::node::Node;
+use marquee_server::node::confirm_clock;
 
 pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
     let mut settings = settings()?;
@@ -42,7 +43,7 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
         }
         create_demo_accounts(&node).await?;
         warn_if_incomplete(add_sample_data(&node, arguments).await);
-        marquee_pages::demo::enable_tour(catcher.url(), None);
+        marquee_pages::operations::demo::enable_tour(catcher.url(), None);
         let told = DemoNodeOutput {
             name: own.name.to_string(),
             region: own.region.to_string(),

@@ -95,7 +95,7 @@ pub(in crate::cli) fn enable_tour(config: &Path, mail: String) -> Result<(), Cli
     let status =
         status_command(&format!("http://{}", load_settings(other.as_deref().unwrap_or(config))?.http.listen));
     let outage_file = box_office::outage_file(&data);
-    marquee_pages::demo::enable_cluster_tour(mail, restart, status, outage_file);
+    marquee_pages::operations::demo::enable_cluster_tour(mail, restart, status, outage_file);
     Ok(())
 }
 

@@ -7,11 +7,14 @@ use futures_util::future::try_join_all;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use marquee_ledger::command::{HoldRequest, Holder};
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{Command, HallId, Request, RequestKey};
-use marquee_pages::demo::{CINEMA_KEY, TICKET_HOLDER, venue_by_key};
+use marquee_pages::operations::demo::CINEMA_KEY;
+use marquee_pages::operations::demo::TICKET_HOLDER;
+use marquee_pages::operations::demo::venue_by_key;
 use marquee_services::catalog::CatalogWriter;
-use marquee_services::catalog::terms::{Resolver, TermsRequest};
+use marquee_state::catalog::terms::Resolver;
+use marquee_state::catalog::terms::TermsRequest;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::{Event, Schedule, Venue};
@@ -21,7 +24,7 @@ use marquee_state::catalog::validation::FieldFaults;
 use super::customer::test_card;
 use super::history::{best_seats, named_guest, random_secret};
 use crate::cli::CliError;
-use crate::node::Node;
+use marquee_server::node::Node;
 
 /// The keys of each screen's double feature. Together they fill a shelf of the home page.
 const DOUBLE_FEATURES: [[&str; 2]; 3] =

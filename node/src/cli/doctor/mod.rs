@@ -29,8 +29,8 @@ use self::report::{Finding, Report, Status};
 use self::systemd::Unit;
 use super::cluster::printed_commands::ConnectionOptions;
 use super::{CliError, load_settings, logging, output};
-use crate::control;
-use crate::diagnostics::Diagnostics;
+use marquee_server::control;
+use marquee_server::diagnostics::Diagnostics;
 
 /// Time limit for the whole command.
 const TOTAL_TIMEOUT: Duration = Duration::from_secs(9);

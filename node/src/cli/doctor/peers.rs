@@ -8,8 +8,8 @@ use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::time::{Duration, Instant};
 
-use marquee_cluster::identity::ClusterMembership;
-use marquee_cluster::peer_names::resolve_peers;
+use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_cluster::membership::peer_names::resolve_peers;
 use marquee_replication::NodeId;
 use marquee_state::secret_files::SecretFiles;
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use marquee_cluster::identity::ClusterMembership;
+use marquee_cluster::membership::identity::ClusterMembership;
 use marquee_config::{GatewayKind, Mail, MailServer, Payments, Settings};
 use marquee_mail::MailerConfigError;
 use marquee_payments::stripe::KeyCheck;
@@ -13,7 +13,10 @@ use super::files::nearest_existing;
 use super::report::Finding;
 use super::{Target, request, unreachable_status};
 use crate::cli::format_error_chain;
-use crate::node::{OpenError, build_email_sender, build_gateways, build_stripe};
+use marquee_server::node::OpenError;
+use marquee_server::node::build_email_sender;
+use marquee_server::node::build_gateways;
+use marquee_server::node::build_stripe;
 
 /// Tests the API key with requests that change nothing.
 pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
@@ -194,7 +197,7 @@ mod tests {
     use super::*;
     use crate::cli::doctor::Process;
     use crate::cli::doctor::report::Status;
-    use crate::diagnostics::Diagnostics;
+    use marquee_server::diagnostics::Diagnostics;
 
     #[test]
     fn the_archive_needs_a_writable_directory() {

@@ -14,8 +14,10 @@ use super::Target;
 use super::files::nearest_existing;
 use super::report::Finding;
 use crate::cli::format_error_chain;
-use crate::health_monitor::DISK_FREE_BYTES_WANTED;
-use crate::node::{OpenError, load_membership, store_options};
+use marquee_server::workers::health_monitor::DISK_FREE_BYTES_WANTED;
+use marquee_server::node::OpenError;
+use marquee_server::node::load_membership;
+use marquee_server::node::store_options;
 
 const MIB: u64 = 1 << 20;
 /// Less free space than this is a failure.

@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 
 use crate::cli::setup::files::generate_storage_key;
 use crate::cli::{CliError, load_file_settings, output};
-use crate::node::store_options;
+use marquee_server::node::store_options;
 
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct Args {

@@ -4,7 +4,8 @@ use std::net::SocketAddr;
 
 use hickory_resolver::proto::rr::{RData, RecordType};
 use marquee_mail::Signer;
-use marquee_services::dns_resolver::{DnsResolver, LookupError};
+use marquee_services::context::dns_resolver::DnsResolver;
+use marquee_services::context::dns_resolver::LookupError;
 
 use super::CheckResult;
 use crate::cli::CliError;

@@ -13,8 +13,9 @@ use serde::Serialize;
 
 use super::cluster::table::Table;
 use super::{CliError, build_runtime, load_file_settings, load_settings, output};
-use crate::generated_files::{NodeUser, write_new};
-use crate::node::build_email_sender;
+use marquee_server::generated_files::NodeUser;
+use marquee_server::generated_files::write_new;
+use marquee_server::node::build_email_sender;
 
 /// E-mail commands.
 #[derive(Debug, Subcommand)]

@@ -8,7 +8,7 @@ use marquee_replication::GroupId;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::quoted::QuotedText;
 
-use crate::backup::RestoreSummary;
+use marquee_server::backup::RestoreSummary;
 use crate::cli::CliError;
 
 /// Rejects the gaps that can affect any seller. Only a venue's own group knows its name and its sellers, so the other

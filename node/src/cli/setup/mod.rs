@@ -10,9 +10,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Args;
-use marquee_cluster::identity::ClusterMembership;
-use marquee_cluster::join_protocol;
-use marquee_cluster::payment_mode::PaymentMode;
+use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_cluster::membership::join_protocol;
+use marquee_cluster::payments::payment_mode::PaymentMode;
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::{ClusterSettingsExport, Settings};
 use marquee_replication::trust::JoinToken;

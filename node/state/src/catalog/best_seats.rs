@@ -4,7 +4,7 @@
 //! only compute each seat's distance from that point. A map stored without a focal point is ranked by its
 //! rows alone.
 
-use marquee_ledger::layout::Sightlines;
+use marquee_ledger::catalog::layout::Sightlines;
 use marquee_schema::Stored;
 use serde::Deserialize;
 

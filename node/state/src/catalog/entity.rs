@@ -9,11 +9,14 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use marquee_ledger::office::closing::default_closing_ms;
+use marquee_ledger::box_office::closing::default_closing_ms;
 use marquee_ledger::pricing::SalesRules;
-use marquee_ledger::terms::{
-    DEFAULT_DURATION_MS, HallOccupancy, PerformanceStatus, Price, RefundPolicy, Terms,
-};
+use marquee_ledger::catalog::terms::DEFAULT_DURATION_MS;
+use marquee_ledger::catalog::terms::HallOccupancy;
+use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::Price;
+use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
 use marquee_schema::Stored;
@@ -406,7 +409,7 @@ impl SeatMapSummary {
 }
 
 impl Performance {
-    /// Returns whether this stands for a [gift card or pass](marquee_ledger::card_products), without a date or seats.
+    /// Returns whether this stands for a [gift card or pass](marquee_ledger::gift_cards::products), without a date or seats.
     #[must_use]
     pub const fn is_undated(&self) -> bool {
         self.event.is_card_product()
@@ -450,7 +453,7 @@ macro_rules! words {
 
             /// Returns the name used in API documents and URLs.
             #[must_use]
-            pub const fn word(self) -> &'static str {
+            pub const fn word(self) -> &'pub static str {
                 match self {
                     $(Self::$variant => $word),+
                 }

@@ -1,6 +1,6 @@
 //! A sample seat map for tests and examples.
 
-use marquee_ledger::layout::SeatKind;
+use marquee_ledger::catalog::layout::SeatKind;
 
 use super::entity::PriceCategory;
 use super::seat_map::{MapRow, SeatColumns, SeatFlags, SeatMap, Section, Stage, StandingArea};

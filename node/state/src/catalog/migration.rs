@@ -1,6 +1,6 @@
 //! Migration of a venue's catalog entities to another group, together with its ledger data.
 //!
-//! Each step of [`marquee_ledger::migration`] has a catalog counterpart in the same log entry. Entities are
+//! Each step of [`marquee_ledger::operations::migration`] has a catalog counterpart in the same log entry. Entities are
 //! few, and are copied whole before the venue is frozen. After the freeze, changed entities are sent again,
 //! along with a *manifest* that lists every entity and its hash. The destination *settles* (takes ownership)
 //! once it has exactly those entities.
@@ -9,7 +9,8 @@
 //! current view. After settling, the new group publishes all of the venue's entities again, with higher
 //! sequence numbers (*stamps*) than the previous group used, so that its versions win.
 
-use marquee_ledger::migration::{Blob, StoredAnswer};
+use marquee_ledger::operations::migration::Blob;
+use marquee_ledger::operations::migration::StoredAnswer;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -18,7 +19,7 @@ use serde::Deserialize;
 #[stored(since = 0, fields = 4)]
 pub struct CatalogMigrationStep {
     /// The ledger's part of the step.
-    pub ledger: marquee_ledger::migration::MigrationStep,
+    pub ledger: marquee_ledger::operations::migration::MigrationStep,
     /// The entities that accompany an arriving chunk of ledger data.
     pub items: Vec<CatalogRecord>,
     /// The complete list of entities, sent with the step in which the destination takes ownership.

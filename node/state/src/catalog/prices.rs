@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use marquee_ledger::Currency;
 use marquee_ledger::pricing::{PriceList, SaleKind, SalesRules, Tier};
-use marquee_ledger::terms::{Price, Terms};
+use marquee_ledger::catalog::terms::Price;
+use marquee_ledger::catalog::terms::Terms;
 
 use super::cache::CatalogIndex;
 use super::entity::Performance;

@@ -10,10 +10,10 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use jiff::civil::Date;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, OrganizationId, PerformanceId, VenueId};
 use marquee_search::matching::{Document, Query};
-pub use marquee_search::places::CityName;
+use marquee_search::places::CityName;
 use marquee_search::places::Point;
 
 use super::cache::{CatalogIndex, EventScope, IndexedVenue, LateSaleScope};

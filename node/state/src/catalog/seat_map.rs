@@ -4,7 +4,12 @@
 //! bytes per seat. Index `i` in the columns is seat `i` of the [layout](to_ledger_layout) that the ledger sells
 //! from.
 
-use marquee_ledger::layout::{Area, Layout, Row, SEATS_MAX, Seat, SeatKind};
+use marquee_ledger::catalog::layout::Area;
+use marquee_ledger::catalog::layout::Layout;
+use marquee_ledger::catalog::layout::Row;
+use marquee_ledger::catalog::layout::SEATS_MAX;
+use marquee_ledger::catalog::layout::Seat;
+use marquee_ledger::catalog::layout::SeatKind;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -289,9 +294,9 @@ mod tests {
             [(None, None, 8), (drawing, None, 9), (None, best, 10), (drawing, best, 10)]
         {
             let map = SeatMap { drawing: drawing.map(str::to_owned), best, ..small_map() };
-            let record = marquee_ledger::record::encode(&map);
+            let record = marquee_ledger::store::record::encode(&map);
             assert_eq!(record[0], 0x90 + fields, "the array header has the expected field count");
-            assert_eq!(marquee_ledger::record::decode::<SeatMap>(&record).unwrap(), map);
+            assert_eq!(marquee_ledger::store::record::decode::<SeatMap>(&record).unwrap(), map);
         }
     }
 
@@ -299,13 +304,13 @@ mod tests {
     fn section_color_is_backward_compatible() {
         #[derive(serde::Serialize)]
         struct Before<'a>(&'a str, &'a str, u32);
-        let old = marquee_ledger::record::encode(&Before("stalls", "Stalls", 3));
+        let old = marquee_ledger::store::record::encode(&Before("stalls", "Stalls", 3));
         let plain = Section { key: "stalls".to_owned(), name: "Stalls".to_owned(), rank: 3, color: None };
-        assert_eq!(marquee_ledger::record::decode::<Section>(&old).unwrap(), plain);
-        assert_eq!(marquee_ledger::record::encode(&plain), old);
+        assert_eq!(marquee_ledger::store::record::decode::<Section>(&old).unwrap(), plain);
+        assert_eq!(marquee_ledger::store::record::encode(&plain), old);
         let tinted = Section { color: Some("#3b6fd4".to_owned()), ..plain };
-        let record = marquee_ledger::record::encode(&tinted);
-        assert_eq!(marquee_ledger::record::decode::<Section>(&record).unwrap(), tinted);
+        let record = marquee_ledger::store::record::encode(&tinted);
+        assert_eq!(marquee_ledger::store::record::decode::<Section>(&record).unwrap(), tinted);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use marquee_ledger::migration::HandoverPoint;
+use marquee_ledger::operations::migration::HandoverPoint;
 use marquee_replication::{GroupId, NodeId};
 use marquee_schema::Stored;
 use serde::Deserialize;

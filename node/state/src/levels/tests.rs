@@ -13,11 +13,16 @@ use std::fmt::Debug;
 use marquee_ledger::Order;
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::command::OrderRequest;
-use marquee_ledger::migration::{GatewayResult, MigrationAction, MigrationStep, TableKind};
-use marquee_ledger::office::OfficeCommand;
-use marquee_ledger::office::allotment::BranchCommand;
-use marquee_ledger::office::till::COUNTER_GATEWAY;
-use marquee_ledger::order::{Refund, RefundStatus, Ticket};
+use marquee_ledger::operations::migration::GatewayResult;
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::MigrationStep;
+use marquee_ledger::operations::migration::TableKind;
+use marquee_ledger::box_office::OfficeCommand;
+use marquee_ledger::box_office::allotment::BranchCommand;
+use marquee_ledger::box_office::till::COUNTER_GATEWAY;
+use marquee_ledger::orders::order::Refund;
+use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::order::Ticket;
 use serde::de::DeserializeOwned;
 
 use super::*;
@@ -186,7 +191,7 @@ fn reference_catalog_level(action: &Action) -> Level {
 }
 
 fn reference_accounts_level(command: &accounts::Command) -> Level {
-    use accounts::Command as Of;
+    use crate::accounts::Command as Of;
     match command {
         Of::EditList { .. } => EVENT_LISTS,
         Of::SecondFactor { .. } => SECOND_FACTORS,
@@ -199,7 +204,7 @@ fn reference_accounts_level(command: &accounts::Command) -> Level {
 }
 
 fn reference_directory_level(command: &directory::Command) -> Level {
-    use directory::Command as Of;
+    use crate::directory::Command as Of;
     match command {
         Of::IssueOfficeToken { .. } | Of::JoinOffice { .. } | Of::Entrust { .. } | Of::ShutOut { .. } => {
             BOX_OFFICES
@@ -212,7 +217,7 @@ fn reference_directory_level(command: &directory::Command) -> Level {
 }
 
 fn reference_messages_level(command: &messages::Command) -> Level {
-    use messages::Command as Of;
+    use crate::messages::Command as Of;
     let content = match command {
         Of::Write { messages, .. } => max_level(messages.iter().map(|draft| {
             reference_subject_level(&draft.about).max(level_if(draft.performance.is_some(), REMINDERS))

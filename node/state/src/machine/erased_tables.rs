@@ -58,7 +58,9 @@ pub(super) fn erased_by(command: &Command, answer: &Answer) -> Prefixes {
             (matches!(answer, Answer::Catalog(Ok(_))), erased_from_catalog(&request.action))
         }
         Command::Support { command, .. } => {
-            use support::Command::{Forget, ForgetGuest, Remove};
+            use crate::support::Command::Forget;
+use crate::support::Command::ForgetGuest;
+use crate::support::Command::Remove;
             (matches!(command, Forget { .. } | ForgetGuest { .. } | Remove { .. }), &["support_"])
         }
         Command::Wallets(command) => (matches!(command, wallets::Command::Unregister(_)), &["wallets_"]),
@@ -67,7 +69,10 @@ pub(super) fn erased_by(command: &Command, answer: &Answer) -> Prefixes {
             (true, &["webhooks_"])
         }
         Command::Webhooks(command) => {
-            use webhooks::Command::{Change, PrepareRemoval, Roll, WithCreator};
+            use crate::webhooks::Command::Change;
+use crate::webhooks::Command::PrepareRemoval;
+use crate::webhooks::Command::Roll;
+use crate::webhooks::Command::WithCreator;
             (
                 matches!(command, Change { .. } | Roll { .. } | WithCreator { .. } | PrepareRemoval { .. }),
                 &["webhooks_endpoints"],
@@ -94,7 +99,7 @@ fn erases_from_directory(command: &directory::Command) -> bool {
 }
 
 fn erased_from_accounts(command: &accounts::Command) -> Prefixes {
-    use accounts::Command;
+    use crate::accounts::Command;
     match command {
         Command::Delete { .. } | Command::FinishDeletion { .. } => &["accounts_"],
         Command::SecondFactor { action: SecondFactorAction::Confirm(_), .. } => &[],
@@ -116,7 +121,7 @@ fn erased_from_accounts(command: &accounts::Command) -> Prefixes {
 }
 
 fn erased_from_messages(command: &messages::Command) -> Prefixes {
-    use messages::Command;
+    use crate::messages::Command;
     match command {
         Command::Forget { .. }
         | Command::ForgetRecipient { .. }
@@ -149,7 +154,7 @@ fn erased_from_messages(command: &messages::Command) -> Prefixes {
 
 /// Only venues and events have descriptions and contact details.
 fn erased_from_catalog(action: &catalog::Action) -> Prefixes {
-    use catalog::Action;
+    use crate::catalog::Action;
     match action {
         Action::UpdateVenue { .. } | Action::DeleteVenue { .. } => &["catalog_venues"],
         Action::UpdateEvent { .. } | Action::DeleteEvent { .. } => &["catalog_events"],

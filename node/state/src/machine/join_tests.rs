@@ -1,7 +1,7 @@
 //! Counts the rows that adding a node reads.
 
 use marquee_config::{ByteSize, PasswordCost};
-use marquee_ledger::rows_read::RowCounter;
+use marquee_ledger::store::rows_read::RowCounter;
 use marquee_ledger::{LogPosition, Options};
 use marquee_replication::{EntryPosition, Machine as _, NodeId};
 use redb::Database;

@@ -29,12 +29,19 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 pub use handover_check::check_untrusted_step;
-use marquee_ledger::category_counts::SeatCounter;
+use marquee_ledger::holds::category_counts::SeatCounter;
 use marquee_ledger::waitlist::Party;
-use marquee_ledger::{
-    EventId, FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, OrganizationId, PerformanceId,
-    Request, journal,
-};
+use marquee_ledger::EventId;
+use marquee_ledger::FatalError;
+use marquee_ledger::HoldPreview;
+use marquee_ledger::Journal;
+use marquee_ledger::Ledger;
+use marquee_ledger::LedgerEntry;
+use marquee_ledger::Options;
+use marquee_ledger::OrganizationId;
+use marquee_ledger::PerformanceId;
+use marquee_ledger::Request;
+use marquee_ledger::store::command_log;
 use marquee_replication::{Digest, DigestLookup, GroupId, Level, MachineError, TableSet, TableVisitor};
 use parts::Parts;
 pub use parts::{Answer, Command, RegisteredCommand, RegisteredPart, accepted_answer, news};
@@ -255,7 +262,7 @@ impl GroupStateMachine {
                 }
                 Some(Command::Sandbox(rows)) => {
                     rows.apply(state, &self.group.table_prefix())?;
-                    self.journal.record_unkeyed(journal::hash_command(&rows), &[]);
+                    self.journal.record_unkeyed(command_log::hash_command(&rows), &[]);
                     self.erased_tables.extend(erased_tables::SANDBOX_TABLES);
                     // `Answer` has no variant for a command without a part.
                     Answer::Shards(Ok(ShardState::default()))
@@ -342,11 +349,11 @@ impl marquee_replication::Machine for GroupStateMachine {
     fn digests(&self) -> DigestLookup {
         let namespace = self.group.table_prefix();
         Arc::new(move |state, index| {
-            let ledger = marquee_ledger::read::Reader::open(state, &namespace)?.chain_link_up_to(index)?;
-            let parts = journal::link_upto(state, &parts_journal_name(&namespace), index)?;
+            let ledger = marquee_ledger::store::read::Reader::open(state, &namespace)?.chain_link_up_to(index)?;
+            let parts = command_log::link_upto(state, &parts_journal_name(&namespace), index)?;
             let mut hasher = blake3::Hasher::new();
             for link in [ledger, parts] {
-                let (index, hash) = link.map_or((0, journal::GENESIS_HASH), |link| (link.index, link.hash));
+                let (index, hash) = link.map_or((0, command_log::GENESIS_HASH), |link| (link.index, link.hash));
                 hasher.update(&index.to_le_bytes()).update(&hash);
             }
             Ok(Digest(*hasher.finalize().as_bytes()))
@@ -480,7 +487,7 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
     fn offer_cards(
         &mut self,
         performance: PerformanceId,
-        product: &marquee_ledger::card_products::CardProduct,
+        product: &marquee_ledger::gift_cards::products::CardProduct,
     ) -> Result<bool, FatalError> {
         let product = Box::new(product.clone());
         let command = marquee_ledger::Command::OfferCards { performance, product };
@@ -553,7 +560,7 @@ mod tests {
 
     #[test]
     fn recovery_publishes_every_record_again_above_the_lost_stamps() {
-        let cause = marquee_ledger::rollback::RollbackCause::Recovery;
+        let cause = marquee_ledger::recovery::rollback::RollbackCause::Recovery;
         for (level, is_republished) in [(Level(13), false), (levels::CLUSTER_CONTROL, true)] {
             let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
             let state = database.begin_write().unwrap();

@@ -1,7 +1,7 @@
 //! Names the counter for the rows that each kind of command reads.
 
-use marquee_ledger::office::OfficeCommand;
-use marquee_ledger::rows_read::RowCounter;
+use marquee_ledger::box_office::OfficeCommand;
+use marquee_ledger::store::rows_read::RowCounter;
 use marquee_schema::Stored as _;
 
 use super::Command;

@@ -8,7 +8,9 @@ use marquee_replication::GroupId;
 
 use crate::accounts::{self, Revocations};
 use crate::catalog::terms::RecordExtension;
-use crate::organizations::{Organization, OrganizationExtension, OrganizationId};
+use crate::organizations::Organization;
+use crate::organizations::OrganizationExtension;
+use marquee_ledger::OrganizationId;
 use crate::{catalog, directory};
 
 /// Receives notifications of commits. Called on the commit thread, so it must not block.

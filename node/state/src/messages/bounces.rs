@@ -4,7 +4,8 @@
 //! sent. Requested e-mails, cancellations and time changes are always sent. If one of those does not bounce,
 //! the suppression ends.
 
-use marquee_ledger::{FatalError, Level};
+use marquee_ledger::FatalError;
+use marquee_schema::Level;
 
 use super::command::DeliveryFeedback;
 use super::entity::{MessageId, MessageStatus};

@@ -10,7 +10,8 @@
 //! is assigned to a new group, they start from zero. So do the per-recipient counters of a shard that moves.
 //! The tables exist from feature level 9.
 
-use marquee_ledger::{FatalError, person};
+use marquee_ledger::FatalError;
+use marquee_ledger::holds::person;
 use marquee_replication::Level;
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable};
@@ -52,7 +53,7 @@ const fn category_code(category: RateLimitCategory) -> u8 {
     }
 }
 
-/// Returns whether the e-mail addresses of a [`person::mailbox`] share their group's counter. Access links and alerts
+/// Returns whether the e-mail addresses of a [`person::mailbox`](marquee_ledger::holds::person::mailbox) share their group's counter. Access links and alerts
 /// do not, or a stranger's account under an alias could keep them from the owner.
 const fn is_counted_by_mailbox(category: RateLimitCategory) -> bool {
     match category {

@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::rows_read::count_key;
+use marquee_ledger::store::rows_read::count_key;
 use marquee_ledger::{AccountId, FatalError, OrderId, PerformanceId, TableVisitor};
 use marquee_replication::Level;
 use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata, WriteTransaction};

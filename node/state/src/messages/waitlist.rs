@@ -6,8 +6,12 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, FatalError, PerformanceId, person};
+use marquee_ledger::store::record::decode;
+use marquee_ledger::store::record::encode;
+use marquee_ledger::AccountId;
+use marquee_ledger::FatalError;
+use marquee_ledger::PerformanceId;
+use marquee_ledger::holds::person;
 use marquee_replication::Level;
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, WriteTransaction};
@@ -41,7 +45,7 @@ impl WaitlistMember {
         }
     }
 
-    /// Returns the hash that all aliases of a guest's [`person::mailbox`] share. The plain e-mail address has none:
+    /// Returns the hash that all aliases of a guest's [`person::mailbox`](marquee_ledger::holds::person::mailbox) share. The plain e-mail address has none:
     /// joining needs no confirmation, so a stranger could keep it off the list with an undeliverable alias.
     fn alias_hash(&self) -> Option<u64> {
         let Self::Guest(email) = self else { return None };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::documents::InvoiceSettings;
+use marquee_ledger::accounting::documents::InvoiceSettings;
 use marquee_ledger::{AccountId, EventId, OrganizationId, VenueId};
 use marquee_schema::Stored;
 use serde::Deserialize;

@@ -1,7 +1,7 @@
 //! Organizations: the sellers that own venues, events and webhooks, with their members and API keys.
 //!
 //! Every node has all organizations in its catalog copy, so [`authorize`] needs no network request. The `owner` of
-//! a stored entity is an organization's id, in the form of an account id ([`OrganizationId::owner`]). An account with
+//! a stored entity is an organization's id, in the form of an account id ([`OrganizationId::owner`](marquee_ledger::OrganizationId::owner)). An account with
 //! the organizer role owns an organization with the same id, whether or not a record of it is stored.
 
 mod access;
@@ -40,7 +40,7 @@ pub use erasure::erases_data;
 pub use extension::{OperatorControls, OrganizationExtension};
 pub use host_name::{HostCheck, HostClaim, HostNames};
 pub(crate) use index::OrganizationIndex;
-pub use marquee_ledger::OrganizationId;
+use marquee_ledger::OrganizationId;
 pub use part::Organizations;
 pub use payment_block::{PaymentBlock, PaymentBlockReason};
 pub use permissions::{MemberRole, Permission};

@@ -92,7 +92,10 @@ impl PaymentBlock {
 mod tests {
     use std::sync::Arc;
 
-    use super::super::{OrganizationExtension, OrganizationId, OrganizationIndex, PayoutAccount};
+    use super::super::OrganizationExtension;
+use marquee_ledger::OrganizationId;
+use super::super::OrganizationIndex;
+use super::super::PayoutAccount;
     use super::*;
 
     #[test]

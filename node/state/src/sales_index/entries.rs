@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::FatalError;
-use marquee_ledger::record::{decode, encode};
+use marquee_ledger::store::record::decode;
+use marquee_ledger::store::record::encode;
 use redb::{ReadableTable, Table};
 
 use super::{Bytes, Scope, View};
 
 /// The contribution of one version of a source row.
 #[derive(Default)]
-pub(super) struct Entries {
+pub(crate) struct Entries {
     postings: Vec<(Vec<u8>, Vec<u8>)>,
     sums: Vec<(Vec<u8>, Vec<i64>)>,
 }

@@ -1,6 +1,6 @@
 //! The sales index: what a node derives from a group's ledger so that searches and reports need no scan.
 //!
-//! Each [view](views) is a pure function from one [source row](marquee_ledger::sources) to *postings* and *sums*. When a
+//! Each [view](views) is a pure function from one [source row](marquee_ledger::store::sources) to *postings* and *sums*. When a
 //! log entry changes a row, the same transaction removes what its old version contributed and adds the new version's.
 //! The index therefore follows every sale, erasure and venue move without a rule of its own.
 //!
@@ -73,7 +73,7 @@ impl Scope {
 
 /// A performance's seller and event, which never change.
 #[derive(Debug, Clone, Copy)]
-struct Sale {
+pub(crate) struct Sale {
     scope: Scope,
     event: EventId,
 }

@@ -30,7 +30,7 @@ use std::collections::BTreeMap;
 
 pub use command::{Command, Refusal, ShardBatch, ShardPhase, ShardState, Step};
 use marquee_ledger::FatalError;
-use marquee_ledger::record::decode;
+use marquee_ledger::store::record::decode;
 pub use part::Shards;
 use redb::{ReadTransaction, ReadableTable};
 pub use rows::RowReader;

@@ -1,7 +1,7 @@
 //! The shards part of the state machine.
 
-use marquee_ledger::migration::StoredAnswer;
-use marquee_ledger::record::encode;
+use marquee_ledger::operations::migration::StoredAnswer;
+use marquee_ledger::store::record::encode;
 use marquee_ledger::{FatalError, TableVisitor};
 use redb::WriteTransaction;
 
@@ -46,7 +46,13 @@ impl Shards {
         entry: &EntryContext<'_>,
         command: &Command,
     ) -> Result<Result<ShardState, Refusal>, FatalError> {
-        use ShardPhase::{Absent, Deleting, Draining, Frozen, Received, Receiving, Serving};
+        use crate::shards::command::ShardPhase::Absent;
+use crate::shards::command::ShardPhase::Deleting;
+use crate::shards::command::ShardPhase::Draining;
+use crate::shards::command::ShardPhase::Frozen;
+use crate::shards::command::ShardPhase::Received;
+use crate::shards::command::ShardPhase::Receiving;
+use crate::shards::command::ShardPhase::Serving;
 
         let (shard, epoch) = (command.shard, command.epoch);
         if shard >= SHARD_COUNT {

@@ -8,9 +8,12 @@ use std::convert::Infallible;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use marquee_ledger::migration::Blob;
-use marquee_ledger::record::decode;
-use marquee_ledger::{AccountId, FatalError, Level, TableVisitor};
+use marquee_ledger::operations::migration::Blob;
+use marquee_ledger::store::record::decode;
+use marquee_ledger::AccountId;
+use marquee_ledger::FatalError;
+use marquee_schema::Level;
+use marquee_ledger::TableVisitor;
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableHandle, Value, WriteTransaction};
 
 use super::command::ShardBatch;

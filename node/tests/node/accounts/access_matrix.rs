@@ -1,9 +1,10 @@
 //! Access by members and API keys, beyond the matrix of routes and callers in `decisions/routes.txt`.
 
 use marquee_ledger::{AccountId, OrganizationId, VenueId};
-use marquee_node::accounts::{Role, SessionId};
-use marquee_node::http::App;
-use marquee_node::levels;
+use marquee_state::accounts::Role;
+use marquee_state::accounts::SessionId;
+use marquee_http::App;
+use marquee_state::levels;
 use marquee_replication::GroupId;
 use marquee_services::organizations::api_keys::NewApiKey;
 use marquee_state::accounts::{Claims, EmailAddress};

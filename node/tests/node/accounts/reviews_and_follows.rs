@@ -1,9 +1,11 @@
 //! Reviews and follows over real sockets.
 
 use marquee_ledger::EventId;
-use marquee_node::accounts::Role;
-use marquee_node::catalog::entity::Schedule;
-use marquee_node::catalog::{Action, Actor, Outcome};
+use marquee_state::accounts::Role;
+use marquee_state::catalog::entity::Schedule;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::Actor;
+use marquee_state::catalog::Outcome;
 use marquee_state::catalog::ActionRequest;
 use serde_json::{Value, json};
 

@@ -9,13 +9,20 @@ use marquee_config::{Limits, RateLimit, Settings};
 use marquee_ledger::command::{
     AreaRequest, Command, HoldRequest, Holder, Outcome, PaymentChoice, Secret, Selection,
 };
-use marquee_ledger::layout::Area;
-use marquee_ledger::order::Buyer;
-use marquee_ledger::terms::{Price, RefundPolicy, Terms};
+use marquee_ledger::catalog::layout::Area;
+use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::catalog::terms::Price;
+use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, EventId, HallId, Layout, Order, OrderId, PerformanceId};
-use marquee_node::accounts::service::NewAccount;
-use marquee_node::accounts::{Password, Role, Roles, create_account};
-use marquee_node::catalog::{self, Action, Actor, CreatedEntity};
+use marquee_services::accounts::NewAccount;
+use marquee_state::accounts::Password;
+use marquee_state::accounts::Role;
+use marquee_state::accounts::Roles;
+use marquee_services::accounts::create_account;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::Actor;
+use marquee_state::catalog::CreatedEntity;
 use serde_json::{Value, json as value};
 
 use crate::fixtures::sales_fixture::{HoldTerms as SaleTerms, SalesFixture, default_offer, event_facts};
@@ -367,10 +374,10 @@ async fn organizer_with_performances_on_sale_cannot_be_deleted() {
     let write = async |action| match house
         .app
         .replica
-        .submit_catalog(None, catalog::ActionRequest { by, action })
+        .submit_catalog(None, marquee_state::catalog::ActionRequest { by, action })
         .await
     {
-        Ok(Ok(catalog::Outcome::Created(made))) => Some(made[0]),
+        Ok(Ok(marquee_state::catalog::Outcome::Created(made))) => Some(made[0]),
         Ok(Ok(_)) => None,
         refused => panic!("{refused:?}"),
     };

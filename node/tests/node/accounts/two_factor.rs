@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use marquee_config::{RateLimit, Settings};
 use marquee_mail::MailCatcher;
-use marquee_node::accounts::{Role, Roles, SessionId};
+use marquee_state::accounts::Role;
+use marquee_state::accounts::Roles;
+use marquee_state::accounts::SessionId;
 use marquee_services::accounts::second_factor::ChangeRequest;
 use marquee_state::accounts::Password;
 use marquee_state::accounts::second_factor::TotpSecret;
@@ -13,7 +15,9 @@ use marquee_state::levels;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::confirm_email;
-use crate::cluster::administration::{self, create_and_sign_in, send_with_token};
+use crate::operations::administration;
+use crate::operations::administration::create_and_sign_in;
+use crate::operations::administration::send_with_token;
 use crate::fixtures::sales_fixture::{PASSWORD, SalesFixture};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::fixtures::test_node::{TestResponse, build_request, send, with_json_body};
@@ -248,7 +252,7 @@ async fn customer_enrolls_without_confirmation_if_email_is_disabled() {
 fn known_browser_of_a_previous_holder_does_not_lock_out_the_owner() {
     let sign_in = RateLimit { per_minute: 1, burst: 2 };
     let limits = marquee_config::Limits { sign_in, ..marquee_config::Limits::default() };
-    let limiter = marquee_http::web::rate_limits::RateLimiter::new(&limits, &[]);
+    let limiter = marquee_http::limits::rate_limits::RateLimiter::new(&limits, &[]);
     let may_try = |host: u8| limiter.start_auth_attempt("ann", [192, 0, 2, host].into(), true).is_ok();
     assert_eq!((0..99).filter(|_guess| may_try(1)).count(), 4);
     assert!(may_try(2));

@@ -22,14 +22,21 @@ use futures_util::future::select_all;
 use http_body_util::Full;
 use marquee_config::Settings;
 use marquee_ledger::audit::audit;
-use marquee_ledger::journal::{ChainLink, link_at};
-use marquee_ledger::read::Reader;
-use marquee_node::cluster::identity::ClusterMembership;
-use marquee_node::directory::DIRECTORY_GROUP;
-use marquee_node::http::App;
-use marquee_node::machine::{ChangePublisher, GroupStateMachine, PublicChange, PublicSnapshot, Subscribers};
-use marquee_node::node::{Node, confirm_clock};
-use marquee_node::replica::{Replica, Snapshot};
+use marquee_ledger::store::command_log::ChainLink;
+use marquee_ledger::store::command_log::link_at;
+use marquee_ledger::store::read::Reader;
+use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_state::directory::DIRECTORY_GROUP;
+use marquee_http::App;
+use marquee_state::machine::ChangePublisher;
+use marquee_state::machine::GroupStateMachine;
+use marquee_state::machine::PublicChange;
+use marquee_state::machine::PublicSnapshot;
+use marquee_state::machine::Subscribers;
+use marquee_server::node::Node;
+use marquee_server::node::confirm_clock;
+use marquee_cluster::replica::Replica;
+use marquee_cluster::replica::Snapshot;
 use marquee_replication::trust::Validity;
 use marquee_replication::{
     GroupId, LogContents, Machine as _, StateInspection, StoreOptions, applied_index, inspect_log,
@@ -44,7 +51,7 @@ use tempfile::TempDir;
 use tokio::net::TcpListener;
 
 use self::old_levels::{Seller, unchanged_orders};
-use crate::cluster::administration::CERTIFICATE_LIFETIME;
+use crate::operations::administration::CERTIFICATE_LIFETIME;
 use crate::fixtures::test_cluster::{wait_for_port, with_timeout};
 use crate::fixtures::test_node::{TestResponse, build_request, send, with_json_body as with_json};
 

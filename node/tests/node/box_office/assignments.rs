@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use marquee_ledger::{AccountId, OfficeId};
 use marquee_mail::MailCatcher;
-use marquee_node::catalog::Action;
-use marquee_node::catalog::entity::Schedule;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::entity::Schedule;
 use marquee_state::organizations::MemberRole;
 use serde_json::{Value, json};
 
@@ -14,8 +14,8 @@ use super::branches::operator_client;
 use super::credentials::join;
 use super::emails::enable_email;
 use super::{OfficeClient, till_path};
-use crate::cluster::live_settings::wait_until;
-use crate::cluster::venue_takeover::BoxOfficeCluster;
+use crate::operations::live_settings::wait_until;
+use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
 use crate::fixtures::three_nodes::ThreeNodeCluster;

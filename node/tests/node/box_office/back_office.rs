@@ -2,17 +2,18 @@
 
 use http_body_util::Full;
 use marquee_ledger::{AccountId, OrganizationId};
-use marquee_node::accounts::Role;
-use marquee_services::office::read_ledger;
+use marquee_state::accounts::Role;
+use marquee_services::box_office::read_ledger;
 use marquee_state::accounts::{Roles, SessionId};
 use serde_json::{Value, json};
 
 use super::branches::operator_client;
-use super::packages::subscribe;
+use crate::packages::till::subscribe;
 use super::{OfficeClient, expect_str};
-use crate::cluster::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
+use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
+use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::test_node::{build_request, send};
-use crate::selling::checkout_page::assert_shows;
+use crate::checkout::page::assert_shows;
 use crate::web::pages::{Browser, body_text};
 
 /// The owner of the cluster's venues.

@@ -2,7 +2,7 @@
 
 use marquee_config::Settings;
 use marquee_ledger::OfficeId;
-use marquee_ledger::cards::CardCode;
+use marquee_ledger::gift_cards::CardCode;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, set_up_box_office, till_path};

@@ -1,9 +1,12 @@
 //! Branches: resellers, and counters that go offline.
 
 use marquee_config::Settings;
-use marquee_ledger::commerce::{Initiator, StatementCommand, StatementItem, StatementItemKind};
+use marquee_ledger::money::Initiator;
+use marquee_ledger::accounting::statement::StatementCommand;
+use marquee_ledger::accounting::statement::StatementItem;
+use marquee_ledger::accounting::statement::StatementItemKind;
 use marquee_ledger::{AllotmentId, Command, Money, OfficeId, PackageId};
-use marquee_services::selling::codes::TicketClaims;
+use marquee_services::tickets::codes::TicketClaims;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
@@ -166,7 +169,7 @@ async fn guest_who_entered_on_a_lost_branch_sale_is_listed_after_the_seizure() {
     show.close().await;
 }
 
-pub(super) fn operator_client(trio: &ThreeNodeCluster, node: u64) -> OfficeClient {
+pub(crate) fn operator_client(trio: &ThreeNodeCluster, node: u64) -> OfficeClient {
     OfficeClient { at: trio.town.address(node), bearer: format!("Bearer {}", trio.town.operator_token()) }
 }
 

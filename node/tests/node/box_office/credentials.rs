@@ -2,8 +2,8 @@
 
 use marquee_config::{AllowedEndpoints, Settings};
 use marquee_ledger::{AccountId, OfficeId, OrganizationId};
-use marquee_node::accounts::Role;
-use marquee_node::http::App;
+use marquee_state::accounts::Role;
+use marquee_http::App;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::{Command, Edit, MemberRole, Membership};
 use serde_json::{Value, json};
@@ -13,7 +13,8 @@ use super::{OfficeClient, expect_str, set_up_box_office};
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::organizer::{organizer_browser, signed_in_browser};
+use crate::back_office::organizer_browser;
+use crate::back_office::signed_in_browser;
 use crate::payments::payouts::call_gateway;
 use crate::web::pages::{Browser, body_text};
 
@@ -76,9 +77,9 @@ async fn the_api_ends_sign_ins_and_the_page_also_ends_integrations() {
     leaver.post(&format!("webhook-endpoints/{}/secret", expect_str(&rotated["id"])), Value::Null).await;
     let untouched = owner.post("webhook-endpoints", hook).await;
     let older =
-        marquee_ledger::office::member::OfficeRole::Scanner { gate: "West".to_owned(), may_search: false };
-    let permissions = marquee_ledger::office::member::ClerkPermissions::default();
-    marquee_services::office::members::add(
+        marquee_ledger::box_office::member::OfficeRole::Scanner { gate: "West".to_owned(), may_search: false };
+    let permissions = marquee_ledger::box_office::member::ClerkPermissions::default();
+    marquee_services::box_office::members::add(
         &show.house.app.replica,
         None,
         office,

@@ -4,8 +4,8 @@ use marquee_config::{Mail, MailServer, Payments};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::{OrderId, OrganizationId};
 use marquee_mail::MailCatcher;
-use marquee_node::http::App;
-use marquee_node::replica::Failure;
+use marquee_http::App;
+use marquee_cluster::replica::Failure;
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::{
     Command, DeliveryFeedback, MessageDraft, MessageId, MessageStatus, MessageSubject,
@@ -17,11 +17,11 @@ use serde_json::json;
 use super::branches::operator_client;
 use super::credentials::join;
 use super::{best_seats_sale, till_path};
-use crate::cluster::venue_takeover::BoxOfficeCluster;
+use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::messaging::transactional_email::wait_for_email;
 
 /// Restarts the full nodes with an SMTP server, and the box office with neither that nor a gateway.
-pub(super) async fn enable_email(cluster: &mut BoxOfficeCluster) -> MailCatcher {
+pub(crate) async fn enable_email(cluster: &mut BoxOfficeCluster) -> MailCatcher {
     let (catcher, nodes) = (MailCatcher::start().await.unwrap(), &mut cluster.trio.town);
     for node in [3, 2, 1] {
         nodes.stop(node).await;

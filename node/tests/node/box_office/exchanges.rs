@@ -4,7 +4,7 @@ use marquee_config::Settings;
 use serde_json::{Value, json};
 
 use super::{best_seats_sale, set_up_box_office, till_path};
-use crate::organizer::organizer_browser;
+use crate::back_office::organizer_browser;
 
 #[tokio::test]
 async fn till_charges_only_the_difference_for_an_online_ticket() {

@@ -2,14 +2,14 @@
 
 use marquee_config::Settings;
 use marquee_ledger::OfficeId;
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use super::baskets::{printed_code, printout};
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::gift_cards::sales::{gift_card, offer};
-use crate::organizer::organizer_browser;
+use crate::back_office::organizer_browser;
 use crate::web::pages::body_text;
 
 async fn offer_at_till(show: &SalesFixture, clerk: &OfficeClient, office: OfficeId) -> String {

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::fixtures::sales_fixture::ORGANIZER;
-use crate::organizer::organizer_browser;
+use crate::back_office::organizer_browser;
 use crate::web::pages::body_text;
 
 #[tokio::test]

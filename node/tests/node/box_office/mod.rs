@@ -1,34 +1,25 @@
 //! The box office API.
 
-mod account_deletion;
+mod phone_orders;
 mod account_email;
 mod assignments;
-mod audiences;
 mod back_office;
 mod baskets;
-mod branches;
-mod contacts;
+pub(crate) mod branches;
 pub(crate) mod credentials;
-mod customer_actions;
 mod devices;
-mod door_sync;
-mod doors;
-mod emails;
+pub(crate) mod emails;
 mod exchanges;
-mod find_anyone;
 mod gift_card_controls;
 mod invoices;
 mod offline;
-mod old_barcodes;
 mod order_pages;
 mod order_search;
-mod packages;
 mod prices;
 mod purchase_lookup;
 mod reports;
 mod returns;
 mod seat_kinds;
-mod shared_venue;
 mod statements;
 mod tills;
 
@@ -37,7 +28,7 @@ use std::time::Duration;
 
 use marquee_config::Settings;
 use marquee_ledger::{OfficeId, PerformanceId};
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, SalesFixture};
@@ -47,12 +38,12 @@ use crate::fixtures::test_node::{self, TestResponse, build_request};
 /// An API client with a bearer token for one node.
 #[derive(Clone)]
 pub(crate) struct OfficeClient {
-    at: SocketAddr,
-    bearer: String,
+    pub(crate) at: SocketAddr,
+    pub(crate) bearer: String,
 }
 
 impl OfficeClient {
-    async fn send_with_key(&self, key: Option<&str>, method: &str, path: &str, body: Value) -> TestResponse {
+    pub(crate) async fn send_with_key(&self, key: Option<&str>, method: &str, path: &str, body: Value) -> TestResponse {
         let headers = [("authorization", self.bearer.as_str()), ("idempotency-key", key.unwrap_or_default())];
         let headers = headers.into_iter().filter(|(_name, value)| !value.is_empty());
         let request = headers
@@ -73,7 +64,7 @@ impl OfficeClient {
         self.send_with_key(None, method, path, body).await
     }
 
-    async fn send_ok(&self, method: &str, path: &str, body: Value) -> Value {
+    pub(crate) async fn send_ok(&self, method: &str, path: &str, body: Value) -> Value {
         let answer = self.send(method, path, body).await;
         assert!(answer.status.is_success(), "{method} {path}: {answer:?}");
         if answer.body.is_empty() { Value::Null } else { answer.json() }
@@ -88,7 +79,7 @@ impl OfficeClient {
     }
 
     /// Polls `path` until the value at the JSON pointer equals `wanted`.
-    async fn poll_until(&self, path: &str, pointer: &str, wanted: Value) {
+    pub(crate) async fn poll_until(&self, path: &str, pointer: &str, wanted: Value) {
         with_timeout(&format!("{pointer} of {path} is {wanted}"), async {
             while self.send("GET", path, Value::Null).await.json().pointer(pointer) != Some(&wanted) {
                 tokio::time::sleep(Duration::from_millis(50)).await;
@@ -101,7 +92,7 @@ impl OfficeClient {
         Self { at: self.at, bearer: String::new() }
     }
 
-    fn with_key(&self, given: &Value) -> Self {
+    pub(crate) fn with_key(&self, given: &Value) -> Self {
         Self { at: self.at, bearer: format!("Bearer {}", expect_str(&given["key"])) }
     }
 
@@ -116,7 +107,7 @@ impl OfficeClient {
         )
     }
 
-    async fn add_clerk(&self, office: OfficeId) {
+    pub(crate) async fn add_clerk(&self, office: OfficeId) {
         self.post(
             &format!("offices/{office}/members"),
             json!({"name": "Kim", "duty": "clerk", "password": PASSWORD}),
@@ -125,14 +116,14 @@ impl OfficeClient {
     }
 
     /// Signs in as the clerk and opens the first till.
-    async fn begin_shift(&self, office: OfficeId) -> Self {
+    pub(crate) async fn begin_shift(&self, office: OfficeId) -> Self {
         let shift = json!({"name": " kim", "password": PASSWORD});
         let clerk = self.with_key(&self.anonymous().post(&format!("offices/{office}/shifts"), shift).await);
         clerk.post(&till_path(office, "/opening"), json!({"currency": "USD", "float": 10_000})).await;
         clerk
     }
 
-    async fn sell(&self, office: OfficeId, performance: PerformanceId, quantity: u8) -> Value {
+    pub(crate) async fn sell(&self, office: OfficeId, performance: PerformanceId, quantity: u8) -> Value {
         self.post(
             &till_path(office, "/trades"),
             json!({"sale": best_seats_sale(performance, quantity), "tender": "cash"}),
@@ -149,7 +140,7 @@ impl OfficeClient {
 }
 
 /// Sets up a performance on sale with its box office, its organizer and a clerk at an open till.
-async fn set_up_box_office(settings: Settings) -> (SalesFixture, OfficeId, OfficeClient, OfficeClient) {
+pub(crate) async fn set_up_box_office(settings: Settings) -> (SalesFixture, OfficeId, OfficeClient, OfficeClient) {
     let show = SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
     let (office, organizer, clerk) = open_till(&show).await;
     (show, office, organizer, clerk)
@@ -169,7 +160,7 @@ pub(crate) fn till_path(office: OfficeId, rest: &str) -> String {
     format!("tills/{}{rest}", office.till(1))
 }
 
-fn best_seats_sale(performance: PerformanceId, quantity: u8) -> Value {
+pub(crate) fn best_seats_sale(performance: PerformanceId, quantity: u8) -> Value {
     json!({"performance_id": performance, "selection": {"best_available": {"quantity": quantity}}, "name": "Zoë Müller"})
 }
 

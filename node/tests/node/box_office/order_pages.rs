@@ -1,13 +1,16 @@
 //! Scans, clerks, debts and invoices on the organizer's order pages.
 
 use marquee_config::Settings;
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::organizer::{expect_redirect, organizer_browser, poll_page, signed_in_browser};
+use crate::back_office::expect_redirect;
+use crate::back_office::organizer_browser;
+use crate::back_office::poll_page;
+use crate::back_office::signed_in_browser;
 use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
 use crate::web::pages::{body_text, field_value};
 
@@ -89,7 +92,7 @@ async fn refunding_a_used_ticket_warns_and_frees_its_seat_only_on_request() {
 #[tokio::test]
 async fn a_guests_unpaid_invoice_alerts_the_guest_and_not_its_host() {
     let (mut show, office, host, clerk) = set_up_box_office(Settings::default()).await;
-    super::shared_venue::share_venue(&mut show, &host).await;
+    crate::organizations::shared_venue::share_venue(&mut show, &host).await;
     let sale = json!({"sale": best_seats_sale(show.performance, 1), "tender": "invoice", "note": "School"});
     let order = order_path(&clerk.post(&till_path(office, "/trades"), sale).await["booking"]);
     let balances = format!("{}?performance={}", balances_path(&show), show.performance);

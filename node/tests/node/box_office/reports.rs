@@ -6,8 +6,8 @@ use marquee_state::catalog::program_day;
 use serde_json::{Value, json};
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
-use crate::organizer::organizer_browser;
-use crate::selling::order_lines::set_rules_with_fee;
+use crate::back_office::organizer_browser;
+use crate::pricing::order_lines::set_rules_with_fee;
 use crate::web::pages::body_text;
 
 #[tokio::test]

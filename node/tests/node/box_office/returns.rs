@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::fixtures::sales_fixture::PASSWORD;
-use crate::organizer::organizer_browser;
+use crate::back_office::organizer_browser;
 use crate::web::pages::body_text;
 
 async fn permissions_path(organizer: &OfficeClient, office: OfficeId) -> String {

@@ -10,10 +10,13 @@ use crate::gift_cards::sales::pdf_text;
 use crate::messaging::transactional_email::{
     first_link, start_with_mail, start_with_mail_settings, wait_for_email,
 };
-use crate::organizer::organizer_browser;
-use crate::selling::order_imports::upload;
-use crate::selling::season_pages::{IMPORTING, SUBSCRIBERS, Season, post};
-use crate::wallets::providers::MockProviders;
+use crate::back_office::organizer_browser;
+use crate::imports::orders::upload;
+use crate::packages::pages::IMPORTING;
+use crate::packages::pages::SUBSCRIBERS;
+use crate::packages::pages::Season;
+use crate::packages::pages::post;
+use crate::tickets::wallets::providers::MockProviders;
 use crate::web::pages::{Browser, body_text};
 
 /// The `seat_kind` and its words for the first three seats of row A.

@@ -2,8 +2,9 @@
 
 use marquee_config::Settings;
 use marquee_ledger::{OfficeId, OrganizationId, VenueId};
-use marquee_node::accounts::Role;
-use marquee_node::directory::{Command, DIRECTORY_GROUP};
+use marquee_state::accounts::Role;
+use marquee_state::directory::Command;
+use marquee_state::directory::DIRECTORY_GROUP;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
@@ -174,7 +175,7 @@ async fn till_is_restricted_to_its_offices_staff() {
     assert_eq!(other_clerk.scan(json!({"code": booking["tickets"][0]["code"]})).await, "not_here");
     assert_eq!(other_clerk.scan(json!({"ticket_id": booking["tickets"][0]["id"]})).await, "unknown");
 
-    let token = crate::cluster::administration::create_and_sign_in(
+    let token = crate::operations::administration::create_and_sign_in(
         &show.house,
         "lee@example.com",
         Some(Role::BoxOffice),

@@ -1,14 +1,18 @@
 //! Accessibility features such as captions and sign language: setting, displaying and searching for them.
 
-use marquee_node::accounts::Role;
-use marquee_node::catalog::entity::Aid;
-use marquee_node::formats::csv_table;
-use marquee_node::forms::TermsForm;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::entity::Aid;
+use marquee_formats::csv_table;
+use marquee_formats::forms::TermsForm;
 use serde_json::{Value, json};
 
-use crate::catalog::search::{result_titles, search_page, wait_for_index};
+use crate::search::queries::result_titles;
+use crate::search::queries::search_page;
+use crate::search::queries::wait_for_index;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
-use crate::organizer::{expect_redirect, organizer_browser, override_fields};
+use crate::back_office::expect_redirect;
+use crate::back_office::organizer_browser;
+use crate::back_office::override_fields;
 use crate::web::pages::{body_text, field_value};
 
 /// Builds the request body that updates the performance with the given accessibility features.

@@ -1,8 +1,10 @@
 //! Home page shelves, showtimes, performer pages, and followed items that are far away.
 
 use marquee_ledger::{EventId, HallId, PerformanceId, VenueId};
-use marquee_node::catalog::Action;
-use marquee_node::catalog::entity::{EventDetails, Point, VenueDetails};
+use marquee_state::catalog::Action;
+use marquee_state::catalog::entity::EventDetails;
+use marquee_state::catalog::entity::Point;
+use marquee_state::catalog::entity::VenueDetails;
 use marquee_services::search::themed_lists::ThemedLists;
 use serde_json::{Value, json};
 

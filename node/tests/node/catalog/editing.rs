@@ -5,9 +5,12 @@ use bytes::Bytes;
 use http_body_util::Full;
 use marquee_config::{CatalogQuotas, Settings};
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, Secret, Selection};
-use marquee_ledger::order::Buyer;
+use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, Command, Request as LedgerRequest};
-use marquee_node::accounts::{Claims, Role, Roles, SessionId};
+use marquee_state::accounts::Claims;
+use marquee_state::accounts::Role;
+use marquee_state::accounts::Roles;
+use marquee_state::accounts::SessionId;
 use serde_json::{Value, json};
 
 use crate::fixtures::test_node::{TestNode, TestResponse, build_request};
@@ -462,7 +465,7 @@ async fn invalid_input_is_reported_field_by_field_and_changes_nothing() {
             host.post("/v1/performances", with(field, value.clone())).await.assert_problem(422, "invalid");
         assert_eq!(pointers(&told), [pointer], "{field}: {value}");
     }
-    house.app.replica.context().set_price_validator(marquee_node::payments::stripe::check_price);
+    house.app.replica.context().set_price_validator(marquee_payments::stripe::check_price);
     let unpaid = with("prices", json!([{"category": "stalls", "amount": 20}]));
     let told = host.post("/v1/performances", unpaid).await.assert_problem(422, "invalid");
     assert_eq!(told["errors"][0]["pointer"], "/prices/0/amount");

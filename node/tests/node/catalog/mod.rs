@@ -1,19 +1,19 @@
 //! The catalog: editing, importing, browsing and searching it.
 
+mod bulk_edit;
+mod calendar;
+mod capacity;
+pub(crate) mod images;
+mod performance_forms;
+mod publishing;
+mod seat_words;
+mod standing_events;
+mod timed_entry;
+mod venues_and_events;
 mod accessibility;
 mod browsing;
-mod demo_import;
-mod demo_search;
 pub(crate) mod editing;
 mod feed_cache;
-pub(crate) mod import_files;
-pub(crate) mod import_limits;
-mod import_notations;
-mod import_patches;
-mod locations;
-mod price_lists;
-mod sales_rules;
-pub(crate) mod search;
 mod syndication;
 mod timetable;
 pub(crate) mod visitor_notes;

@@ -3,12 +3,16 @@
 use std::sync::Arc;
 
 use marquee_ledger::EventId;
-use marquee_node::catalog::{Action, Actor, Change, Event, Outcome};
+use marquee_state::catalog::Action;
+use marquee_state::catalog::Actor;
+use marquee_state::catalog::Change;
+use marquee_state::catalog::Event;
+use marquee_state::catalog::Outcome;
 use marquee_state::catalog::ActionRequest;
 use serde_json::Value;
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture, event_facts};
-use crate::web::storefronts::path_of_event;
+use crate::organizations::storefronts::path_of_event;
 
 /// Returns whether every opening XML tag has a matching closing tag.
 fn is_balanced_xml(xml: &str) -> bool {

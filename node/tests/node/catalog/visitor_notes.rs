@@ -1,13 +1,13 @@
 //! An event's note for visitors: saving it, and printing it on tickets. `purchase_emails` covers the e-mails.
 
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::pdf_text;
-use crate::organizer::organizer_browser;
-use crate::selling::checkout_page::assert_shows;
+use crate::back_office::organizer_browser;
+use crate::checkout::page::assert_shows;
 
 /// Updates an event through the API, with `fields` besides its title.
 pub(crate) async fn put_event(show: &SalesFixture, event: &str, mut fields: Value) -> TestResponse {

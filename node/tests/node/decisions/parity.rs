@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use axum::http::Method;
-use marquee_node::http::routing::find_route;
+use marquee_http::routing::find_route;
 
 use super::route_table::{self, ROWS, TABLE};
 use super::scenario::Scenario;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use marquee_node::http::routes;
-use marquee_node::http::routing::Route;
+use marquee_http::routes;
+use marquee_http::routing::Route;
 
 use super::{Section, read_sections, split_word};
 

@@ -1,14 +1,15 @@
 //! Paying with gift cards and passes, and managing them. A seat costs $45.00.
 
 use http_body_util::Full;
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::organizer::organizer_browser;
-use crate::selling::checkout_page::{assert_shows, submit};
+use crate::back_office::organizer_browser;
+use crate::checkout::page::assert_shows;
+use crate::checkout::page::submit;
 use crate::web::pages::{Browser, body_text, field_value};
 
 pub(crate) fn venue(show: &SalesFixture) -> String {

@@ -1,8 +1,6 @@
 //! E-mail, notifications, webhooks and customer support.
 
-pub(crate) mod customer_support;
 mod email_bounces;
-mod help;
 pub(crate) mod holder_notifications;
 pub(crate) mod notifications;
 mod payment_notifications;
@@ -10,4 +8,3 @@ mod purchase_emails;
 mod scheduled_notifications;
 mod sms_and_push;
 pub(crate) mod transactional_email;
-pub(crate) mod webhooks;

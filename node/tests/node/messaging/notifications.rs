@@ -9,18 +9,28 @@ use marquee_config::{ByteSize, PasswordCost};
 use marquee_ledger::command::{
     CancellingParty, HoldRequest, Holder, OrderRequest, PaymentChoice, Secret, Selection,
 };
-use marquee_ledger::order::{Buyer, OrderStatus};
+use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{AccountId, EventId, OrderId, PerformanceId, Request};
 use marquee_mail::MailCatcher;
-use marquee_node::accounts::service::NewAccount;
-use marquee_node::accounts::{self, FollowTarget, Password, PasswordHasher, Role, Roles, create_account};
-use marquee_node::catalog::command::PerformanceOffer;
-use marquee_node::catalog::entity::Schedule;
-use marquee_node::catalog::{Action, Actor, CreatedEntity, Outcome};
-use marquee_node::follower_notifications::notify_followers;
-use marquee_node::reminders::{ReminderProgress, queue_due_reminders};
-use marquee_node::replica::Replica;
-use marquee_pages::messaging::emails::MessageComposer;
+use marquee_services::accounts::NewAccount;
+use marquee_state::accounts::FollowTarget;
+use marquee_state::accounts::Password;
+use marquee_state::accounts::PasswordHasher;
+use marquee_state::accounts::Role;
+use marquee_state::accounts::Roles;
+use marquee_services::accounts::create_account;
+use marquee_state::catalog::command::PerformanceOffer;
+use marquee_state::catalog::entity::Schedule;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::Actor;
+use marquee_state::catalog::CreatedEntity;
+use marquee_state::catalog::Outcome;
+use marquee_services::messaging::follower_notifications::notify_followers;
+use marquee_services::messaging::reminders::ReminderProgress;
+use marquee_services::messaging::reminders::queue_due_reminders;
+use marquee_cluster::replica::Replica;
+use marquee_views::messaging::emails::MessageComposer;
 use marquee_replication::Store;
 use marquee_services::messaging::announcements;
 use marquee_services::messaging::email_delivery::{EmailComposer as _, emails_for_order};
@@ -38,7 +48,8 @@ use crate::fixtures::sales_fixture::{self, HoldTerms, ORGANIZER, STRANGER, Sales
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::organizer::{expect_redirect, signed_in_browser};
+use crate::back_office::expect_redirect;
+use crate::back_office::signed_in_browser;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// An in-memory replica with a clock that the test sets, a venue in Oakland and an event.
@@ -268,7 +279,7 @@ async fn performance_created_during_a_digest_appears_in_the_next() {
     let CreatedEntity::Event(other) = create_in_catalog(&stage.replica, action).await else { panic!() };
     for event in [stage.event, other] {
         let (what, language) = (FollowTarget::Event(event), "en".to_owned());
-        let follow = accounts::Command::Follow { account: ann.id, what, language };
+        let follow = marquee_state::accounts::Command::Follow { account: ann.id, what, language };
         stage.replica.submit_accounts(None, follow).await.unwrap().unwrap();
     }
     stage.set_time("2026-06-02T09:00:00-07:00");
@@ -315,7 +326,7 @@ async fn followers_get_at_most_one_digest_a_day() {
             create_account(&stage.replica, &passwords, None, account, Roles::default()).await.unwrap();
         let language = if name == "mute" { String::new() } else { "es".to_owned() };
         let what = FollowTarget::Event(stage.event);
-        let follow = accounts::Command::Follow { account: account.id, what, language };
+        let follow = marquee_state::accounts::Command::Follow { account: account.id, what, language };
         stage.replica.submit_accounts(None, follow).await.unwrap().unwrap();
     }
     stage.set_time("2026-06-01T13:00:00-07:00");
@@ -459,7 +470,7 @@ async fn transfer_recipient_gets_announcements_only_while_holding_the_ticket() {
         ("gus@example.com", MessageSubject::Bookings, true),
         ("eve@example.com", MessageSubject::Bookings, false),
     ] {
-        let to: accounts::EmailAddress = to.parse().unwrap();
+        let to: marquee_state::accounts::EmailAddress = to.parse().unwrap();
         let draft = MessageDraft {
             id: MessageId::from_cause(&to, &[b"x"]),
             to,

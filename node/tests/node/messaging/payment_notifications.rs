@@ -1,13 +1,13 @@
 //! E-mails and notifications about failed refunds, dashboard refunds and chargebacks.
 
 use marquee_mail::MailCatcher;
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
 use crate::payments::gateway_changes::{change_at_gateway, create_performance};
-use crate::selling::season_pages::wait_until;
+use crate::packages::pages::wait_until;
 
 const BUYER: &str = "ada@example.com";
 const OWNER: &str = "olga@example.com";

@@ -8,27 +8,34 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::{OrganizationId, PerformanceId};
-use marquee_node::accounts::Role;
-use marquee_node::catalog::entity::{EventDetails, Schedule};
-use marquee_node::catalog::seat_map::SeatMap;
-use marquee_node::catalog::{Action, Actor, CreatedEntity};
-use marquee_node::cluster::leader_client::{LocalHandler, RpcResponse};
-use marquee_node::cluster::rpc::RpcRequest;
-use marquee_node::cluster::rpc_handlers;
-use marquee_node::replica::Replica;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::entity::EventDetails;
+use marquee_state::catalog::entity::Schedule;
+use marquee_state::catalog::seat_map::SeatMap;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::Actor;
+use marquee_state::catalog::CreatedEntity;
+use marquee_cluster::rpc::leader_client::LocalHandler;
+use marquee_cluster::rpc::leader_client::RpcResponse;
+use marquee_cluster::rpc::RpcRequest;
+use marquee_cluster::rpc::handlers;
+use marquee_cluster::replica::Replica;
 use marquee_replication::GroupId;
 use marquee_services::messaging::scheduled::{self, FanoutProgress, queue_due_messages};
-use marquee_services::selling::waitlist::{self, notify_due_waitlists};
+use marquee_services::waitlist::notifications;
+use marquee_services::waitlist::notifications::notify_due_waitlists;
 use marquee_state::catalog::ActionRequest;
 use marquee_state::messages::{MessageAudience, ScheduledMessageSpec, WaitlistMember};
 use serde_json::json;
 
 use crate::accounts::email_verification::confirm_email;
-use crate::accounts::organizations::call_ok;
+use crate::organizations::teams::call_ok;
 use crate::fixtures::sales_fixture::{self, ORGANIZER, STRANGER};
 use crate::messaging::notifications::{ReplicaFixture, create_in_catalog, parse_time_ms};
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::organizer::{expect_redirect, organizer_browser, signed_in_browser};
+use crate::back_office::expect_redirect;
+use crate::back_office::organizer_browser;
+use crate::back_office::signed_in_browser;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// Handles queries addressed to a group's leader by running them on the local replica.
@@ -41,7 +48,7 @@ impl LocalHandler for LocalLeader {
 
     fn run(&self, _group: GroupId, request: RpcRequest) -> BoxFuture<'_, RpcResponse> {
         let RpcRequest::Query(query) = request else { panic!("{request:?}") };
-        async { rpc_handlers::handle_query(Some(&self.0), query).await.into() }.boxed()
+        async { handlers::handle_query(Some(&self.0), query).await.into() }.boxed()
     }
 }
 
@@ -181,7 +188,7 @@ async fn waitlist_notifies_five_people_per_returned_seat() {
     // An alias does not take another person's turn.
     for name in ["a", "a+1", "b", "c", "d", "e", "f", "g", "a"] {
         let who = WaitlistMember::Guest(format!("{name}@example.org").parse().unwrap());
-        waitlist::join_waitlist(&stage.replica, friday, who, "de").await.unwrap().unwrap();
+        notifications::join_waitlist(&stage.replica, friday, who, "de").await.unwrap().unwrap();
     }
     let mut free = BTreeSet::new();
     let mut called = async |now: &str| {
@@ -363,7 +370,7 @@ async fn reply_to_an_availability_notice_reaches_the_seller_and_quotes_only_its_
     let account = show.get("/v1/accounts/me", &headers).await.json();
     let member = WaitlistMember::Account(account["id"].as_str().unwrap().parse().unwrap());
     let join_and_notify = async |performance: PerformanceId| {
-        waitlist::join_waitlist(replica, performance, member.clone(), "en").await.unwrap().unwrap();
+        notifications::join_waitlist(replica, performance, member.clone(), "en").await.unwrap().unwrap();
         notify_due_waitlists(replica, &mut BTreeSet::from([performance])).await.unwrap();
     };
 

@@ -12,8 +12,10 @@ use crate::fixtures::sales_fixture::SalesFixture;
 use crate::messaging::holder_notifications::postpone_performance;
 use crate::messaging::notifications::buy_seat;
 use crate::messaging::transactional_email::{first_link, start_with_mail_settings, wait_for_email};
-use crate::messaging::webhooks::{MockEndpoint, ScriptedResponse, hmac};
-use crate::organizer::expect_redirect;
+use crate::webhooks::MockEndpoint;
+use crate::webhooks::ScriptedResponse;
+use crate::webhooks::hmac;
+use crate::back_office::expect_redirect;
 use crate::web::pages::body_text;
 
 const RELAY_SIGNING_KEY: [u8; 32] = [7; 32];

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use marquee_config::{Mail, MailServer, Settings};
 use marquee_mail::MailCatcher;
-use marquee_node::accounts::{Role, SessionId};
+use marquee_state::accounts::Role;
+use marquee_state::accounts::SessionId;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use serde_json::json;
 
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
-use crate::organizer::signed_in_browser;
+use crate::back_office::signed_in_browser;
 use crate::web::pages::{Browser, body_text};
 
 /// Starts a node that sends e-mail to a mail catcher.

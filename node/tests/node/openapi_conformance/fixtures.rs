@@ -4,13 +4,15 @@ use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::Full;
 use marquee_ledger::AccountId;
-use marquee_ledger::card_products::CARD_VALUE_MAX;
-use marquee_node::accounts::Role;
+use marquee_ledger::gift_cards::products::CARD_VALUE_MAX;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::messaging::webhooks::{self, ENDPOINTS_PATH, MockEndpoint};
+use crate::webhooks;
+use crate::webhooks::ENDPOINTS_PATH;
+use crate::webhooks::MockEndpoint;
 
 /// Concessions per price category, chosen so that the maximum number of prices can be reached.
 const CONCESSION_COUNT: usize = 20;
@@ -66,7 +68,7 @@ impl ApiFixture {
         let hold = show.hold(&[1]).await;
         let card_product = crate::gift_cards::sales::offer(&show, &gift_card_product()).await;
         let later =
-            crate::selling::checkout_page::add_performance(&show, &json!({"concessions": ["adult"]})).await;
+            crate::checkout::page::add_performance(&show, &json!({"concessions": ["adult"]})).await;
         let seats = show.seat_map().await;
         let (webhook_node, webhook_bearer) = webhooks::start_node().await;
         let receiver = MockEndpoint::start(Vec::new()).await;

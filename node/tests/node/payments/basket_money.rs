@@ -6,9 +6,11 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::fixtures::sales_fixture::SalesFixture;
-use crate::organizer::organizer_browser;
-use crate::selling::baskets::{add_play, hold, purchase};
-use crate::selling::checkout_page::assert_shows;
+use crate::back_office::organizer_browser;
+use crate::checkout::baskets::add_play;
+use crate::checkout::baskets::hold;
+use crate::checkout::baskets::purchase;
+use crate::checkout::page::assert_shows;
 use crate::web::pages::{body_text, field_value};
 
 #[tokio::test]

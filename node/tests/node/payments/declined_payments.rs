@@ -1,17 +1,20 @@
 //! The explanation of a declined payment, the limits on declines, and the alert about card testing.
 
 use futures_util::future::join_all;
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::organizer::organizer_browser;
-use crate::selling::baskets;
-use crate::selling::season_pages::{IMPORTING, SUBSCRIBERS, Season, post};
-use crate::selling::visitor_quotas::behind_proxy;
+use crate::back_office::organizer_browser;
+use crate::checkout::baskets;
+use crate::packages::pages::IMPORTING;
+use crate::packages::pages::SUBSCRIBERS;
+use crate::packages::pages::Season;
+use crate::packages::pages::post;
+use crate::checkout::visitor_quotas::behind_proxy;
 use crate::web::pages::{Browser, body_text, field_value};
 
 const WIFI: (&str, &str) = ("x-forwarded-for", "203.0.113.9");

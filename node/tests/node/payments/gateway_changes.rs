@@ -1,16 +1,21 @@
 //! Changes that originate at the payment gateway, and reconciliation after lost webhooks.
 
-use marquee_cluster::queries::debts::count_failed_refunds;
+use marquee_services::payments::queries::debts::count_failed_refunds;
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use marquee_config::Settings;
 use marquee_ledger::command::PaymentResult;
 use marquee_ledger::{AccountId, OrderId, Request};
-use marquee_node::accounts::Role;
-use marquee_node::catalog::{Action, Actor, CreatedEntity, Outcome};
-use marquee_node::payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
-use marquee_node::payments::{Secret, StandardWebhook};
+use marquee_state::accounts::Role;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::Actor;
+use marquee_state::catalog::CreatedEntity;
+use marquee_state::catalog::Outcome;
+use marquee_payments::sandbox::DEFAULT_API_KEY;
+use marquee_payments::sandbox::DEFAULT_WEBHOOK_SECRET;
+use marquee_outbound::Secret;
+use marquee_outbound::StandardWebhook;
 use marquee_state::catalog::ActionRequest;
 use serde_json::{Value, json};
 

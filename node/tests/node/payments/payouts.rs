@@ -5,25 +5,28 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use marquee_ledger::OrganizationId;
-use marquee_ledger::order::OrderStatus;
-use marquee_node::accounts::Role;
-use marquee_node::http::App;
-use marquee_node::payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
-use marquee_node::payments::{Secret, StandardWebhook};
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_state::accounts::Role;
+use marquee_http::App;
+use marquee_payments::sandbox::DEFAULT_API_KEY;
+use marquee_payments::sandbox::DEFAULT_WEBHOOK_SECRET;
+use marquee_outbound::Secret;
+use marquee_outbound::StandardWebhook;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
-use marquee_services::cluster::collect_cluster_status;
+use marquee_services::operations::collect_cluster_status;
 use marquee_state::organizations::MemberRole;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
 use crate::box_office::credentials::join;
 use crate::catalog::editing::{CatalogClient, performance_body};
-use crate::cluster::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
+use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
+use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{build_request, try_send_unlogged};
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::organizer::organizer_browser;
+use crate::back_office::organizer_browser;
 use crate::payments::gateway_changes::run_reconciliation;
 use crate::web::pages::body_text;
 
@@ -222,7 +225,7 @@ async fn confined_office_charges_and_refunds_on_the_sellers_current_account() {
         let payout = catalog.organizations().get(id).and_then(|record| record.payout_account.as_ref());
         payout.is_some_and(|payout| payout.is_ready)
     };
-    let has_level = |app: &App| app.replica.group().level() >= marquee_node::levels::ORGANIZATIONS;
+    let has_level = |app: &App| app.replica.group().level() >= marquee_state::levels::ORGANIZATIONS;
     cluster.trio.wait_until("the groups support organizations", has_level).await;
 
     let fee = town.send(1, "PUT", &path("fee"), &json!({"basis_points": 0, "fixed": 100})).await;

@@ -1,6 +1,6 @@
 //! A series gains a date after its sale.
 
-use marquee_services::office::read_ledger;
+use marquee_services::box_office::read_ledger;
 use serde_json::json;
 
 use super::purchase::Purchase;

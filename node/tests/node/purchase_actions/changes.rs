@@ -1,6 +1,6 @@
 //! The actions that change a purchase. Each checks its pages and e-mails, and records the effect that it must have.
 
-use marquee_ledger::cards::CardCode;
+use marquee_ledger::gift_cards::CardCode;
 use serde_json::json;
 
 use super::checks::{delivers_purchase, lists_seats, names_only, other_titles};
@@ -14,7 +14,7 @@ use super::table::Payment;
 use super::theater::{Email, PLAYS, Theater};
 use crate::box_office::{expect_str, till_path};
 use crate::messaging::transactional_email::first_link;
-use crate::organizer::poll_page;
+use crate::back_office::poll_page;
 use crate::web::pages::body_text;
 
 /// The correction covers the whole purchase, says so first, and ends the old link and codes.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 
 use super::checks;
 use super::purchase::Purchase;
@@ -12,7 +12,7 @@ use crate::accounts::email_verification::verify_email;
 use crate::box_office::expect_str;
 use crate::fixtures::sales_fixture::STRANGER;
 use crate::messaging::transactional_email::{first_link, wait_for_email};
-use crate::organizer::signed_in_browser;
+use crate::back_office::signed_in_browser;
 use crate::web::pages::Browser;
 
 /// Every search has one row for the purchase, and the number of any item leads to it.

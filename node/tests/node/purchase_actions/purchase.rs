@@ -1,7 +1,7 @@
 //! The test's record of a purchase: the state that the product must store and show.
 
 use jiff::civil::Date;
-use marquee_http::selling::guest_tokens;
+use marquee_http::credentials::guest_tokens;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{BookingNumber, OrderId, TicketId};
 use serde_json::Value;

@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use http_body_util::Full;
 use marquee_ledger::{Order, OrderId};
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use super::checks;

@@ -1,6 +1,6 @@
 //! The codes and subscribers that `marquee export seller` writes for each kind of purchase.
 
-use marquee_http::selling::guest_tokens;
+use marquee_http::credentials::guest_tokens;
 use serde_json::json;
 
 use super::changes;
@@ -9,8 +9,10 @@ use super::sales::{Season, old_barcode};
 use super::table::Kind;
 use super::theater::Theater;
 use crate::fixtures::sales_fixture::ORGANIZER;
-use crate::seller_export::pdf_codes::{shows_code, ticket_pdf};
-use crate::seller_export::{Backup, name_seller};
+use crate::reports::seller_export::pdf_codes::shows_code;
+use crate::reports::seller_export::pdf_codes::ticket_pdf;
+use crate::reports::seller_export::Backup;
+use crate::reports::seller_export::name_seller;
 
 #[tokio::test]
 async fn every_exported_code_admits_its_ticket_and_the_first_is_on_the_pdf() {

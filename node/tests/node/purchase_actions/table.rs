@@ -98,7 +98,9 @@ pub(super) struct Row {
 
 impl Kind {
     pub(super) const fn row(self) -> Row {
-        use OrderKind::{GiftCardSale, SeasonTicket, Tickets};
+        use marquee_ledger::OrderKind::GiftCardSale;
+use marquee_ledger::OrderKind::SeasonTicket;
+use marquee_ledger::OrderKind::Tickets;
         const ANY: &[Payment] = &[Payment::Online, Payment::Cash, Payment::Invoice, Payment::GiftCard];
         // A card is sold neither on invoice nor for another card.
         const MONEY: &[Payment] = &[Payment::Online, Payment::Cash];

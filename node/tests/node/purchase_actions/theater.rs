@@ -8,7 +8,8 @@ use jiff::civil::{Date, date};
 use marquee_ledger::audit::audit;
 use marquee_ledger::{EventId, HallId, OfficeId, Order, OrderId, VenueId};
 use marquee_mail::MailCatcher;
-use marquee_node::catalog::{Action, CreatedEntity};
+use marquee_state::catalog::Action;
+use marquee_state::catalog::CreatedEntity;
 use serde_json::{Value, json};
 
 use crate::box_office::{OfficeClient, open_till};
@@ -16,9 +17,9 @@ use crate::catalog::visitor_notes::put_event;
 use crate::fixtures::sales_fixture::{SalesFixture, create_in_catalog, event_facts, seat_map_with_rows};
 use crate::gift_cards::sales::{gift_card, offer};
 use crate::messaging::transactional_email::start_with_mail;
-use crate::organizer::organizer_browser;
-use crate::selling::checkout_page::add_performance;
-use crate::selling::season_pages::wait_until;
+use crate::back_office::organizer_browser;
+use crate::checkout::page::add_performance;
+use crate::packages::pages::wait_until;
 use crate::web::pages::Browser;
 
 /// An event with the prices of one seat, in cents. All amounts differ, so that a wrong one cannot pass for the right one.

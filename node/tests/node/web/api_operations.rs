@@ -1,6 +1,6 @@
 //! API operations that no other test here calls successfully. Their responses are validated through `response_log`.
 
-use marquee_node::accounts::Role;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};

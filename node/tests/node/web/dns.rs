@@ -7,8 +7,15 @@ use hickory_server::proto::op::{Edns, Message, MessageType, OpCode, Query, Respo
 use hickory_server::proto::rr::rdata::opt::{ClientSubnet, EdnsCode, EdnsOption};
 use hickory_server::proto::rr::{DNSClass, Name, RecordType};
 use marquee_config::Settings;
-use marquee_node::dns::{DnsTransport, Responder, Zone, reply};
-use marquee_node::geo::{CandidateNode, CandidateSource, GeoRouter, Geography, NodeList};
+use marquee_server::dns::DnsTransport;
+use marquee_server::dns::Responder;
+use marquee_server::dns::Zone;
+use marquee_server::dns::reply;
+use marquee_cluster::geo::CandidateNode;
+use marquee_cluster::geo::CandidateSource;
+use marquee_cluster::geo::GeoRouter;
+use marquee_cluster::geo::Geography;
+use marquee_cluster::geo::NodeList;
 use marquee_replication::NodeId;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UdpSocket};

@@ -9,10 +9,10 @@ use std::time::Duration;
 use hickory_server::proto::rr::RecordType;
 use marquee_config::Settings;
 use marquee_launcher::ReservedPort;
-use marquee_node::geo::CandidateNode;
+use marquee_cluster::geo::CandidateNode;
 use tokio::net::UdpSocket;
 
-use crate::cluster::status::wait_for_status;
+use crate::operations::status::wait_for_status;
 use crate::fixtures::mmdb::{city, country, database};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::web::dns::{

@@ -1,7 +1,6 @@
 //! HTTP, DNS, host names, routes and the behavior that all pages share.
 
 mod api_operations;
-pub(crate) mod branding;
 mod dns;
 mod dns_geoip;
 mod endpoints;
@@ -16,7 +15,4 @@ pub(crate) mod proxy_protocol;
 mod repeated_forms;
 mod route_policies;
 mod routes;
-pub(crate) mod seller_hosts;
 mod shared_network;
-mod shop_names;
-pub(crate) mod storefronts;

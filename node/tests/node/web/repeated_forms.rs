@@ -7,17 +7,19 @@ use std::collections::BTreeMap;
 
 use axum::http::Method;
 use http_body_util::Full;
-use marquee_node::accounts::Role;
-use marquee_node::http::routes;
-use marquee_node::http::routing::find_route;
+use marquee_state::accounts::Role;
+use marquee_http::routes;
+use marquee_http::routing::find_route;
 use serde_json::json;
 
-use crate::cluster::administration::create_and_sign_in;
+use crate::operations::administration::create_and_sign_in;
 use crate::decisions::route_table::{ROWS, Replay, TABLE};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
-use crate::organizer::{expect_redirect, organizer_browser, signed_in_browser};
-use crate::selling::checkout_page::add_performance;
+use crate::back_office::expect_redirect;
+use crate::back_office::organizer_browser;
+use crate::back_office::signed_in_browser;
+use crate::checkout::page::add_performance;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// Returns whether the form was accepted and must get the same outcome again.

@@ -1,8 +1,9 @@
 //! Visitors, staff and devices behind one IP address.
 
 use marquee_config::RateLimit;
-use marquee_node::accounts::Role;
-use marquee_node::catalog::{Action, CreatedEntity};
+use marquee_state::accounts::Role;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::CreatedEntity;
 use marquee_state::organizations::MemberRole;
 use serde_json::json;
 
@@ -11,7 +12,7 @@ use crate::fixtures::sales_fixture::{
     BUYER, HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture, create_in_catalog, default_offer,
 };
 use crate::messaging::transactional_email::start_with_mail_settings;
-use crate::selling::visitor_quotas::behind_proxy;
+use crate::checkout::visitor_quotas::behind_proxy;
 
 const WIFI: (&str, &str) = ("x-forwarded-for", "203.0.113.9");
 const TERMS: HoldTerms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };

@@ -22,14 +22,18 @@ use std::sync::Arc;
 
 use marquee_ledger::accounting::JournalRow;
 use marquee_ledger::command::{CancellingParty, Secret};
-use marquee_ledger::commerce::Tender;
-use marquee_ledger::documents::{Document, DocumentKind, DocumentNumber};
-use marquee_ledger::order::{OrderStatus, TicketStatus};
-use marquee_ledger::read::Reader;
+use marquee_ledger::money::Tender;
+use marquee_ledger::accounting::documents::Document;
+use marquee_ledger::accounting::documents::DocumentKind;
+use marquee_ledger::accounting::documents::DocumentNumber;
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::waitlist::PartyEntry;
 use marquee_ledger::{FatalError, Order, OrderId, PerformanceId};
-use marquee_node::replica::{Failure, Replica};
-use marquee_services::office::read_ledger;
+use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::Replica;
+use marquee_services::box_office::read_ledger;
 use parking_lot::Mutex;
 
 use super::books::{Books, FinalState};

@@ -4,7 +4,7 @@
 
 use marquee_ledger::Command;
 use marquee_ledger::command::{CancellingParty, Secret};
-use marquee_ledger::hold::CustomerKey;
+use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::waitlist::{EntryToken, Party, WaitlistCommand};
 
 use super::OFFER_WINDOW_MS;

@@ -1,7 +1,7 @@
 //! Limits one performance's tier and add-on during its sale, and checks its orders against the limits.
 
 use marquee_ledger::pricing::{LineKind, OrderLine, QuantityLimits};
-use marquee_ledger::read::Reader;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Command, FatalError, Order, PerformanceId};
 
 use super::buyers::Shopper;

@@ -8,13 +8,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::office::allotment::AllotmentStatus;
-use marquee_ledger::read::Reader;
+use marquee_ledger::box_office::allotment::AllotmentStatus;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AllotmentId, FatalError};
-use marquee_node::replica::Replica;
+use marquee_cluster::replica::Replica;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::{GroupId, NodeId};
-use marquee_services::office::read_ledger;
+use marquee_services::box_office::read_ledger;
 use parking_lot::Mutex;
 
 use super::VenueWithBranch;
@@ -26,7 +26,7 @@ use crate::cluster::world::World;
 pub(super) const FIRST_CRASH_PER_MILLE: u64 = 300;
 const REPEAT_CRASH_PER_MILLE: u64 = 10;
 
-/// A step of the [protocol](marquee_ledger::office::allotment).
+/// A step of the [protocol](marquee_ledger::box_office::allotment).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum AllotmentStep {
     Allot,

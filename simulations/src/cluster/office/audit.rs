@@ -16,13 +16,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::commerce::Tender;
-use marquee_ledger::migration::ConflictVerdict;
-use marquee_ledger::money::PostingAccount;
-use marquee_ledger::order::OrderStatus;
-use marquee_ledger::read::Reader;
+use marquee_ledger::money::Tender;
+use marquee_ledger::operations::migration::ConflictVerdict;
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Order, TillId};
-use marquee_services::office::read_ledger;
+use marquee_services::box_office::read_ledger;
 
 use super::VenueWithBranch;
 use super::after_sales::{Records, check_ledger};

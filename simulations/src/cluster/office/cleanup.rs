@@ -1,15 +1,20 @@
 //! The operator's cleanup after the fault phase: recalling every allotment and resolving each conflict.
 
-use marquee_ledger::migration::{
-    Conflict, ConflictCause, ConflictVerdict, MigrationAction, MigrationPhase, MigrationStep,
-};
-use marquee_ledger::office::OfficeCommand;
-use marquee_ledger::office::allotment::{AllotmentCommand, AllotmentStatus};
-use marquee_ledger::read::Reader;
+use marquee_state::catalog::migration;
+use marquee_ledger::operations::migration::Conflict;
+use marquee_ledger::operations::migration::ConflictCause;
+use marquee_ledger::operations::migration::ConflictVerdict;
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationStep;
+use marquee_ledger::box_office::OfficeCommand;
+use marquee_ledger::box_office::allotment::AllotmentCommand;
+use marquee_ledger::box_office::allotment::AllotmentStatus;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Request};
-use marquee_node::catalog::{self, Action};
-use marquee_node::machine::Command;
-use marquee_services::office::read_ledger;
+use marquee_state::catalog::Action;
+use marquee_state::machine::Command;
+use marquee_services::box_office::read_ledger;
 
 use super::{BOX_OFFICE_GROUP, VenueWithBranch};
 use crate::cluster::admin::organizer_identity;
@@ -90,15 +95,15 @@ fn verdict_commands(ledger: &Reader<'_>, venue: u32) -> Result<Vec<Command>, Fat
     open.retain(Conflict::is_open);
     if open.is_empty() {
         let ledger = step(MigrationAction::Forget { limit: 0 });
-        let step = catalog::migration::CatalogMigrationStep {
+        let step = migration::CatalogMigrationStep {
             ledger,
             items: Vec::new(),
             manifest: None,
             answers: Vec::new(),
         };
         let command =
-            catalog::ActionRequest { by: organizer_identity(), action: Action::Transfer(Box::new(step)) };
-        return Ok(vec![Command::Catalog { key: None, command: catalog::Command::Act(command) }]);
+            marquee_state::catalog::ActionRequest { by: organizer_identity(), action: Action::Transfer(Box::new(step)) };
+        return Ok(vec![Command::Catalog { key: None, command: marquee_state::catalog::Command::Act(command) }]);
     }
     let judge = |conflict: &Conflict| {
         let verdict = match conflict.origin {

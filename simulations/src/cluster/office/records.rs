@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::migration::Conflict;
-use marquee_ledger::office::OfficeOutcome;
-use marquee_ledger::office::door::{Denial, Scan};
-use marquee_ledger::office::till::ReceiptLines;
+use marquee_ledger::operations::migration::Conflict;
+use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::door::Denial;
+use marquee_ledger::door::Scan;
+use marquee_ledger::box_office::till::ReceiptLines;
 use marquee_ledger::{AllotmentId, OrderId, TicketId, TillId};
 use marquee_replication::testing::SeededRng;
 

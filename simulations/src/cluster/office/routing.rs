@@ -3,17 +3,29 @@
 
 use std::time::Duration;
 
-use marquee_ledger::office::member::MemberCommand;
-use marquee_ledger::office::till::Receipt;
-use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{AccountId, OfficeId, Outcome, Refusal, Request, RequestKey, record};
-use marquee_node::cluster::partition::Partition;
-use marquee_node::cluster::rpc::{HttpReply, HttpRequest, Reply, RpcRequest};
-use marquee_node::cluster::rpc_handlers;
-use marquee_node::machine::{Answer, Command};
-use marquee_node::replica::{Failure, Replica};
+use marquee_ledger::box_office::member::MemberCommand;
+use marquee_ledger::box_office::till::Receipt;
+use marquee_ledger::box_office::OfficeCommand;
+use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::AccountId;
+use marquee_ledger::OfficeId;
+use marquee_ledger::Outcome;
+use marquee_ledger::Refusal;
+use marquee_ledger::Request;
+use marquee_ledger::RequestKey;
+use marquee_ledger::store::record;
+use marquee_state::partition::Partition;
+use marquee_cluster::rpc::HttpReply;
+use marquee_cluster::rpc::HttpRequest;
+use marquee_cluster::rpc::Reply;
+use marquee_cluster::rpc::RpcRequest;
+use marquee_cluster::rpc::handlers;
+use marquee_state::machine::Answer;
+use marquee_state::machine::Command;
+use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::Replica;
 use marquee_replication::GroupId;
-use marquee_services::office::read_ledger;
+use marquee_services::box_office::read_ledger;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -86,14 +98,14 @@ pub(in crate::cluster) async fn forward_to_leader(
 /// Handles a request sent by [`forward_to_leader`].
 pub(in crate::cluster) async fn handle_forwarded(replica: Option<&Replica>, body: &[u8]) -> Reply {
     let Some(home) = replica.filter(|replica| replica.is_leader()) else {
-        return rpc_handlers::not_leader_reply(replica);
+        return handlers::not_leader_reply(replica);
     };
     match apply_action(home, body).await {
         Ok(answered) => {
             let body = record::encode(&answered).into();
             Reply::Http(HttpReply { status: 200, headers: Vec::new(), body, is_open: false })
         }
-        Err(failure) => rpc_handlers::failure_reply(home, &failure),
+        Err(failure) => handlers::failure_reply(home, &failure),
     }
 }
 

@@ -6,14 +6,16 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use marquee_ledger::migration::{MigrationPhase, MoveDecision};
-use marquee_ledger::office::till::Operation;
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MoveDecision;
+use marquee_ledger::box_office::till::Operation;
 use marquee_ledger::{HallId, PerformanceId, TillId};
-use marquee_node::cluster::assignments::{self, AssignmentError};
-use marquee_node::directory::Placement;
-use marquee_node::replica::Replica;
+use marquee_cluster::box_office::assignments;
+use marquee_cluster::box_office::assignments::AssignmentError;
+use marquee_state::directory::Placement;
+use marquee_cluster::replica::Replica;
 use marquee_replication::GroupId;
-use marquee_services::office::read_ledger;
+use marquee_services::box_office::read_ledger;
 use parking_lot::Mutex;
 
 use super::records::OfficeRecords;

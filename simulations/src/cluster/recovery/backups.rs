@@ -3,6 +3,8 @@
 //! The production code selects the snapshots, reads and writes the rows, resolves venue moves and builds the
 //! rollback entry. A peer's rows are read directly, without the network.
 
+use marquee_server::backup::selection;
+use marquee_server::backup::restore;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -10,12 +12,16 @@ use std::time::Duration;
 use anyhow::ensure;
 use bytes::Bytes;
 use marquee_ledger::FatalError;
-use marquee_ledger::read::Reader;
-use marquee_ledger::rollback::RollbackCause;
-use marquee_node::backup::steps::{self, CopyInfo, Selector, SnapshotOpener};
-use marquee_node::cluster::context::NodeContext;
-use marquee_node::cluster::placement_check::{ACCOUNT_SAMPLE_SIZE, GroupHoldings, check_placements};
-use marquee_node::rollback;
+use marquee_ledger::store::read::Reader;
+use marquee_ledger::recovery::rollback::RollbackCause;
+use marquee_server::backup::group_copy::CopyInfo;
+use marquee_server::backup::selection::Selector;
+use marquee_server::backup::selection::SnapshotOpener;
+use marquee_cluster::context::NodeContext;
+use marquee_cluster::placement::check::ACCOUNT_SAMPLE_SIZE;
+use marquee_cluster::placement::check::GroupHoldings;
+use marquee_cluster::placement::check::check_placements;
+use marquee_state::rollback;
 use marquee_replication::testing::{PowerSupply, SimulatedDisk};
 use marquee_replication::{BackupHeader, GroupId, NodeId, Restoration, StoreOptions, SurvivingNode};
 use parking_lot::Mutex;
@@ -66,7 +72,7 @@ pub(super) fn start_backup(world: &World, node: NodeId, stale: Option<Backup>, d
     let selector = Selector { node, context, opener: SimulatedOpener { nodes, stale } };
     let (began_ms, done, trace) = (world.now_ms, Arc::clone(done), world.trace.clone());
     life.spawn(async move {
-        let steps::Selection { copies, stale, groups, problems } = selector.select().await;
+        let selection::Selection { copies, stale, groups, problems } = selector.select().await;
         let indexes: Vec<_> = copies.iter().map(|(group, rows)| (group.0, rows.info.index)).collect();
         note!(trace, "backup from {began_ms} on {node}: {indexes:?}, stale {stale:?}, problems {problems:?}");
         if stale.is_empty() && problems.is_empty() && groups.iter().all(|group| copies.contains_key(group)) {
@@ -145,7 +151,7 @@ impl Backup {
 
     fn restore_rows(&self, restoration: &Restoration, group: GroupId) -> anyhow::Result<()> {
         let rows = &self.groups[&group];
-        let mut restored = restoration.restore_group(rows.header.clone(), steps::new_machine(group))?;
+        let mut restored = restoration.restore_group(rows.header.clone(), restore::new_machine(group))?;
         for chunk in &rows.chunks {
             restored.write_chunk(chunk.clone())?;
         }
@@ -163,18 +169,18 @@ impl Backup {
                 self.restore_rows(&restoration, *group)?;
             }
             if !skips_checks {
-                resolved = steps::resolve_restored_moves(&restoration, &self.groups)?.len();
+                resolved = restore::resolve_restored_moves(&restoration, &self.groups)?.len();
                 let problems =
-                    check_placements(&steps::read_holdings(&restoration, &self.groups, usize::MAX)?);
+                    check_placements(&restore::read_holdings(&restoration, &self.groups, usize::MAX)?);
                 ensure!(problems.is_empty(), "the groups do not fit together: {problems:?}");
             }
             for group in self.groups.keys() {
-                let restored = restoration.open_group(*group, steps::new_machine(*group))?;
+                let restored = restoration.open_group(*group, restore::new_machine(*group))?;
                 let mut entry = rollback::log_entry(*group, RollbackCause::Restore, restored.level(), now_ms);
                 restored.finish(self.node, now_ms)?;
-                if *group == marquee_node::directory::DIRECTORY_GROUP {
+                if *group == marquee_state::directory::DIRECTORY_GROUP {
                     let is_restored = |group| self.groups.contains_key(&group);
-                    steps::adopt_box_offices(&restoration, &is_restored, self.node, &mut entry)?;
+                    restore::adopt_box_offices(&restoration, &is_restored, self.node, &mut entry)?;
                 }
                 restoration.append_entry(*group, &entry)?;
             }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use marquee_ledger::command::Selection;
-use marquee_ledger::exchange::ExchangeRequest;
-use marquee_ledger::order::OrderStatus;
+use marquee_ledger::exchanges::ExchangeRequest;
+use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::pricing::SalesRules;
 use marquee_ledger::{Command, HallId, Order, OrderId, PerformanceId};
 

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
-use marquee_node::cluster::paused_sales;
-use marquee_node::outbox::{Outbox, RecoveryOutcome};
-use marquee_node::replica::Replica;
+use marquee_cluster::recovery::paused_sales;
+use marquee_services::outbox::Outbox;
+use marquee_services::recovery::lost_payments::RecoveryOutcome;
+use marquee_cluster::replica::Replica;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::{GroupId, NodeId};
 use tokio::sync::oneshot;
@@ -28,7 +29,7 @@ pub(super) fn remove_lost_nodes(world: &mut World, node: NodeId, lost: &BTreeSet
     repeat_on_node(world, node, "removing the lost nodes", |replica, _outbox| {
         let lost = lost.clone();
         async move {
-            marquee_node::node::remove_lost_nodes(replica, lost).await;
+            marquee_server::node::remove_lost_nodes(replica, lost).await;
             true
         }
     })

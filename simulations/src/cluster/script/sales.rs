@@ -1,10 +1,11 @@
 //! Scripts for expired holds, venue moves and batched edits.
 
-use marquee_ledger::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationPhase;
 use marquee_ledger::{EventId, OrderId, OrganizationId};
-use marquee_node::directory::{Command, NodeStatus};
+use marquee_state::directory::Command;
+use marquee_state::directory::NodeStatus;
 use marquee_replication::GroupId;
-use marquee_services::office::read_ledger;
+use marquee_services::box_office::read_ledger;
 
 use super::steps::{Admission, FIRST_NODE, FOLLOWER, LEADER};
 use crate::cluster::admin::{OperatorAction, START_MS, organizer_identity};

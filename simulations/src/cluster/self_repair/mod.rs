@@ -32,7 +32,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use marquee_ledger::AccountId;
-use marquee_node::accounts::EmailAddress;
+use marquee_state::accounts::EmailAddress;
 use marquee_replication::NodeId;
 use marquee_replication::testing::SeededRng;
 use parking_lot::Mutex;

@@ -10,9 +10,11 @@ use std::time::Duration;
 use anyhow::Context as _;
 use futures_util::future::join;
 use marquee_config::{Settings, SettingsSource, SharedSettings};
-use marquee_node::cluster::net::PeerLiveness as _;
-use marquee_node::cluster::settings::{SettingsError, SettingsFile, SettingsStore};
-use marquee_node::keys::SecretKey;
+use marquee_cluster::membership::net::PeerLiveness as _;
+use marquee_cluster::settings::SettingsError;
+use marquee_cluster::settings::SettingsFile;
+use marquee_cluster::settings::SettingsStore;
+use marquee_state::keys::SecretKey;
 use marquee_replication::NodeId;
 use tempfile::TempDir;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use marquee_node::cluster::net::PeerLiveness as _;
+use marquee_cluster::membership::net::PeerLiveness as _;
 use marquee_replication::{GroupId, stored_groups};
 use marquee_state::directory::DIRECTORY_GROUP;
 

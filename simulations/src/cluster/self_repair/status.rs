@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use marquee_ledger::{Command as LedgerCommand, Request};
-use marquee_node::machine::Command;
+use marquee_state::machine::Command;
 use marquee_replication::{GroupId, NodeId};
-use marquee_services::cluster::{DETECTION_TIME, check_group_commits};
+use marquee_services::operations::DETECTION_TIME;
+use marquee_services::operations::check_group_commits;
 
 use super::Scenario;
 use super::node::NodeServices;

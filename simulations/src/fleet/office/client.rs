@@ -50,7 +50,7 @@ impl Client {
 
     /// Sends a request with retries. Fails if the node rejects it or stays unavailable for too long.
     async fn send_with_retries(&mut self, method: &str, path: &str, body: &str) -> anyhow::Result<Value> {
-        let key = format!("{:032x}", u128::from_be_bytes(marquee_node::keys::random_bytes()));
+        let key = format!("{:032x}", u128::from_be_bytes(marquee_state::keys::random_bytes()));
         let request = Request {
             method,
             path,

@@ -14,13 +14,14 @@ mod remaining_dates;
 use std::collections::BTreeSet;
 
 use marquee_ledger::Order;
-use marquee_ledger::cards::CardStatus;
-use marquee_ledger::order::RefundStatus;
+use marquee_ledger::gift_cards::CardStatus;
+use marquee_ledger::orders::order::RefundStatus;
 
 use self::model::{Channel, Model};
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
-use crate::baskets::{PRICES, performance};
+use crate::checkout::baskets::PRICES;
+use crate::checkout::baskets::performance;
 use crate::fixture::NEWEST_LEVEL;
 
 const STEPS: usize = 60;

@@ -8,7 +8,7 @@
 //! one idempotency key per verdict, so a delayed request cannot import an order after the verdict has changed.
 //!
 //! Changes to halls and performances, kills, receipts and reservations are not merged: the new owner's
-//! version wins. They are listed with the [differing cards](marquee_ledger::unmerged), and the rows are kept until an operator has reviewed them.
+//! version wins. They are listed with the [differing cards](marquee_ledger::recovery::unmerged), and the rows are kept until an operator has reviewed them.
 
 mod merge;
 mod purchases;
@@ -16,17 +16,24 @@ mod purchases;
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
-use marquee_ledger::migration::{
-    Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, HandoverPoint, MergeStep, MigrationAction,
-    MigrationPhase, MigrationState, MigrationStep, OrderImport,
-};
-use marquee_ledger::money::PostingAccount;
-use marquee_ledger::office::activity::Activity;
-use marquee_ledger::order::Order;
+use marquee_ledger::operations::migration::Conflict;
+use marquee_ledger::operations::migration::ConflictCause;
+use marquee_ledger::operations::migration::ConflictOutcome;
+use marquee_ledger::operations::migration::ConflictVerdict;
+use marquee_ledger::operations::migration::HandoverPoint;
+use marquee_ledger::operations::migration::MergeStep;
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::MigrationStep;
+use marquee_ledger::operations::migration::OrderImport;
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::box_office::activity::Activity;
+use marquee_ledger::orders::order::Order;
 use marquee_ledger::plural::counted;
-use marquee_ledger::read::Reader;
-use marquee_ledger::rules::PaymentState;
-use marquee_ledger::unmerged::RecordDifference;
+use marquee_ledger::store::read::Reader;
+use marquee_ledger::orders::eligibility::PaymentState;
+use marquee_ledger::recovery::unmerged::RecordDifference;
 use marquee_ledger::{OrderId, PerformanceId, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::catalog::migration::{ChangedRecord, RecordId, RecordKind};
@@ -35,7 +42,7 @@ use marquee_state::machine::Answer;
 use marquee_state::partition::Partition;
 
 use super::{MoveCoordinator, MoveError};
-use crate::queries::orders::OrdersByIdQuery;
+use crate::queries::stored_orders::OrdersByIdQuery;
 use crate::queries::venues::{
     RecordDifferencesQuery, UnmergedRecordsQuery, VenueManifestQuery, VenueStateQuery,
 };
@@ -474,7 +481,7 @@ fn select_ledger(
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::journal::ChainLink;
+    use marquee_ledger::store::command_log::ChainLink;
     use marquee_replication::NodeId;
 
     use super::*;

@@ -4,11 +4,14 @@
 //! closed, so the refund of one performance leaves the others valid and its debt arrives with them. If the owner knows an
 //! order, refunding an exchange leaves the earlier tickets valid there, and the purchase must not be sent.
 
-use marquee_ledger::commerce::Purchase;
-use marquee_ledger::migration::{
-    Conflict, ConflictCause, ConflictVerdict, MergeStep, MigrationAction, OrderImport,
-};
-use marquee_ledger::order_rows::OrderRows;
+use marquee_ledger::money::Purchase;
+use marquee_ledger::operations::migration::Conflict;
+use marquee_ledger::operations::migration::ConflictCause;
+use marquee_ledger::operations::migration::ConflictVerdict;
+use marquee_ledger::operations::migration::MergeStep;
+use marquee_ledger::operations::migration::MigrationAction;
+use marquee_ledger::operations::migration::OrderImport;
+use marquee_ledger::orders::rows::OrderRows;
 use marquee_ledger::{Command, OrderId, Refusal, RequestKey};
 
 use super::{ConflictResolver, ConflictingOrder, IDEMPOTENCY_KEY_SALT, order_with_layout};

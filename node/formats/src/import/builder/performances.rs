@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{Currency, PerformanceId};
-use marquee_services::organizations::shares::check_start;
+use crate::forms::share_terms::check_start;
 use marquee_state::catalog::EntityKind;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::terms::{ListChoice, TermsRequest};
 use marquee_state::catalog::validation::{FieldFault, FieldFaults};
-use marquee_state::organizations::{OrganizationId, VenueShare, share_terms};
+use marquee_ledger::OrganizationId;
+use marquee_state::organizations::VenueShare;
+use marquee_state::organizations::share_terms;
 use marquee_state::quoted::QuotedText;
 
 use super::{FilePosition, ImportBuilder, KEY_CHARS_MAX, ParsedPerformance, format_local_time, names_match};

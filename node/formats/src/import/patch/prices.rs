@@ -21,7 +21,7 @@ const TICKET_TYPE_NAMES: [(&str, &str); 6] = [
 ];
 
 /// Returns the key for a name such as `Children` or `Ermäßigt`.
-pub(crate) fn common_ticket_type(name: &str) -> Option<&'static str> {
+pub fn common_ticket_type(name: &str) -> Option<&'static str> {
     let name = fold(name);
     let found = TICKET_TYPE_NAMES.iter().find(|(_key, names)| names.split(' ').any(|known| known == name));
     found.map(|(key, _names)| *key)

@@ -8,8 +8,9 @@ use std::sync::Arc;
 
 use jiff::civil::Date;
 use marquee_http::App;
-use marquee_http::api::price_text::price_notice_with_limits;
-use marquee_http::api::start_text::{format_program_day, late_show_label};
+use marquee_views::pricing::price_text::price_notice_with_limits;
+use marquee_views::catalog::start_text::format_program_day;
+use marquee_views::catalog::start_text::late_show_label;
 use marquee_http::extract::encode_cursor;
 use marquee_ledger::{EventId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
@@ -22,7 +23,7 @@ use super::ShowtimeFilter;
 use crate::catalog::day_picker::{DayPicker, PLAIN_LIST_MAX, Run};
 use crate::catalog::event_card::format_venue_and_city;
 use crate::catalog::sale_state::{SaleState, availability_note};
-use crate::web::formatting::url_encode;
+use crate::site::formatting::url_encode;
 
 /// Maximum days per page of a list.
 const DAYS_MAX: usize = 14;

@@ -3,9 +3,10 @@
 use atom_syndication::{Category, Entry, Feed, FixedDateTime, Generator, Link, Person, Text};
 use axum::extract::State;
 use axum::response::Response;
-use marquee_http::api::timestamps::format_timestamp;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{CanonicalUrl, Query};
-use marquee_http::{App, Problem};
+use marquee_http::App;
+use marquee_services::problem::Problem;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::query::ListedEvent;
@@ -13,7 +14,8 @@ use marquee_state::catalog::query::ListedEvent;
 use super::cacheable_response;
 use crate::catalog::home::EventListQuery;
 use crate::catalog::storefront::shop_name;
-use crate::web::formatting::{FormattedTime, title};
+use marquee_texts::FormattedTime;
+use marquee_texts::to_sentence_case as title;
 
 /// A feed reader polls for new entries, so the feed has only the newest ones.
 const ENTRIES_MAX: usize = 50;

@@ -6,7 +6,10 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 use crate::stripe::{Stripe, StripeOptions};
-use crate::{BalanceKind, Money, PaymentGateway, Secret};
+use crate::BalanceKind;
+use crate::Money;
+use crate::PaymentGateway;
+use marquee_outbound::Secret;
 
 fn object(category: &str, kind: &str, amount: i64, fees: [i64; 2], source: &Value) -> Value {
     json!({

@@ -5,7 +5,10 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 use crate::stripe::{Stripe, StripeOptions};
-use crate::{GatewayError, IntentId, PaymentGateway, Secret};
+use crate::GatewayError;
+use crate::IntentId;
+use crate::PaymentGateway;
+use marquee_outbound::Secret;
 
 /// Returns the history of three refunds that were created at seconds 10, 20 and 30. The first has failed, and the
 /// request for its balance transaction gets the given response.

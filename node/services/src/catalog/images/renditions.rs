@@ -12,7 +12,7 @@ use moka::future::Cache;
 use tokio::sync::Semaphore;
 
 use super::{acquire_permit, run_blocking};
-use crate::selling::branding::Logo;
+use crate::organizations::seller_branding::Logo;
 
 const MEMORY_BYTES_MAX: u64 = 64 << 20;
 /// The maximum number of concurrent reads from the disk cache.

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
 use jiff::civil::Date;
-use marquee_cluster::queries::sales::{Inventory, InventoryQuery};
-use marquee_cluster::queue::RoomMode;
+use crate::reports::queries::sales::Inventory;
+use crate::reports::queries::sales::InventoryQuery;
+use marquee_cluster::waiting_room::queue::RoomMode;
 use marquee_cluster::waiting_room::fetch_status;
 use marquee_compile_once::compile_once;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome};

@@ -5,12 +5,14 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use jiff::civil::Date;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId};
 use marquee_state::catalog::entity::{Event, Performance};
 
 use super::Planner;
-use crate::catalog::terms::{Resolver, TermsRequest, TermsScope};
+use marquee_state::catalog::terms::Resolver;
+use marquee_state::catalog::terms::TermsRequest;
+use marquee_state::catalog::terms::TermsScope;
 
 /// The number of days that the planner shows and publishes.
 pub const WEEK_DAYS: i64 = 7;

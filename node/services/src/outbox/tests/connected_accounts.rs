@@ -1,6 +1,6 @@
 //! Tests of two sellers with connected accounts.
 
-use marquee_ledger::connected_charge::ConnectedCharge;
+use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_payments::EventKind;
 
 use super::*;

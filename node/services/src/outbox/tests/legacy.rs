@@ -1,20 +1,22 @@
 //! Tests of reconciling orders that a release below feature level 9 left wrong.
 
 use futures_util::future::BoxFuture;
-use marquee_cluster::leader_client::{LocalHandler, RpcResponse};
+use marquee_cluster::rpc::leader_client::LocalHandler;
+use marquee_cluster::rpc::leader_client::RpcResponse;
 use marquee_cluster::rpc::RpcRequest;
-use marquee_cluster::rpc_handlers::handle_query;
+use marquee_cluster::rpc::handlers::handle_query;
 use marquee_ledger::command::PaymentResult;
-use marquee_ledger::debts::LegacyFault::{
-    self, ChargebackKeepsSeats, FailedRefundNotOwed, RefundedAndChargedBack,
-};
-use marquee_ledger::order::GatewayRefundState;
+use marquee_ledger::payments::debts::LegacyFault;
+use marquee_ledger::payments::debts::LegacyFault::ChargebackKeepsSeats;
+use marquee_ledger::payments::debts::LegacyFault::FailedRefundNotOwed;
+use marquee_ledger::payments::debts::LegacyFault::RefundedAndChargedBack;
+use marquee_ledger::orders::order::GatewayRefundState;
 use marquee_payments::{Dispute, DisputeId, DisputeStatus};
 use marquee_replication::GroupId;
 use marquee_state::levels;
 
 use super::*;
-use crate::outbox::charges::to_gateway_money;
+use crate::payments::charges::to_gateway_money;
 
 type Stage = OutboxFixture<NonIdempotentGateway>;
 
@@ -48,7 +50,7 @@ async fn refund_at_level_8(result: Result<(), String>) -> (Stage, OrderId) {
     stage.submit(Command::SettlePayment { order, result: captured }).await;
     let (tickets, reason, ground) = (vec![order.ticket(0)], "ill".to_owned(), CancellingParty::Seller);
     stage.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
-    stage.submit(Command::SettleRefund { order, refund: marquee_ledger::order::RefundId(0), result }).await;
+    stage.submit(Command::SettleRefund { order, refund: marquee_ledger::orders::order::RefundId(0), result }).await;
     (stage, order)
 }
 
@@ -94,13 +96,14 @@ async fn reconciliation_corrects_a_capped_chargeback() {
 
 #[tokio::test]
 async fn failed_refund_is_listed_from_the_upgrade_until_it_is_settled() {
-    use marquee_ledger::debts::{DebtAction, DebtSettlement};
+    use marquee_ledger::payments::debts::DebtAction;
+use marquee_ledger::payments::debts::DebtSettlement;
 
     let (stage, order) = refund_at_level_8(Err("expired_card".to_owned())).await;
     stage.replica.raise_feature_level().await.unwrap();
     assert_eq!(reconcile(&stage, true).await, [(FailedRefundNotOwed, false)]);
 
-    let action = DebtAction::PaidOtherwise(marquee_ledger::order::RefundId(0));
+    let action = DebtAction::PaidOtherwise(marquee_ledger::orders::order::RefundId(0));
     let (reason, by) = ("Bank transfer".to_owned(), marquee_ledger::AccountId(1));
     stage.submit(Command::SettleDebt(DebtSettlement { order, action, reason, by })).await;
     assert!(reconcile(&stage, true).await.is_empty());

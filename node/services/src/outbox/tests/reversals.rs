@@ -1,10 +1,18 @@
 //! Tests of refunds that meet a dispute or fail.
 
+use crate::payments::charges;
 use marquee_cluster::queries::ReadQuery as _;
-use marquee_cluster::queries::debts::LegacyFaultsQuery;
-use marquee_ledger::debts::{DebtAction, DebtKind, DebtSettlement, LegacyFault, UNCONFIRMED_REFUND};
-use marquee_ledger::order::GatewayRefundState::{self, DisputeLost, DisputeWon, Disputed};
-use marquee_ledger::rollback::RollbackCause;
+use crate::payments::queries::debts::LegacyFaultsQuery;
+use marquee_ledger::payments::debts::DebtAction;
+use marquee_ledger::payments::debts::DebtKind;
+use marquee_ledger::payments::debts::DebtSettlement;
+use marquee_ledger::payments::debts::LegacyFault;
+use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
+use marquee_ledger::orders::order::GatewayRefundState;
+use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
+use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
+use marquee_ledger::orders::order::GatewayRefundState::Disputed;
+use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_payments::EventKind;
 
 use super::*;
@@ -272,7 +280,7 @@ async fn dashboard_refund_replaces_a_failed_one_in_either_order_of_events() {
 async fn refund_that_failed_before_the_upgrade_is_found() {
     let stage = Stage::at_first_level().await;
     let order = queue_refund(&stage).await;
-    let (refund, result) = (marquee_ledger::order::RefundId(0), Err("expired_card".to_owned()));
+    let (refund, result) = (marquee_ledger::orders::order::RefundId(0), Err("expired_card".to_owned()));
     stage.submit(Command::SettleRefund { order, refund, result }).await;
     stage.replica.raise_feature_level().await.unwrap();
     let scan = |after| {
@@ -291,7 +299,7 @@ async fn unconfirmed_refund_that_was_paid_is_settled_by_a_retry_or_a_webhook() {
     for is_retried in [true, false] {
         let stage = Stage::new().await;
         let order = queue_refund(&stage).await;
-        let (refund, result) = (marquee_ledger::order::RefundId(0), Err(UNCONFIRMED_REFUND.to_owned()));
+        let (refund, result) = (marquee_ledger::orders::order::RefundId(0), Err(UNCONFIRMED_REFUND.to_owned()));
         stage.submit(Command::SettleRefund { order, refund, result }).await;
         let paid = Refund {
             id: RefundId::new("re_paid"),

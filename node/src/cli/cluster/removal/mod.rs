@@ -9,7 +9,9 @@ mod steps;
 use std::process::ExitCode;
 
 use clap::Args;
-use marquee_http::cluster::status_types::{ChangePlanBody, ClusterStatusBody, PlanStepBody};
+use marquee_api::operations::status_types::ChangePlanBody;
+use marquee_services::operations::status_types::ClusterStatusBody;
+use marquee_api::operations::status_types::PlanStepBody;
 use plan::{RemovalPlan, Step};
 use serde_json::json;
 use steps::StepRunner;

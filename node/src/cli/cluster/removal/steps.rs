@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use marquee_http::cluster::status_types::{ChangePlanBody, ClusterStatusBody, PlanStepBody, VenueMoveBody};
+use marquee_api::operations::status_types::ChangePlanBody;
+use marquee_services::operations::status_types::ClusterStatusBody;
+use marquee_api::operations::status_types::PlanStepBody;
+use marquee_api::operations::status_types::VenueMoveBody;
 use serde_json::json;
 use tokio::time::sleep;
 

@@ -1,8 +1,8 @@
-//! A map of catalog entities that reports each visited entry to [`rows_read`].
+//! A map of catalog entities that reports each visited entry to [`rows_read`](marquee_ledger::store::rows_read).
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::rows_read;
+use marquee_ledger::store::rows_read;
 
 pub(in crate::catalog) struct EntityMap<K, V>(BTreeMap<K, V>);
 

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::card_products::CardProduct;
+use marquee_ledger::gift_cards::products::CardProduct;
 use marquee_ledger::{AccountId, EventId, OrganizationId, PerformanceId, VenueId};
 
 use super::CatalogIndex;

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 
 use super::CatalogIndex;

@@ -85,7 +85,7 @@ impl CatalogIndex {
             Some(seller) => Box::new(self.by_seller.between(seller.owner(), 0..u64::MAX)),
             None => Box::new(self.by_start.between((), 0..u64::MAX)),
         };
-        entries.map(|(_, id)| id).inspect(|_id| marquee_ledger::rows_read::count(1))
+        entries.map(|(_, id)| id).inspect(|_id| marquee_ledger::store::rows_read::count(1))
     }
 
     /// Like [`performance_ids`](Self::performance_ids), for one venue and grouped by event.
@@ -93,7 +93,7 @@ impl CatalogIndex {
         let runs = self.event_ids_at(venue, 0).flat_map(move |event| {
             self.by_run.between((event, venue), 0..u64::MAX).map(move |(_, id)| (event, id))
         });
-        runs.inspect(|_ids| marquee_ledger::rows_read::count(1))
+        runs.inspect(|_ids| marquee_ledger::store::rows_read::count(1))
     }
 
     /// Iterates over the halls and seat map versions of an event, each with its number of performances.
@@ -112,7 +112,7 @@ impl CatalogIndex {
     #[must_use]
     pub fn upcoming_count(&self, event: EventId, from_ms: u64) -> usize {
         let count = self.by_event.between(event, from_ms..u64::MAX).count();
-        marquee_ledger::rows_read::count(count as u64);
+        marquee_ledger::store::rows_read::count(count as u64);
         count
     }
 

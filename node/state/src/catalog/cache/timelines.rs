@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::{Range, RangeBounds};
 
 use marquee_ledger::PerformanceId;
-use marquee_ledger::packed_map::PackedMap;
+use marquee_ledger::store::packed_map::PackedMap;
 
 /// A time in Unix milliseconds, and the performance that it belongs to.
 type Entry = (u64, PerformanceId);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::record::encode_without_checksum;
+use marquee_ledger::store::record::encode_without_checksum;
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
 use serde::Serialize;
 

@@ -1,11 +1,11 @@
-//! Stores a [gift card or pass product](marquee_ledger::card_products) as an undated performance with an extension,
+//! Stores a [gift card or pass product](marquee_ledger::gift_cards::products) as an undated performance with an extension,
 //! so that moves, backups and the feed carry it like any other record of its venue.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::card_products::CardProduct;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::gift_cards::products::CardProduct;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
 
 use super::{ApplyContext, ApplyError};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::card_products::CardProduct;
+use marquee_ledger::gift_cards::products::CardProduct;
 use marquee_ledger::pricing::QuantityLimits;
 use marquee_schema::Stored;
 use serde::Deserialize;

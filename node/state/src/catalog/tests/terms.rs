@@ -221,7 +221,7 @@ fn random_terms(seed: u8, layer: u8) -> PartialTerms {
 
 #[test]
 fn random_layers_resolve_to_the_highest_value_and_survive_storage_and_released_updates() {
-    use TermsSource as Source;
+    use crate::catalog::terms::TermsSource as Source;
     let (mut fixture, venue, hall, _event, _performance) = oakland_fixture();
     let mut stored = 0;
     for seed in 0..80_u8 {

@@ -1,4 +1,4 @@
-use marquee_ledger::basket::BasketRefusal;
+use marquee_ledger::checkout::basket::BasketRefusal;
 use marquee_ledger::{AccountId, HoldId, OrganizationId, VenueId};
 use marquee_schema_test::random;
 use serde_json::{Value, json};

@@ -6,11 +6,11 @@
 //! |---|---|
 //! | [`View::Terms`] | term, 0, 0, e-mail address, 0, venue, currency |
 //! | [`View::Consents`] | 1 for a grant or 0 for a withdrawal, e-mail address, 0, inverted time of the choice, [`Recency`] |
-//! | [`View::Consents`] | 2, time of a withdrawal or [ended consent](marquee_ledger::marketing::EndedConsent), order |
+//! | [`View::Consents`] | 2, time of a withdrawal or [ended consent](marquee_ledger::customers::marketing::EndedConsent), order |
 
-use marquee_ledger::marketing::MarketingChoice;
-use marquee_ledger::order::OrderStatus;
-use marquee_ledger::order_extension::OrderExtension;
+use marquee_ledger::customers::marketing::MarketingChoice;
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::supplement::OrderExtension;
 use marquee_ledger::{Currency, FatalError, Order, OrderId};
 use marquee_search::fold::fold;
 

@@ -1,6 +1,6 @@
 //! Orders whose payment has an open dispute. The key is the time of the oldest one, followed by the order's id.
 
-use marquee_ledger::order::GatewayRefundState;
+use marquee_ledger::orders::order::GatewayRefundState;
 use marquee_ledger::{FatalError, Order, OrderId, OrganizationId};
 
 use crate::sales_index::entries::Entries;

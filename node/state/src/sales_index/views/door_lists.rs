@@ -9,11 +9,11 @@
 //! | [`View::DoorChecksums`] | performance, or [`WHOLE_VENUE`] |
 //! | [`View::DoorScans`] | performance, time of the last change, ticket |
 
-use marquee_ledger::imported_orders::OldBarcode;
-use marquee_ledger::office::till::DoorNote;
-use marquee_ledger::order::TicketStatus;
-use marquee_ledger::order_extension::OrderExtension;
-use marquee_ledger::record::encode_without_checksum;
+use marquee_ledger::imports::OldBarcode;
+use marquee_ledger::box_office::till::DoorNote;
+use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::supplement::OrderExtension;
+use marquee_ledger::store::record::encode_without_checksum;
 use marquee_ledger::{FatalError, Order, OrderId, OrganizationId, PerformanceId, TicketId};
 use serde::Serialize;
 

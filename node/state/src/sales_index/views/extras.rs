@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::read::Reader;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{EventId, FatalError, Order, OrderId, OrganizationId, PerformanceId};
 
 use crate::sales_index::entries::Entries;

@@ -5,7 +5,7 @@
 //! | [`View::OldNumbers`] | normalized order number or barcode, 0, order, the barcode as imported |
 //! | [`View::Reservations`] | hold |
 
-use marquee_ledger::imported_orders::OldBarcode;
+use marquee_ledger::imports::OldBarcode;
 use marquee_ledger::{FatalError, HoldId, Order, OrderId, OrganizationId};
 use marquee_search::fold::fold;
 

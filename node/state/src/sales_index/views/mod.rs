@@ -19,7 +19,7 @@ pub mod phones;
 pub mod terms;
 
 use marquee_ledger::Order;
-use marquee_ledger::sources::SourceRow;
+use marquee_ledger::store::sources::SourceRow;
 
 use super::Sale;
 use super::entries::Entries;

@@ -1,6 +1,6 @@
 //! Limited promo codes by event and text, because the ledger orders them by a hash. The scope has no seller.
 
-use marquee_ledger::promo_codes::event_scope;
+use marquee_ledger::pricing::promo_codes::event_scope;
 use marquee_ledger::{EventId, FatalError, OrganizationId};
 
 use crate::sales_index::entries::Entries;

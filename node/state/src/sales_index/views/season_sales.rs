@@ -5,7 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use marquee_ledger::sales_totals::Day;
+use marquee_ledger::reports::sales_totals::Day;
 use marquee_ledger::{Currency, FatalError, Order};
 
 use super::campaigns::{CampaignSubject, PREFIX_BYTES};

@@ -11,7 +11,7 @@
 //! | term, 0, [`Recency`], the person's number | performance, folded name, line feed, folded e-mail address |
 //! | term, 0, 0, a [customer's key](super::customers) | the customer's sums |
 
-use marquee_ledger::attendees::Attendees;
+use marquee_ledger::tickets::attendees::Attendees;
 use marquee_ledger::{FatalError, Order, OrderId, PerformanceId};
 use marquee_search::fold::fold;
 

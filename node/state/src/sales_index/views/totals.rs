@@ -10,14 +10,19 @@
 //! | `TimeZones` | year of creation, fingerprint of the UTC offsets | performances |
 //! | `OpenBalances` | 0 with a failed refund or else 1, performance, order | none |
 //!
-//! Sales totals name ticket types by number. The performance's [legend](marquee_ledger::sources::SourceTables::legend)
+//! Sales totals name ticket types by number. The performance's [legend](marquee_ledger::store::sources::SourceTables::legend)
 //! says what the numbers mean. It can change, so the index stores the one under which it has summed each performance.
 
 use std::ops::RangeInclusive;
 
-use marquee_ledger::debts::DebtKind;
-use marquee_ledger::record::decode;
-use marquee_ledger::sales_totals::{CurrencySales, Day, DaySales, MoneyTotals, TicketTypeSales, UtcOffsets};
+use marquee_ledger::payments::debts::DebtKind;
+use marquee_ledger::store::record::decode;
+use marquee_ledger::reports::sales_totals::CurrencySales;
+use marquee_ledger::reports::sales_totals::Day;
+use marquee_ledger::reports::sales_totals::DaySales;
+use marquee_ledger::reports::sales_totals::MoneyTotals;
+use marquee_ledger::reports::sales_totals::TicketTypeSales;
+use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{
     Currency, EventId, FatalError, HallId, Order, OrderId, OrganizationId, PerformanceId, SalesTotals,
 };
@@ -333,7 +338,7 @@ fn offsets_fingerprint(offsets: &UtcOffsets) -> [u8; 8] {
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::sales_totals::ALL_ORDERS_COUNTED;
+    use marquee_ledger::reports::sales_totals::ALL_ORDERS_COUNTED;
 
     use super::*;
     use crate::sales_index::SCOPE_BYTES;

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use marquee_cluster::replica::Replica;
-use marquee_ledger::rows_read::{self, RowCounter, WORKER_SCOPE};
+use marquee_ledger::store::rows_read;
+use marquee_ledger::store::rows_read::RowCounter;
+use marquee_ledger::store::rows_read::WORKER_SCOPE;
 use marquee_ledger::{Command, Request};
 use tokio::time::{Instant, advance, sleep};
 

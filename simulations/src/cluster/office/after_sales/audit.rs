@@ -9,10 +9,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::accounting::Account;
-use marquee_ledger::commerce::{Item, OrderAccount, Tender};
-use marquee_ledger::money::PostingAccount;
-use marquee_ledger::order::GatewayRefundState::{self, DisputeLost, RefundFailed, Refunded};
-use marquee_ledger::read::Reader;
+use marquee_ledger::money::Item;
+use marquee_ledger::money::OrderAccount;
+use marquee_ledger::money::Tender;
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::orders::order::GatewayRefundState;
+use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
+use marquee_ledger::orders::order::GatewayRefundState::RefundFailed;
+use marquee_ledger::orders::order::GatewayRefundState::Refunded;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Order};
 
 use super::{Method, Purchase, Records};

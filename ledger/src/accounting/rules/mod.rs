@@ -1,0 +1,7 @@
+//! Writing the accounting journal, closing its periods and issuing documents.
+
+pub(crate) mod documents;
+mod invoices;
+mod journal;
+mod periods;
+mod statements;

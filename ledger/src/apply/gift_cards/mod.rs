@@ -1,7 +1,0 @@
-//! Gift cards, credit and passes: selling, spending and correcting them.
-
-mod balances;
-pub(super) mod checkout;
-mod corrections;
-mod management;
-mod products;

@@ -1,0 +1,81 @@
+//! Box office command handlers. See [`office`](crate::box_office) for the model.
+
+mod allotments;
+mod branch_reports;
+mod branches;
+mod card_payments;
+mod drawers;
+mod members;
+mod payouts;
+mod phone_orders;
+mod sale_pricing;
+mod service_desk;
+mod settlements;
+mod till_transactions;
+mod tills;
+
+pub(crate) use self::till_transactions::CheckedReturn;
+pub(crate) use service_desk::RESERVATION_HOLDER;
+
+use crate::apply::ApplyError;
+use crate::apply::CommandResult;
+use crate::apply::LedgerEntry;
+use crate::command::Outcome;
+use crate::ids::OfficeId;
+use crate::box_office::allotment::BranchCommand;
+use crate::store::rows::HostedBranch;
+use crate::store::rows::OfficeRows;
+use crate::store::rows::group_scope;
+use crate::box_office::OfficeCommand;
+use crate::box_office::OfficeOutcome;
+use crate::box_office::OfficeRefusal;
+use crate::refusal::Refusal;
+
+impl LedgerEntry<'_> {
+    pub(crate) fn apply_office_command(&mut self, office: OfficeId, act: &OfficeCommand) -> CommandResult {
+        if !office.is_venue_office() && !matches!(act, OfficeCommand::Branch(BranchCommand::Found(_))) {
+            self.branch_name(office)?;
+        }
+        match (act, office.is_venue_office()) {
+            (OfficeCommand::Member(act), _) => self.apply_member_command(office, act),
+            (OfficeCommand::Till(number, act), _) => self.apply_till_command(office.till(*number), act),
+            (OfficeCommand::Desk(act), true) => self.apply_desk_command(office, act),
+            (OfficeCommand::Door(act), true) => self.apply_door_command(office, act),
+            (OfficeCommand::Venue(act), true) => self.apply_allotment_command(office, act),
+            (OfficeCommand::Branch(act), false) => self.apply_branch_command(office, act),
+            (OfficeCommand::Desk(_) | OfficeCommand::Door(_) | OfficeCommand::Venue(_), false)
+            | (OfficeCommand::Branch(_), true) => Err(OfficeRefusal::OtherOffice.into()),
+        }
+    }
+
+    fn branch_name(&self, branch: OfficeId) -> Result<String, ApplyError> {
+        let founded = self.tables.offices.one(group_scope(branch.partition()), branch.0)?;
+        founded.map(|HostedBranch(name)| name).ok_or_else(|| not_found_refusal("branch"))
+    }
+}
+
+impl From<OfficeRefusal> for ApplyError {
+    fn from(refusal: OfficeRefusal) -> Self {
+        Self::Refused(Refusal::Office(refusal))
+    }
+}
+
+impl From<OfficeOutcome> for Outcome {
+    fn from(outcome: OfficeOutcome) -> Self {
+        Self::Office(Box::new(outcome))
+    }
+}
+
+pub(crate) fn not_found_refusal(what: &str) -> ApplyError {
+    OfficeRefusal::Unknown(what.to_owned()).into()
+}
+
+pub(crate) fn invalid_refusal(why: impl Into<String>) -> ApplyError {
+    Refusal::Invalid(why.into()).into()
+}
+
+/// Returns the `unknown` error if `partition` is not the office's venue, so that an office cannot access
+/// another venue's data in the same ledger.
+pub(crate) fn check_same_venue(office: OfficeId, partition: u32, unknown: Refusal) -> Result<(), Refusal> {
+    if partition == office.venue() { Ok(()) } else { Err(unknown) }
+}

@@ -1,0 +1,81 @@
+//! Issuing [complimentary tickets](crate::checkout::comps).
+
+use super::orders::check_buyer;
+use crate::orders::rules::history::Cause;
+use crate::holds::rules::lifecycle::ValidatedHold;
+use crate::pricing::rules::hold_prices::PriceRequest;
+use crate::holds::rules::seat_selection;
+use crate::apply::{CommandResult, LedgerEntry};
+use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice, SeatOrArea};
+use crate::checkout::comps::COMP_GATEWAY;
+use crate::checkout::comps::CompRequest;
+use crate::orders::history::Actor;
+use crate::orders::history::OrderAction;
+use crate::holds::hold::Hold;
+use crate::ids::HoldId;
+use crate::orders::order::Buyer;
+use crate::pricing::SaleKind;
+use crate::refusal::Refusal;
+
+impl LedgerEntry<'_> {
+    pub(crate) fn issue_comps(&mut self, request: &CompRequest) -> CommandResult {
+        check_buyer(&request.recipient)?;
+        self.book_free_tickets(request)
+    }
+
+    /// Books free tickets. The sale period, the waiting room, the waitlist and the ticket limit do not apply.
+    /// In an area, they take [withheld tickets](crate::catalog::capacity) before free ones.
+    pub(super) fn book_free_tickets(&mut self, request: &CompRequest) -> CommandResult {
+        let CompRequest { performance, selection, secret, recipient, reason, by } = request;
+        let (performance, now_ms, max_seats) =
+            (*performance, self.at.now_ms, self.limits.max_seats_per_hold());
+        self.check_sales_open(performance.partition())?;
+        let inventory = self.scheduled_inventory(performance)?;
+        if inventory.offer.terms.has_ended(now_ms) {
+            return Err(Refusal::SaleOver.into());
+        }
+        let currency = inventory.offer.terms.currency;
+        let mut places = seat_selection::select_comp_seats(inventory, selection, max_seats)?;
+        let priced = PriceRequest { performance, kind: SaleKind::Comp, options: None, previous: None };
+        let pricing = self.price_seats(priced, &mut places)?;
+        // All checks passed; no rejection past this point.
+        for place in &places {
+            if let SeatOrArea::Area(area) = place.place {
+                self.inventory_mut(performance)?.area_mut(area).release_for_comp();
+            }
+        }
+        let (holder, selection) = (Holder::Account(*by), selection.clone());
+        let hold = HoldRequest { performance, holder, selection, secret: *secret, options: None };
+        let customers = Vec::new();
+        let granted =
+            ValidatedHold { places, customers, ticket_limit: 0, currency, expires_at_ms: now_ms, pricing };
+        let (id, hold) = self.make_hold(&hold, granted)?;
+        self.book_comp(id, hold, recipient, &Cause { reason, actor: Actor::Account(*by) })
+    }
+
+    /// Books a new hold whose tickets are free.
+    pub(crate) fn book_comp(
+        &mut self,
+        id: HoldId,
+        hold: Hold,
+        recipient: &Buyer,
+        cause: &Cause<'_>,
+    ) -> CommandResult {
+        let payment = PaymentChoice {
+            gateway: COMP_GATEWAY.to_owned(),
+            method: String::new(),
+            return_url: String::new(),
+            seller: String::new(),
+            connected: None,
+            marketing: None,
+            checkout: None,
+        };
+        let outcome = self.make_order(id, hold, &[], recipient, &payment, None)?;
+        if let Outcome::Ordered { order, .. } = outcome {
+            let mut order = self.load_order(order)?;
+            self.add_remark(&mut order, OrderAction::Comped, cause);
+            self.save_order(&mut order)?;
+        }
+        Ok(outcome)
+    }
+}

@@ -1,0 +1,152 @@
+//! Erasing a customer, and the effect of an order's erasure and of going live on its customer.
+
+use crate::privacy::rules::anonymization::anonymize_discarded;
+use crate::privacy::rules::erased_tables::Erased;
+use crate::apply::{ApplyError, LedgerEntry};
+use crate::money::Seller;
+use crate::customers::contact_records::CustomerRecord;
+use crate::customers::identity::CustomerRows;
+use crate::customers::{Customer, CustomerOutcome, CustomerRefusal, MAX_MERGED};
+use crate::recovery::discarded::DiscardedChange;
+use crate::privacy::erasure::Erasure;
+use crate::error::FatalError;
+use crate::ids::{CustomerId, HoldId, OrderId, OrganizationId};
+use crate::box_office::phone_orders::PaymentLink;
+use crate::store::rows::OfficeRows;
+use crate::store::rows::group_scope;
+use crate::box_office::till::Reservation;
+use crate::store::tables;
+
+impl LedgerEntry<'_> {
+    pub(super) fn erase_customers(
+        &mut self,
+        seller: OrganizationId,
+        id: CustomerId,
+        merged: &[CustomerId],
+        invoices_before_ms: u64,
+    ) -> Result<CustomerOutcome, ApplyError> {
+        if merged.len() > MAX_MERGED {
+            return Err(CustomerRefusal::TooMany.into());
+        }
+        let ids = [&[id], merged].concat();
+        for other in &ids {
+            if other.partition() != id.partition() {
+                return Err(CustomerRefusal::OtherVenue.into());
+            }
+            if self.find_customer(*other)?.is_some_and(|customer| customer.seller != seller) {
+                return Err(CustomerRefusal::OtherSeller.into());
+            }
+        }
+        // All checks passed; no rejection past this point.
+        // A restore repeats the command in every group. Only the venue's own may store its rows.
+        let has_venue = self.tables.offices.has_any::<Seller>(id.scope())?;
+        for id in ids {
+            if let Some(customer) = self.find_customer(id)? {
+                for record in self.links_of(customer.id)? {
+                    self.erase_customers_record(&customer, record, invoices_before_ms)?;
+                }
+                customer
+                    .merged
+                    .iter()
+                    .chain([&customer.id])
+                    .try_for_each(|id| self.mark_former(*id, None))?;
+            }
+            if has_venue {
+                self.mark_former(id, None)?;
+            }
+        }
+        let scope = group_scope(id.partition());
+        for (item, mut change) in self.tables.offices.all::<DiscardedChange>(scope)? {
+            if self.remove_erased_customers(&mut change)? {
+                self.tables.offices.put_record(scope, item, &change)?;
+            }
+        }
+        self.note_erased(Erased::Buyer);
+        Ok(CustomerOutcome::Erased)
+    }
+
+    /// Removes erased customers from a discarded change, and from their own orders in it. Returns whether it had any.
+    pub(crate) fn remove_erased_customers(
+        &self,
+        change: &mut DiscardedChange,
+    ) -> Result<bool, FatalError> {
+        let mut has_erased = false;
+        for discarded in &mut change.orders {
+            if let Some(customer) = &discarded.rows.customer
+                && self.has_erased(customer)?
+            {
+                let buyer = discarded.order.buyer.clone();
+                if customer.owns(&buyer) {
+                    anonymize_discarded(discarded, |who| *who == buyer);
+                }
+                discarded.rows.customer = None;
+                has_erased = true;
+            }
+        }
+        Ok(has_erased)
+    }
+
+    /// Lets `clear` empty the note of an order's customer, which may mention an erased ticket holder.
+    pub(crate) fn clear_customer_note(
+        &mut self,
+        order: OrderId,
+        clear: impl Fn(&mut String, bool) -> bool,
+    ) -> Result<(), FatalError> {
+        if let Some(mut customer) = self.linked_customer(CustomerRecord::Order(order))?
+            && clear(&mut customer.contact.note.text, false)
+        {
+            customer.contact.note.entered_at_ms = self.at.now_ms;
+            self.save_customer(&customer)?;
+        }
+        Ok(())
+    }
+
+    /// For going live: removes the links to deleted records, and with the last one the customer.
+    pub(crate) fn remove_sandbox_links(&mut self, id: CustomerId) -> Result<(), FatalError> {
+        for record in self.links_of(id)? {
+            if self.linked_id(record)? != Some(id) {
+                self.update_links(record, Some(id), None)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn erase_customers_record(
+        &mut self,
+        customer: &Customer,
+        record: CustomerRecord,
+        invoices_before_ms: u64,
+    ) -> Result<(), ApplyError> {
+        match record {
+            CustomerRecord::Order(id) => {
+                if let Some(order) = self.stored_order(id)?.filter(|order| order.buyer.is_identified()) {
+                    if customer.owns(&order.buyer) {
+                        let erasure = Erasure { scope: order.buyer_erasure_scope(), invoices_before_ms };
+                        self.anonymize_orders(&[id], None, Some(erasure))?;
+                    } else {
+                        self.remove_names(&order, &|_index, name| customer.has_name(name))?;
+                    }
+                }
+            }
+            CustomerRecord::Renewal(package, id) => self.erase_renewal(package, id)?,
+            CustomerRecord::Reservation(_performance, id) => self.erase_reservation(id)?,
+        }
+        Ok(self.set_link(record, None)?)
+    }
+
+    /// A reservation that is being paid keeps its seats, and loses only its name and e-mail address.
+    fn erase_reservation(&mut self, id: HoldId) -> Result<(), FatalError> {
+        let Some(hold) = tables::read_hold(&*self.tables.holds, id.0)? else { return Ok(()) };
+        if hold.order.is_none() {
+            return self.free_hold(id, &hold);
+        }
+        let (rows, scope) = (&mut self.tables.offices, hold.performance.0);
+        if let Some(reservation) = rows.one::<Reservation>(scope, id.0)? {
+            rows.put_record(scope, id.0, &Reservation { name: String::new(), ..reservation })?;
+        }
+        if let Some(link) = rows.one::<PaymentLink>(scope, id.0)? {
+            rows.put_record(scope, id.0, &PaymentLink { email: String::new(), ..link })?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,276 @@
+//! Exchanges: replacing tickets with the same number of other tickets of one venue, seller and currency.
+//!
+//! [`Command::Exchange`](crate::Command::Exchange) places a hold that carries a [`Replacement`]. Ordering that hold
+//! creates a new order in the same [purchase](crate::orders::purchase). The command that books the new order also cancels the
+//! replaced tickets, so either the old or the new tickets are valid. If a replaced ticket has changed by the time the
+//! difference is captured, that payment is refunded instead.
+//!
+//! | order | Gateway | Exchange | Sales | Fees | Goodwill | Owed |
+//! |---|---|---|---|---|---|---|
+//! | old | | −credit | +price | −fee | −already returned | −refund |
+//! | new | +amount due | +credit | −total | | | |
+
+mod rules;
+mod entitlements;
+pub(crate) mod lines;
+pub(crate) mod pricing;
+mod refusal;
+pub(crate) mod source;
+
+use marquee_schema::{Level, Stored};
+pub use refusal::ExchangeRefusal;
+use serde::Deserialize;
+
+use crate::legacy::Steps;
+use crate::command::HoldRequest;
+use crate::orders::history::Actor;
+use crate::holds::hold::Hold;
+use crate::ids::{AccountId, EventId, OrderId, TicketId};
+use crate::levels;
+use crate::money::currency::PostingAccount;
+use crate::orders::order::Order;
+use crate::orders::order::OrderStatus;
+use crate::orders::order::PaymentStatus;
+use crate::pricing::SalesRules;
+use crate::refusal::Refusal;
+use crate::orders::eligibility::Action;
+use crate::orders::eligibility::Party;
+use crate::orders::eligibility::PaymentState;
+use crate::orders::eligibility::Prohibition;
+use crate::waiting_room::RoomPass;
+
+/// Arguments of [`Command::Exchange`](crate::Command::Exchange).
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 6)]
+pub struct ExchangeRequest {
+    /// The order that has the tickets to replace.
+    pub order: OrderId,
+    /// The tickets to replace. An empty list means all valid tickets that were not transferred.
+    pub tickets: Vec<TicketId>,
+    /// The new seats. Its options must be `None`.
+    pub hold: HoldRequest,
+    /// The buyer's pass, if the new performance has a waiting room.
+    pub pass: Option<RoomPass>,
+    /// The account that acts for the seller, or `None` for the buyer.
+    pub by: Option<AccountId>,
+    /// Whether the seller discounts the new tickets so that nothing is due.
+    pub waives_difference: bool,
+}
+
+/// The tickets that a hold or order replaces, and what happens to their money. Amounts are in minor units.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 7)]
+pub struct Replacement {
+    /// The order that has the replaced tickets.
+    pub order: OrderId,
+    /// The replaced tickets, as they were when the exchange was priced. Each has the position of the new ticket that
+    /// replaces it. Below feature level 15, they are in ascending order.
+    pub tickets: Vec<ReplacedTicket>,
+    /// The person who asked for the exchange.
+    pub by: Actor,
+    /// The price of the replaced tickets, with the extras that move or end with them. It exceeds the sum of
+    /// the other amounts by what earlier refunds have returned.
+    pub price: i64,
+    /// The part of `price` that pays for the new order.
+    pub credit: i64,
+    /// The part of `price` that is refunded, because the new tickets are cheaper.
+    pub refund: i64,
+    /// The part of `price` that the seller keeps under the refund policy.
+    pub fee: i64,
+}
+
+/// The state of a ticket that an exchange relies on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 3)]
+pub struct ReplacedTicket {
+    /// Index of the ticket in its order.
+    pub index: u8,
+    /// The version of its code, which a transfer or a buyer change increments.
+    pub serial: u32,
+    /// Whether it was used for entry.
+    pub is_used: bool,
+}
+
+/// A completed exchange, as the old order records it.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 12, fields = 3)]
+pub struct Successor {
+    /// The order that has the new tickets.
+    pub order: OrderId,
+    /// Indices of the tickets that it replaced.
+    pub tickets: Vec<u8>,
+    /// See [`Replacement::credit`].
+    pub credit: i64,
+}
+
+impl Replacement {
+    /// Returns the indices of the replaced tickets, in ascending order.
+    #[must_use]
+    pub fn indices(&self) -> Vec<usize> {
+        let mut indices: Vec<usize> = self.tickets.iter().map(|ticket| ticket.index.into()).collect();
+        indices.sort_unstable();
+        indices
+    }
+
+    /// Returns the replaced tickets in the order of their indices, instead of that of the new seats.
+    pub(crate) fn tickets_by_index(&self) -> Vec<ReplacedTicket> {
+        let mut tickets = self.tickets.clone();
+        tickets.sort_by_key(|ticket| ticket.index);
+        tickets
+    }
+
+    /// Returns what the buyer pays for new tickets that cost `total`. It is negative for a refund.
+    #[must_use]
+    pub const fn difference(&self, total: i64) -> i64 {
+        total - self.credit - self.refund
+    }
+}
+
+impl Hold {
+    /// Returns the part of the total that the buyer must pay, in minor units.
+    #[must_use]
+    pub fn amount_due(&self) -> i64 {
+        self.total() - self.exchange.as_ref().map_or(0, |replacement| replacement.credit)
+    }
+}
+
+impl Order {
+    /// Returns the part of the total that the order's own payment covers, in minor units. Replaced tickets pay for the
+    /// rest. Once a [basket](crate::checkout::basket) is sold, the payment of its first order also covers its members.
+    #[must_use]
+    pub fn amount_due(&self) -> i64 {
+        if self.other_payer().is_some() {
+            return 0;
+        }
+        self.total + self.paid_for_members() - self.replacement().map_or(0, |replacement| replacement.credit)
+    }
+
+    /// Returns the exchange that the order was placed for, even if it is pending or has failed.
+    #[must_use]
+    pub fn replacement(&self) -> Option<&Replacement> {
+        self.purchase.as_ref()?.replaces.as_ref()
+    }
+
+    /// Returns the exchange that the order was placed for, if the tickets were swapped.
+    #[must_use]
+    pub fn completed_replacement(&self) -> Option<&Replacement> {
+        self.replacement().filter(|_| matches!(self.status, OrderStatus::Booked | OrderStatus::Cancelled))
+    }
+
+    /// Returns the exchanges that replaced tickets of this order, oldest first.
+    #[must_use]
+    pub fn successors(&self) -> &[Successor] {
+        self.purchase.as_ref().map_or(&[], |part| &part.successors)
+    }
+
+    /// Returns whether a completed exchange links the order to another one.
+    #[must_use]
+    pub fn has_exchanges(&self) -> bool {
+        self.completed_replacement().is_some() || !self.successors().is_empty()
+    }
+
+    /// Returns the order that replaced the ticket at `index`. Such a ticket has the status `Cancelled`.
+    #[must_use]
+    pub fn exchanged_for(&self, index: usize) -> Option<OrderId> {
+        let has_ticket =
+            |later: &&Successor| later.tickets.iter().any(|ticket| usize::from(*ticket) == index);
+        self.successors().iter().find(has_ticket).map(|later| later.order)
+    }
+
+    /// Returns the number of tickets that exchanges have replaced.
+    #[must_use]
+    pub fn exchanged_ticket_count(&self) -> usize {
+        self.successors().iter().map(|later| later.tickets.len()).sum()
+    }
+
+    /// Returns the part of the total that exchanges moved to later orders, in minor units.
+    #[must_use]
+    pub fn exchanged_amount(&self) -> i64 {
+        // A successor's credit can include another order's add-ons, but the posting of each reversal has only its own part.
+        let is_reversal = |line: &(PostingAccount, i64)| line.0 == PostingAccount::Sales && line.1 > 0;
+        let mut reversals =
+            self.postings.iter().filter(|posting| posting.lines.iter().any(is_reversal)).peekable();
+        if reversals.peek().is_none() {
+            return self.successors().iter().map(|later| later.credit).sum();
+        }
+        let lines = reversals.flat_map(|posting| &posting.lines);
+        lines.filter(|line| line.0 == PostingAccount::Exchange).map(|line| -line.1).sum()
+    }
+
+    /// Returns the indices of the tickets that the buyer can exchange at `now_ms`. `rules` are those of the order's
+    /// performance, and `used` lists the tickets that were used for entry. The order needs its current deadlines.
+    #[must_use]
+    pub fn exchangeable_by_buyer(&self, rules: &SalesRules, used: &[usize], now_ms: u64) -> Vec<usize> {
+        if !self.offers_exchange(rules)
+            || self.check_cancellation_deadline(now_ms).is_err()
+            || self.has_unpaid_invoice()
+            || self.owes_returned_money()
+        {
+            return Vec::new();
+        }
+        let is_allowed = |index: &usize| {
+            self.permits(Action::Exchange, Party::Buyer, *index, used.contains(index)).is_ok()
+        };
+        (0..self.tickets.len()).filter(is_allowed).collect()
+    }
+
+    /// Returns whether the buyer may exchange at all. A subscriber always may, since they cannot return tickets for money.
+    pub(crate) fn offers_exchange(&self, rules: &SalesRules) -> bool {
+        rules.allows_exchange || self.is_package()
+    }
+
+    /// Rejects an exchange that would carry a package's price to another event, unless staff make it.
+    pub(crate) fn check_exchange_event(
+        &self,
+        event: EventId,
+        party: Party,
+        level: Level,
+    ) -> Result<(), Refusal> {
+        let may_swap = party != Party::Buyer && level >= levels::SUBSCRIBER_MOVES;
+        if self.is_package() && event != self.event && !may_swap {
+            return Err(Refusal::Invalid(
+                "a season ticket can only be exchanged within its event".to_owned(),
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns whether the order's invoice prevents an exchange. A written-off remainder does not, because it is
+    /// deducted from any later refund of the purchase.
+    pub(crate) fn has_unpaid_invoice(&self) -> bool {
+        self.payment_state() == PaymentState::Invoiced
+    }
+
+    /// Rejects an exchange of tickets whose money has not arrived or was taken back, because the new order would keep it
+    /// as credit. `others` are the other orders of the purchase.
+    pub(crate) fn check_paid_for_exchange(&self, others: &[Self], steps: Steps) -> Result<(), Refusal> {
+        if steps.has_unpaid_invoice(self) {
+            Err(Prohibition::InvoiceUnpaid.into())
+        } else if steps.has_unpaid_chargeback(self, others) {
+            Err(Prohibition::Disputed.into())
+        } else if steps.has_recovered_balance(self, others) {
+            Err(Refusal::Invalid("the purchase has an unpaid balance".to_owned()))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Returns whether another order of the purchase has the unpaid part of a chargeback, which stays with its payment.
+    pub(crate) fn has_unpaid_chargeback(&self, others: &[Self]) -> bool {
+        self.is_charged_back() && others.iter().any(Self::owes_returned_money)
+    }
+
+    /// Returns whether the buyer owes returned money for any order. After a rollback, that needs no dispute.
+    pub(crate) fn has_recovered_balance(&self, others: &[Self]) -> bool {
+        std::iter::once(self).chain(others).any(Self::owes_returned_money)
+    }
+
+    fn owes_returned_money(&self) -> bool {
+        self.balance(PostingAccount::Chargebacks) > 0
+    }
+
+    /// Returns when the order's exchange was completed. A rebooked exchange keeps the time of the lost history.
+    pub(crate) const fn exchanged_at_ms(&self) -> u64 {
+        if let PaymentStatus::Captured { at_ms } = self.payment { at_ms } else { self.placed_at_ms }
+    }
+}

@@ -1,0 +1,5 @@
+//! Erasure of personal data.
+
+pub mod erasure;
+mod repeated_erasures;
+pub(crate) mod rules;

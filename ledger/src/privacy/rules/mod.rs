@@ -1,0 +1,4 @@
+//! Removing personal data from orders and tables.
+
+pub(crate) mod anonymization;
+pub(crate) mod erased_tables;

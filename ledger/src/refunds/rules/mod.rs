@@ -1,0 +1,4 @@
+//! Canceling tickets and refunding them.
+
+pub(crate) mod cancellations;
+mod remaining_dates;

@@ -1,0 +1,4 @@
+//! The names on tickets.
+
+pub mod attendees;
+pub(crate) mod rules;

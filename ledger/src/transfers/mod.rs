@@ -1,0 +1,4 @@
+//! Ticket transfers from one person to another.
+
+mod rules;
+pub mod staff_transfer;

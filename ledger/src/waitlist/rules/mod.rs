@@ -1,0 +1,4 @@
+//! Joining and leaving waitlists, and offering freed seats.
+
+pub(crate) mod entries;
+mod party_seating;

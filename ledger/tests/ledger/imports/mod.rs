@@ -1,0 +1,3 @@
+//! Tests of imports.
+
+pub(crate) mod imported_orders;

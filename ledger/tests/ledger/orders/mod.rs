@@ -1,0 +1,4 @@
+//! Tests of orders after their sale.
+
+mod booking_numbers;
+mod buyer_corrections;

@@ -1,0 +1,3 @@
+//! Tests of organizations and their storefronts.
+
+mod member_creators;

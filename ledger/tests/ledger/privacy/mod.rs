@@ -1,0 +1,3 @@
+//! Tests of erasure.
+
+mod erasure;

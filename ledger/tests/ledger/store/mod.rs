@@ -1,0 +1,6 @@
+//! Tests of caches, idempotency, limits and integrity.
+
+mod caches;
+mod idempotency;
+mod limits;
+mod tampering;

@@ -1,0 +1,4 @@
+//! Tests of waiting rooms.
+
+mod on_sales;
+mod rooms;

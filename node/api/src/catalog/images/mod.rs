@@ -1,0 +1,185 @@
+//! Image routes. Events and venues share the same handlers under separate paths.
+
+mod body;
+mod serving;
+
+use axum::extract::{FromRequest, FromRequestParts, Path, Request, State};
+use axum::http::request::Parts;
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+pub(crate) use body::{IMAGE_ROLES, ImageBody};
+use body::{ImageImportForm, ImageOrderForm, ImagePatch, ImageUploadQuery};
+use marquee_services::catalog::CatalogWriter;
+use marquee_services::catalog::images::Album;
+use marquee_state::catalog::images::ImageOwner;
+use marquee_state::catalog::presentation::{CatalogImage, ImageHash};
+pub(crate) use serving::serve_image;
+
+use marquee_http::extract::Access;
+use marquee_http::extract::IdempotencyKey;
+use marquee_http::extract::Json;
+use marquee_http::extract::PagedList;
+use marquee_http::extract::Query;
+use marquee_http::extract::RawBody;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::routing;
+use marquee_http::routing::RouteFlag;
+use marquee_http::routing::Routes;
+use marquee_http::App;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
+use marquee_http::routes;
+
+pub(crate) fn router(app: &App) -> Routes {
+    let all = [
+        (&routes::EVENT_PICTURES, &routes::VENUE_PICTURES, routes!(list_images)),
+        (&routes::EVENT_PICTURES_POST, &routes::VENUE_PICTURES_POST, routes!(upload_image)),
+        (&routes::EVENT_PICTURES_IMPORT, &routes::VENUE_PICTURES_IMPORT, routes!(import_image)),
+        (&routes::EVENT_PICTURES_ORDER, &routes::VENUE_PICTURES_ORDER, routes!(reorder_images)),
+        (&routes::EVENT_PICTURE_PATCH, &routes::VENUE_PICTURE_PATCH, routes!(update_image)),
+        (&routes::EVENT_PICTURE_DELETE, &routes::VENUE_PICTURE_DELETE, routes!(delete_image)),
+    ];
+    all.into_iter().fold(Routes::new(app), |routes, (of_event, of_venue, handler)| {
+        routes.api_route(of_event, handler).api_route(of_venue, handler.with_id_suffix("_of_venue"))
+    })
+}
+
+/// The images of the event or venue in the path. Extraction fails unless the caller may edit them.
+struct EditableAlbum(Album);
+
+impl FromRequestParts<App> for EditableAlbum {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
+        let Access(grant) = Access::from_request_parts(parts, app).await?;
+        let writer = CatalogWriter::for_grant(&app.replica, &grant);
+        let found = routing::find_route(&parts.method, parts.uri.path());
+        let id = found.and_then(|found| found.id).unwrap_or_default();
+        let of = match found.is_some_and(|found| found.route.has(RouteFlag::VenueImages)) {
+            true => id.parse().map(ImageOwner::Venue).map_err(|_no_id| Problem::new(kinds::UNKNOWN_VENUE))?,
+            false => {
+                id.parse().map(ImageOwner::Event).map_err(|_no_id| Problem::new(kinds::UNKNOWN_EVENT))?
+            }
+        };
+        Ok(Self(Album::open(writer, of).await?))
+    }
+}
+
+/// List your images
+///
+/// Returns the current images for editing. The public sees them in the `pictures` field of the event or
+/// venue.
+#[utoipa::path(
+    get, operation_id = "list_pictures", path = routes::EVENT_PICTURES.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event's or venue's id")),
+    responses((status = 200, description = "All images, in gallery order", body = PagedList<ImageBody>)),
+)]
+async fn list_images(EditableAlbum(album): EditableAlbum) -> Response {
+    image_list_response(&album)
+}
+
+/// Upload an image
+///
+/// Send the file as the body. JPEG, PNG, WebP and GIF are accepted and detected by content. Metadata is
+/// removed. Uploading the same file twice adds it once.
+#[utoipa::path(
+    post, operation_id = "upload_picture", path = routes::EVENT_PICTURES_POST.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event's or venue's id"), ImageUploadQuery),
+    request_body(description = "The image file", content(("image/*"))),
+    responses((status = 201, description = "The stored image", body = ImageBody)),
+)]
+async fn upload_image(
+    State(app): State<App>,
+    EditableAlbum(mut album): EditableAlbum,
+    Query(query): Query<ImageUploadQuery>,
+    key: IdempotencyKey,
+    request: Request,
+) -> Result<Response, Problem> {
+    let upload = async { RawBody::from_request(request, &app).await.map(|body| body.0) };
+    let master = app.pictures.receive_upload(upload).await?;
+    let caption = query.into_metadata()?;
+    Ok(image_created_response(&album.add(&app.pictures.store, key.key(), master, caption).await?))
+}
+
+/// Import an image from a URL
+///
+/// The node downloads the image once and stores it like an upload.
+#[utoipa::path(
+    post, operation_id = "import_picture", path = routes::EVENT_PICTURES_IMPORT.path, tag = "organizing", request_body = ImageImportForm,
+    params(("id" = String, Path, description = "The event's or venue's id")),
+    responses((status = 201, description = "The stored image", body = ImageBody)),
+)]
+async fn import_image(
+    State(app): State<App>,
+    EditableAlbum(mut album): EditableAlbum,
+    key: IdempotencyKey,
+    Json(form): Json<ImageImportForm>,
+) -> Result<Response, Problem> {
+    let (url, caption) = (form.url.clone(), form.into_metadata()?);
+    let master = app.pictures.download(&url).await?;
+    Ok(image_created_response(&album.add(&app.pictures.store, key.key(), master, caption).await?))
+}
+
+/// Reorder images
+#[utoipa::path(
+    put, operation_id = "order_pictures", path = routes::EVENT_PICTURES_ORDER.path, tag = "organizing", request_body = ImageOrderForm,
+    params(("id" = String, Path, description = "The event's or venue's id")),
+    responses((status = 200, description = "All images, in their new order", body = PagedList<ImageBody>)),
+)]
+async fn reorder_images(
+    EditableAlbum(mut album): EditableAlbum,
+    key: IdempotencyKey,
+    Json(form): Json<ImageOrderForm>,
+) -> Result<Response, Problem> {
+    let hashes = form.hashes.iter().map(|hash| parse_image_hash(hash)).collect::<Result<_, _>>()?;
+    album.reorder(key.key(), hashes).await?;
+    Ok(image_list_response(&album))
+}
+
+/// Update an image's role, alt text or focal point
+#[utoipa::path(
+    patch, operation_id = "describe_picture", path = routes::EVENT_PICTURE_PATCH.path, tag = "organizing", request_body = ImagePatch,
+    params(("id" = String, Path, description = "The event's or venue's id"), ("hash" = String, Path, description = "The image's hash")),
+    responses((status = 200, description = "The updated image", body = ImageBody)),
+)]
+async fn update_image(
+    EditableAlbum(mut album): EditableAlbum,
+    Path((_id, hash)): Path<(String, String)>,
+    key: IdempotencyKey,
+    Json(patch): Json<ImagePatch>,
+) -> Result<Response, Problem> {
+    let hash = parse_image_hash(&hash)?;
+    let caption = patch.into_metadata()?;
+    album.update_caption(key.key(), hash, caption).await?;
+    let picture = album.image(hash).ok_or_else(|| Problem::new(kinds::UNKNOWN_PICTURE))?;
+    Ok(axum::Json(ImageBody::new(picture)).into_response())
+}
+
+/// Delete an image
+#[utoipa::path(
+    delete, operation_id = "remove_picture", path = routes::EVENT_PICTURE_DELETE.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event's or venue's id"), ("hash" = String, Path, description = "The image's hash")),
+    responses((status = 204, description = "The image was deleted")),
+)]
+async fn delete_image(
+    EditableAlbum(mut album): EditableAlbum,
+    Path((_id, hash)): Path<(String, String)>,
+    key: IdempotencyKey,
+) -> Result<StatusCode, Problem> {
+    let hash = parse_image_hash(&hash)?;
+    album.remove(key.key(), hash).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+fn parse_image_hash(text: &str) -> Result<ImageHash, Problem> {
+    text.parse().map_err(|_no_hash| Problem::new(kinds::UNKNOWN_PICTURE))
+}
+
+fn image_list_response(album: &Album) -> Response {
+    axum::Json(PagedList::new(ImageBody::from_images(album.images()), None::<()>)).into_response()
+}
+
+fn image_created_response(picture: &CatalogImage) -> Response {
+    let body = ImageBody::new(picture);
+    (StatusCode::CREATED, [(header::LOCATION, body.url.clone())], axum::Json(body)).into_response()
+}

@@ -1,0 +1,49 @@
+//! Withdrawing a buyer's marketing consent.
+
+use marquee_services::orders::after_sales;
+use axum::extract::State;
+use marquee_ledger::OrderId;
+use marquee_services::RequestContext;
+use marquee_services::orders::access::ActingAs;
+use serde::Deserialize;
+
+use marquee_views::orders::body::OrderBody;
+use crate::orders::order_response;
+use marquee_http::extract::Id;
+use marquee_http::extract::IdempotencyKey;
+use marquee_http::extract::Query;
+use marquee_services::problem::Problem;
+use marquee_http::App;
+use marquee_http::routes;
+
+/// Options for withdrawing consent.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct WithdrawalQuery {
+    /// Whether a member acts for the seller on an order that they bought. By default, they act as its buyer.
+    as_seller: Option<bool>,
+}
+
+/// Withdraw marketing consent
+///
+/// Withdraws the buyer's consent to marketing e-mail from the event's organization, whichever order it was given with.
+/// For the buyer, and for the organizer and support at the buyer's request.
+#[utoipa::path(
+    post, operation_id = "withdraw_marketing_consent", path = routes::BOOKING_CONSENT_WITHDRAWAL.path, tag = "selling",
+    params(
+        WithdrawalQuery,
+        ("id" = String, Path, description = "The order"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+    ),
+    responses((status = 200, description = "The updated order", body = OrderBody)),
+)]
+pub(crate) async fn withdraw_consent(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    context: RequestContext,
+    Query(query): Query<WithdrawalQuery>,
+    _idempotency: IdempotencyKey,
+) -> Result<axum::Json<OrderBody>, Problem> {
+    after_sales::withdraw_consent(&context, id, ActingAs::seller_if(query.as_seller == Some(true))).await?;
+    order_response(&app, id, &context)
+}

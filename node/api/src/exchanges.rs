@@ -1,0 +1,128 @@
+//! Exchanges: replacing a booking's tickets with other seats or another performance.
+
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use marquee_ledger::command::{PricedSeat, Selection};
+use marquee_ledger::exchanges::Replacement;
+use marquee_ledger::{Currency, OrderId, PerformanceId, TicketId};
+use marquee_services::RequestContext;
+use marquee_services::orders::access::ActingAs;
+use marquee_services::holds::use_cases::ExchangeInput;
+use marquee_state::catalog::entity::Performance;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use marquee_views::holds::body::HoldBody;
+use marquee_http::waiting_room::passes::pass_from;
+use marquee_views::holds::selection::SeatResolver;
+use marquee_views::holds::selection::SeatSelectionBody;
+use crate::created::created_response;
+use marquee_views::references::MoneyBody;
+use marquee_http::extract::Id;
+use marquee_http::extract::IdempotencyKey;
+use marquee_http::extract::Json;
+use marquee_services::problem::Problem;
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::App;
+use marquee_services::problem::kinds;
+use marquee_http::routes;
+use marquee_http::credentials::guest_tokens;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app).api_route(&routes::BOOKING_EXCHANGES, routes!(start_exchange))
+}
+
+/// Tickets to exchange, and their new seats.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct ExchangeForm {
+    /// Ids of the tickets to exchange. Defaults to all valid tickets that were not transferred.
+    #[schema(value_type = Option<Vec<String>>)]
+    tickets: Option<Vec<TicketId>>,
+    /// The new performance. Defaults to the booking's.
+    #[schema(value_type = Option<String>)]
+    performance_id: Option<PerformanceId>,
+    /// The new seats, one for each ticket. Seats that name no concession keep those of the exchanged tickets.
+    selection: SeatSelectionBody,
+    /// Whether to discount the new tickets so that the buyer pays nothing more. For the event's organizer and support.
+    #[serde(default)]
+    waive_difference: bool,
+    /// Whether a member acts for the seller on an order that they bought. By default, they act as its buyer.
+    #[serde(default)]
+    as_seller: bool,
+}
+
+
+
+/// Start an exchange
+///
+/// Holds new seats for tickets of a booking, within one venue, seller and currency. The hold's `exchange` states the
+/// difference. Book the hold with `POST /v1/bookings` to swap the tickets; until then, the old ones stay valid. A buyer
+/// can exchange the order's `exchangeable_tickets`. The event's organizer and support are not bound by the
+/// performance's rules or the cancellation deadline.
+#[utoipa::path(
+    post, operation_id = "start_exchange", path = routes::BOOKING_EXCHANGES.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "The order"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-queue-pass" = Option<String>, Header, description = "The pass, if the new performance has a waiting room"),
+    ),
+    request_body = ExchangeForm,
+    responses((status = 201, description = "The new seats are held", body = HoldBody<'_>)),
+)]
+async fn start_exchange(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    context: RequestContext,
+    headers: HeaderMap,
+    idempotency: IdempotencyKey,
+    Json(body): Json<ExchangeForm>,
+) -> Result<Response, Problem> {
+    let mut input = ExchangeInput::default();
+    (input.tickets, input.performance) = (body.tickets.clone(), body.performance_id);
+    input.waives_difference = body.waive_difference;
+    let select = |performance| {
+        let resolver = SeatResolver::for_published(&app, performance)?;
+        let replaced = replaced_seats(&app, id, body.tickets.as_deref(), &resolver.performance)?;
+        let selection = resolver.resolve_exchange_selection(&body.selection, replaced)?;
+        Ok((selection, pass_from(&app, &headers, performance)))
+    };
+    let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
+    let (performance, held) = marquee_services::holds::use_cases::start_exchange(
+        &context,
+        key,
+        secret,
+        id,
+        ActingAs::seller_if(body.as_seller),
+        input,
+        &select,
+    )
+    .await?;
+    let resolver = SeatResolver::for_published(&app, performance)?;
+    created_response(format!("/v1/holds/{}", held.hold), &resolver.render_new_hold(&held, secret))
+}
+
+/// Returns the seats of the tickets to exchange, with the concessions that they get at `target` by default.
+fn replaced_seats(
+    app: &App,
+    id: OrderId,
+    tickets: Option<&[TicketId]>,
+    target: &Performance,
+) -> Result<Vec<PricedSeat>, Problem> {
+    let order = app.selling.order_with_receipt(id)?.ok_or_else(|| Problem::not_found("order"))?.order;
+    let mut seats = Vec::new();
+    for (index, ticket) in order.valid_tickets() {
+        // The cast is safe: an order has at most 200 tickets.
+        if tickets.map_or(ticket.gift.is_none(), |chosen| chosen.contains(&id.ticket(index as u8))) {
+            let concession = app.selling.exchange_concession(&order, index, target);
+            seats.push(PricedSeat { concession, ..ticket.place });
+        }
+    }
+    Ok(seats)
+}
+
+
+
+

@@ -1,0 +1,166 @@
+//! An account's notifications and e-mail preferences. The leader of the account's Raft group handles these
+//! requests.
+
+use marquee_views::messaging::bodies::NotificationBody;
+use marquee_views::messaging::preferences::EmailPreferencesBody;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, StatusCode};
+use marquee_ledger::OrderId;
+use marquee_services::RequestContext;
+use marquee_services::messaging::{inbox, preferences};
+use marquee_state::messages::{HeldTickets, MessageId, MessageSubject, Notification, OptOuts, Topic};
+use marquee_texts::{Locale, Texts};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::Caller;
+use marquee_http::extract::IdempotencyKey;
+use marquee_http::extract::Json;
+use marquee_http::extract::PagedList;
+use marquee_http::extract::Pagination;
+use marquee_views::messaging::notification_text::RenderedNotification;
+use marquee_views::messaging::notification_text::render_notification;
+use marquee_services::problem::Problem;
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::App;
+use marquee_http::routes;
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::NOTIFICATIONS, routes!(list_notifications))
+        .api_route(&routes::ACCOUNT_NOTIFICATIONS, routes!(list_account_notifications))
+        .api_route(&routes::NOTIFICATIONS_READ, routes!(mark_notifications_read))
+        .api_route(&routes::NOTIFICATION_CHOICES, routes!(read_email_preferences))
+        .api_route(&routes::NOTIFICATION_CHOICES_PUT, routes!(set_email_preferences))
+}
+
+
+
+
+
+/// A page of notifications.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Notifications)]
+pub(crate) struct NotificationPageBody {
+    /// Number of unread notifications across all pages.
+    unread: usize,
+    /// The notifications, newest first.
+    items: Vec<NotificationBody>,
+    /// The cursor of the next page.
+    next: Option<String>,
+}
+
+/// List your notifications
+///
+/// Includes booking updates, reminders, announcements and new performances from your follows, newest first.
+/// The last 200 are retained.
+#[utoipa::path(
+    operation_id = "list_notifications",
+    get, path = routes::NOTIFICATIONS.path, tag = "accounts",
+    params(Pagination),
+    responses((status = 200, description = "A page of notifications", body = NotificationPageBody)),
+)]
+async fn list_notifications(
+    State(app): State<App>,
+    caller: Caller,
+    headers: HeaderMap,
+    page: Pagination,
+) -> Result<axum::Json<NotificationPageBody>, Problem> {
+    let by = caller.account()?;
+    let texts = Texts::for_locale(Locale::negotiate(&headers, None));
+    let (items, last) = inbox::load_page(&app, by.account, page.decode_cursor()?, page.limit)?;
+    Ok(axum::Json(NotificationPageBody {
+        unread: inbox::unread_count(&app, by.account)?,
+        items: items.iter().map(|notification| NotificationBody::new(&app, texts, notification)).collect(),
+        next: PagedList::<()>::new(Vec::new(), last).next,
+    }))
+}
+
+/// List an account's notifications
+///
+/// Equivalent to `GET /v1/notifications`. Works only for your own account, by id or as `me`.
+#[utoipa::path(
+    get, operation_id = "list_of", path = routes::ACCOUNT_NOTIFICATIONS.path, tag = "accounts",
+    params(("id" = String, Path, description = "The account, or `me`"), Pagination),
+    responses((status = 200, description = "A page of notifications", body = NotificationPageBody)),
+)]
+async fn list_account_notifications(
+    app: State<App>,
+    Path(account): Path<String>,
+    caller: Caller,
+    headers: HeaderMap,
+    page: Pagination,
+) -> Result<axum::Json<NotificationPageBody>, Problem> {
+    let own = caller.account()?.account;
+    if account != "me" && account != own.to_string() {
+        return Err(Problem::not_found("account"));
+    }
+    list_notifications(app, caller, headers, page).await
+}
+
+/// The notifications to mark as read.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = ReadForm)]
+struct MarkReadForm {
+    /// Id of the newest notification to mark as read. Defaults to all notifications.
+    up_to: Option<String>,
+}
+
+/// Mark notifications as read
+#[utoipa::path(
+    operation_id = "mark_notifications_read",
+    post, path = routes::NOTIFICATIONS_READ.path, tag = "accounts",
+    request_body = MarkReadForm,
+    responses((status = 204, description = "The notifications are marked as read")),
+)]
+async fn mark_notifications_read(
+    context: RequestContext,
+    // Marking as read is idempotent, with or without a key.
+    _key: IdempotencyKey,
+    Json(form): Json<MarkReadForm>,
+) -> Result<StatusCode, Problem> {
+    let id = form.up_to.map(|id| id.parse::<MessageId>()).transpose();
+    let id = id.map_err(|error| Problem::invalid("/up_to", &error.to_string()))?;
+    inbox::mark_read_up_to(&context, id).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+
+
+pub const fn default_true() -> bool {
+    true
+}
+
+
+
+
+
+/// Get your e-mail preferences
+#[utoipa::path(
+    get, operation_id = "chosen", path = routes::NOTIFICATION_CHOICES.path, tag = "accounts",
+    responses((status = 200, description = "Your e-mail preferences", body = EmailPreferencesBody)),
+)]
+async fn read_email_preferences(
+    context: RequestContext,
+) -> Result<axum::Json<EmailPreferencesBody>, Problem> {
+    Ok(axum::Json(preferences::load_email_opt_outs(&context).await?.into()))
+}
+
+/// Set your e-mail preferences
+#[utoipa::path(
+    put, operation_id = "choose", path = routes::NOTIFICATION_CHOICES_PUT.path, tag = "accounts",
+    request_body = EmailPreferencesBody,
+    responses((status = 200, description = "Your e-mail preferences", body = EmailPreferencesBody)),
+)]
+async fn set_email_preferences(
+    context: RequestContext,
+    Json(body): Json<EmailPreferencesBody>,
+) -> Result<axum::Json<EmailPreferencesBody>, Problem> {
+    preferences::save_email_opt_outs(&context, body.into()).await?;
+    Ok(axum::Json(body))
+}
+
+

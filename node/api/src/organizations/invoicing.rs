@@ -1,0 +1,46 @@
+//! An organization's settings for invoices.
+
+use marquee_services::organizations::invoicing::{InvoiceSettingsForm, read_settings, save_settings};
+
+use super::OrganizationRequest;
+use marquee_http::extract::Json;
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::App;
+use marquee_services::problem::Problem;
+use marquee_http::routes;
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::ORGANIZATION_INVOICING, routes!(read_invoice_settings))
+        .api_route(&routes::ORGANIZATION_INVOICING_PUT, routes!(set_invoice_settings))
+}
+
+/// Get an organization's invoice settings
+#[utoipa::path(
+    get, path = routes::ORGANIZATION_INVOICING.path, tag = "organizing",
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 200, description = "The settings", body = InvoiceSettingsForm)),
+)]
+async fn read_invoice_settings(
+    request: OrganizationRequest,
+) -> Result<axum::Json<InvoiceSettingsForm>, Problem> {
+    Ok(axum::Json(read_settings(&request.context, request.record.id).await?))
+}
+
+/// Set an organization's invoice settings
+///
+/// An omitted field returns to its default. Issued documents do not change. An account with two-factor authentication
+/// must send a one-time code in `Marquee-OTP`.
+#[utoipa::path(
+    put, path = routes::ORGANIZATION_INVOICING_PUT.path, tag = "organizing", request_body = InvoiceSettingsForm,
+    params(("id" = String, Path, description = "The organization")),
+    responses((status = 200, description = "The updated settings", body = InvoiceSettingsForm)),
+)]
+async fn set_invoice_settings(
+    request: OrganizationRequest,
+    Json(form): Json<InvoiceSettingsForm>,
+) -> Result<axum::Json<InvoiceSettingsForm>, Problem> {
+    save_settings(&request.context, None, request.record.id, form).await?;
+    read_invoice_settings(request).await
+}

@@ -1,0 +1,3 @@
+//! Routes for sales reports.
+
+pub mod analytics;

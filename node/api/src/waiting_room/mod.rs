@@ -1,0 +1,4 @@
+//! Routes for waiting rooms.
+
+pub mod queue;
+pub mod settings;

@@ -1,0 +1,4 @@
+//! Routes for waitlists.
+
+pub(crate) mod notifications;
+pub mod offers;

@@ -1,0 +1,9 @@
+//! Box office nodes: their assignments, their credentials, and the requests that they may send.
+
+pub mod admission;
+pub mod assignments;
+pub mod certificates;
+pub mod confinement;
+pub(crate) mod email_budget;
+pub mod reenrollment;
+pub mod venue_secrets;

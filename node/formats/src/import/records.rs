@@ -1,0 +1,69 @@
+//! Patches stored venues and events with the fields that a file states.
+
+use marquee_state::catalog::entity::{Event, EventDetails, Venue, VenueDetails};
+use serde_json::json;
+
+use super::fields::{ImportField, compare_forms};
+use crate::forms::{EventForm, VenueForm};
+use crate::import::check::{CheckedEvent, CheckedVenue};
+
+/// Builds details in which each field comes from the file if it is stated there, and else from the stored record.
+macro_rules! patched {
+    ($details:ident, $checked:expr, $stored:expr, [$($field:ident),*]) => {
+        $details {
+            $($field: {
+                let is_stated = $checked.stated.as_ref().is_none_or(|names| names.contains(stringify!($field)));
+                Clone::clone(if is_stated { &$checked.facts.$field } else { &$stored.facts.$field })
+            },)*
+        }
+    };
+}
+
+impl CheckedVenue {
+    pub fn patch(&self, stored: &Venue) -> VenueDetails {
+        patched!(
+            VenueDetails,
+            self,
+            stored,
+            [name, kind, address, city, region, country, zip, point, time_zone, tax]
+        )
+    }
+
+    pub fn changed_fields(&self, stored: &Venue) -> Vec<ImportField> {
+        let after = Venue { facts: self.patch(stored), ..stored.clone() };
+        compare_forms(&json!(VenueForm::from_venue(stored)), &json!(VenueForm::from_venue(&after)))
+    }
+}
+
+impl CheckedEvent {
+    pub fn patch(&self, stored: &Event) -> EventDetails {
+        patched!(
+            EventDetails,
+            self,
+            stored,
+            [
+                kind,
+                title,
+                description,
+                host,
+                performers,
+                genres,
+                language,
+                duration_min,
+                age_rating,
+                subtitle_languages,
+                reminder_hours,
+                trailer,
+                waitlist_offers
+            ]
+        )
+    }
+
+    pub fn changed_fields(&self, stored: &Event) -> Vec<ImportField> {
+        if !self.is_told {
+            return Vec::new();
+        }
+        let after = Event { facts: self.patch(stored), ..stored.clone() };
+        compare_forms(&json!(EventForm::from_event(stored)), &json!(EventForm::from_event(&after)))
+    }
+}

@@ -1,7 +1,0 @@
-//! Routes for notifications, announcements, scheduled messages and message preferences.
-
-pub mod announcements;
-pub mod notification_text;
-pub mod notifications;
-pub mod preferences;
-pub mod scheduled;

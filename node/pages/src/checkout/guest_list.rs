@@ -1,0 +1,262 @@
+//! `/organizer/performances/{id}/guests`: the guest list, and a form that adds pasted guests after a preview.
+
+use std::collections::BTreeMap;
+
+use askama::Template;
+use axum::response::Response;
+use marquee_services::problem::Problem;
+use marquee_http::extract::{Id, Query};
+use marquee_ledger::checkout::guest_list::MAX_GUESTS;
+use marquee_ledger::{OrderId, PerformanceId};
+use marquee_search::fold::fold;
+use marquee_services::checkout::guest_lines;
+use marquee_services::checkout::guest_list;
+use marquee_services::checkout::guest_list::GuestPreview;
+use marquee_services::checkout::guest_list::LineStatus;
+use marquee_services::checkout::guest_list::ListedGuest;
+use marquee_services::checkout::guest_list::NewGuests;
+use marquee_services::sales::input::REASON_CHARS_MAX;
+use marquee_state::organizations::{Permission, Resource};
+use serde::Deserialize;
+
+use crate::refunds::performance_cancellation::is_still_scheduled;
+use super::comps::place_field;
+use crate::back_office::access::OrganizerContext;
+use crate::back_office::forms::form::Field;
+use crate::back_office::forms::form::FieldGroup;
+use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form_state::FormState;
+use crate::back_office::localizer::Localizer;
+use crate::back_office::view_models::Breadcrumb;
+use crate::site::error_pages::ProblemView;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::PostedForm;
+use crate::site::page_context::redirect_to;
+
+/// Leaves room for untidy lines, so that a browser does not cut a pasted list that is too long without a message.
+const TEXT_CHARS_MAX: usize = 500 * MAX_GUESTS;
+
+#[derive(Template)]
+#[template(path = "organizer/guest_list.html")]
+struct GuestListPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    lead: String,
+    here: String,
+    problem: Option<ProblemView>,
+    success: Option<String>,
+    guests: Vec<ListedGuest>,
+    tickets: usize,
+    arrived: usize,
+    can_edit: bool,
+    form: FormView,
+    preview: Option<PreviewView>,
+}
+
+struct PreviewView {
+    rows: Vec<PreviewRow>,
+    summary: String,
+    /// The reason why the guests cannot be added.
+    obstacle: Option<String>,
+    has_other_quantities: bool,
+    /// The previewed values, which the confirmation submits. Empty if there is nothing to confirm.
+    fields: Vec<(&'static str, String)>,
+}
+
+struct PreviewRow {
+    number: usize,
+    name: String,
+    email: String,
+    quantity: String,
+    status: String,
+    tag: &'static str,
+    /// A warning that the new guest may be listed in another spelling.
+    similar: Option<String>,
+}
+
+/// Query parameters that a redirect sets, to show a success message.
+#[derive(Debug, Deserialize)]
+pub(crate) struct GuestListQuery {
+    added: Option<u64>,
+    removed: Option<String>,
+}
+
+/// The form that removes a guest.
+#[derive(Debug, Deserialize)]
+pub(crate) struct RemovalForm {
+    booking: OrderId,
+}
+
+/// Shows the guest list.
+pub(crate) async fn show_guest_list(
+    organizer: OrganizerContext,
+    Id(id): Id<PerformanceId>,
+    Query(query): Query<GuestListQuery>,
+) -> Result<Response, Problem> {
+    let guests = guest_list::list(&organizer.context(), id).await?;
+    let mut page = build_page(&organizer, id, guests, &FormState::default())?;
+    let added = query.added.map(|count| organizer.localizer.count("guests-added", count));
+    page.success = added.or_else(|| query.removed.map(|_yes| organizer.localizer.t("guests-removed")));
+    organizer.render(&page)
+}
+
+/// Previews the pasted guests, or adds them if the form confirms a preview.
+pub(crate) async fn submit_guests(
+    organizer: OrganizerContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let context = organizer.context();
+    let mut form_state = FormState::from_submission(&posted);
+    let field_of = |pointer: &str| match pointer {
+        "area" | "section" => "place".to_owned(),
+        other => other.to_owned(),
+    };
+    let text = posted.form.get("guests");
+    let place = posted.form.get("place");
+    let mut new = NewGuests::new(guest_lines::parse(&text), posted.form.get("reason"));
+    new.area = place.strip_prefix("area:").map(str::to_owned);
+    new.section = place.strip_prefix("section:").map(str::to_owned);
+    let mut preview = form_state.record_result(guest_list::preview(&context, id, new).await, field_of)?;
+    if let Some(preview) = &preview {
+        if preview.lines.iter().any(|(_line, status)| status.is_invalid()) {
+            form_state.faulty.add("guests", organizer.localizer.t("guests-fault-lines"));
+        } else if posted.form.contains("confirm") {
+            let added =
+                guest_list::add(&context, posted.idempotency_key(), posted.derive_token(), id, preview);
+            if let Some(orders) = form_state.record_result(added.await, field_of)? {
+                return Ok(redirect_to(&format!(
+                    "/organizer/performances/{id}/guests?added={}",
+                    orders.len()
+                )));
+            }
+        }
+    }
+    let guests = match &mut preview {
+        Some(preview) => preview.take_list(&context, id)?,
+        None => guest_list::list(&context, id).await?,
+    };
+    let mut page = build_page(&organizer, id, guests, &form_state)?;
+    page.preview =
+        preview.map(|preview| PreviewView::new(&organizer.localizer, preview, &page.guests, &posted.form));
+    if form_state.faulty.is_empty() && form_state.problem.is_none() {
+        organizer.render(&page)
+    } else {
+        organizer.show_rejected_form(&form_state, &page)
+    }
+}
+
+/// Cancels the tickets of a guest that have not been checked in.
+pub(crate) async fn remove_guest(
+    organizer: OrganizerContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<RemovalForm>,
+) -> Result<Response, Problem> {
+    guest_list::remove(&organizer.context(), posted.idempotency_key(), id, posted.form.booking).await?;
+    Ok(redirect_to(&format!("/organizer/performances/{id}/guests?removed=yes")))
+}
+
+fn build_page(
+    organizer: &OrganizerContext,
+    id: PerformanceId,
+    guests: Vec<ListedGuest>,
+    form_state: &FormState,
+) -> Result<GuestListPage, Problem> {
+    let localizer = &organizer.localizer;
+    let details = organizer.load_performance(id)?;
+    let hall = organizer.app.selling.seat_map(&details.performance)?;
+    let lines = Field::with_kind("textarea", "guests", localizer.t("guests-lines"));
+    let lines = lines.with_hint(localizer.t("guests-lines-hint")).with_max_chars(TEXT_CHARS_MAX);
+    let reason =
+        Field::text("reason", localizer.t("guests-note")).with_hint(localizer.t("comps-reason-hint"));
+    let mut fields = vec![lines.required().full_width()];
+    fields.extend(place_field(localizer, &hall));
+    fields.push(reason.with_max_chars(REASON_CHARS_MAX));
+    let here = format!("/organizer/performances/{id}");
+    let groups = vec![FieldGroup::new(localizer.t("guests-add"), fields)];
+    let form = FormView::new(localizer, format!("{here}/guests"), groups, form_state);
+    let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    Ok(GuestListPage {
+        frame: organizer.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, &details, &when),
+        heading: localizer.t("guests-title"),
+        lead: format!("{}, {}", details.event.facts.title, when.text),
+        here,
+        problem: form_state.problem_view(),
+        success: None,
+        tickets: guests.iter().map(|guest| guest.tickets).sum(),
+        arrived: guests.iter().map(ListedGuest::arrived).sum(),
+        guests,
+        can_edit: is_still_scheduled(&details)
+            && organizer.is_allowed(Permission::EditOrders, Resource::Performance(id)),
+        form: form.with_submit_label(localizer.t("guests-preview")),
+        preview: None,
+    })
+}
+
+/// Returns, by line number, the listed or earlier name that differs from a new guest's only in accents or punctuation.
+fn find_similar_names(preview: &GuestPreview, listed: &[ListedGuest]) -> BTreeMap<usize, String> {
+    let mut known: BTreeMap<String, &str> =
+        listed.iter().map(|guest| (fold(&guest.order.buyer.name), guest.order.buyer.name.as_str())).collect();
+    let mut similar = BTreeMap::new();
+    for (line, _status) in preview.lines.iter().filter(|(_line, status)| *status == LineStatus::New) {
+        let other = *known.entry(fold(&line.name)).or_insert(line.name.as_str());
+        if other.to_lowercase() != line.name.to_lowercase() {
+            similar.insert(line.number, other.to_owned());
+        }
+    }
+    similar
+}
+
+impl PreviewView {
+    fn new(localizer: &Localizer, preview: GuestPreview, listed: &[ListedGuest], form: &FormValues) -> Self {
+        let similar = find_similar_names(&preview, listed);
+        let guests = preview.lines.iter().filter(|(_line, status)| *status == LineStatus::New).count();
+        let obstacle = (preview.tickets > preview.available)
+            .then(|| localizer.count("guests-too-few-tickets", preview.available.into()));
+        let is_ready = guests > 0
+            && obstacle.is_none()
+            && !preview.lines.iter().any(|(_line, status)| status.is_invalid());
+        let rows = preview.lines.into_iter().map(|(line, status)| PreviewRow {
+            number: line.number,
+            similar: similar.get(&line.number).map(|name| localizer.with("guests-similar", "name", name)),
+            name: line.name,
+            email: line.email,
+            quantity: line
+                .quantity
+                .map_or_else(|| "?".to_owned(), |count| localizer.format_number(count.into())),
+            status: preview.listed_quantities.get(&line.number).map_or_else(
+                || localizer.texts().word("guests-status", status.name()),
+                |count| {
+                    localizer.with(
+                        "guests-listed-with",
+                        "tickets",
+                        &localizer.count("summary-tickets", *count as u64),
+                    )
+                },
+            ),
+            tag: if status == LineStatus::New {
+                "good"
+            } else if status.is_invalid() {
+                "bad"
+            } else {
+                ""
+            },
+        });
+        let names = ["guests", "place", "reason"].into_iter().filter(|_name| is_ready);
+        Self {
+            rows: rows.collect(),
+            summary: format!(
+                "{} · {}",
+                localizer.count("guests-new", guests as u64),
+                localizer.count("summary-tickets", preview.tickets.into())
+            ),
+            obstacle,
+            has_other_quantities: !preview.listed_quantities.is_empty(),
+            fields: names.map(|name| (name, form.get(name))).collect(),
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! `/confirm-email/{token}`: a customer enters the code for an e-mail address that staff have entered.
+//!
+//! The link may have reached a stranger, so neither the e-mail nor the page has personal data.
+
+use marquee_views::customers::links::confirmation_path;
+use askama::Template;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use axum::response::Response;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds;
+use marquee_services::organizations::branding::Branding;
+use marquee_services::customers::actions;
+use marquee_services::customers::actions::EmailConfirmation;
+use marquee_services::customers::actions::EmailToken;
+use serde::Deserialize;
+
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::PostedForm;
+use crate::site::page_context::random_token;
+
+#[derive(Template)]
+#[template(path = "email_confirmation.html")]
+struct ConfirmationPage {
+    frame: PageLayout,
+    /// The seller's name. `None` after the confirmation.
+    seller: Option<String>,
+    fault: Option<String>,
+    /// Whether a venue has kept the old e-mail address.
+    is_partial: bool,
+    here: String,
+    request: String,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct CodeForm {
+    #[serde(default)]
+    code: String,
+}
+
+
+
+pub(crate) async fn show_code_form(
+    page_context: PageContext,
+    Path(token): Path<String>,
+) -> Result<Response, Problem> {
+    let page = build_form(&page_context, token.parse()?).await?;
+    page_context.render(&page)
+}
+
+pub(crate) async fn submit_code(
+    page_context: PageContext,
+    Path(token): Path<String>,
+    posted: PostedForm<CodeForm>,
+) -> Result<Response, Problem> {
+    let token: EmailToken = token.parse()?;
+    let context = page_context.context();
+    let texts = page_context.texts();
+    let fault =
+        match actions::confirm_email(&context, posted.idempotency_key(), token, &posted.form.code)
+            .await
+        {
+            Ok(EmailConfirmation::WrongCode(left)) => texts.count("confirm-email-wrong", left),
+            Ok(result) => {
+                let is_partial = result == EmailConfirmation::Partial;
+                return page_context
+                    .render(&ConfirmationPage { is_partial, ..ConfirmationPage::new(&page_context, token) });
+            }
+            Err(problem) if problem.code() == kinds::INVALID.code => {
+                texts.t("confirm-email-digits").into_owned()
+            }
+            Err(problem) => return Err(problem),
+        };
+    let page = ConfirmationPage { fault: Some(fault), ..build_form(&page_context, token).await? };
+    page_context.render_with_status(StatusCode::UNPROCESSABLE_ENTITY, &page)
+}
+
+async fn build_form(page_context: &PageContext, token: EmailToken) -> Result<ConfirmationPage, Problem> {
+    let app = &page_context.app;
+    let seller = actions::pending_confirmation(&app.replica, token).await?;
+    let seller = Some(Branding::for_seller(&app.selling, seller).name);
+    Ok(ConfirmationPage { seller, ..ConfirmationPage::new(page_context, token) })
+}
+
+impl ConfirmationPage {
+    fn new(page_context: &PageContext, token: EmailToken) -> Self {
+        Self {
+            frame: page_context.layout(NavItem::Bookings),
+            seller: None,
+            fault: None,
+            is_partial: false,
+            here: confirmation_path(token),
+            request: random_token(),
+        }
+    }
+}

@@ -1,0 +1,6 @@
+//! The operator's pages for setup, the site and the cluster, and the demo's tour.
+
+pub(crate) mod cluster;
+pub mod demo;
+pub(crate) mod setup;
+pub(crate) mod site;

@@ -1,0 +1,223 @@
+//! `/bookings`: the visitor's purchases and tickets received by transfer.
+
+use std::collections::BTreeSet;
+
+use askama::Template;
+use axum::response::Response;
+use marquee_services::problem::Problem;
+use marquee_views::catalog::display_text::format_venue;
+use marquee_views::catalog::start_text::format_start;
+use marquee_http::extract::{Pagination, encode_cursor};
+use marquee_views::orders::purchase_details::ItemState;
+use marquee_views::orders::purchase_details::PurchaseDetails;
+use marquee_views::orders::purchase_details::PurchaseItem;
+use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::{Order, OrderId};
+use marquee_services::sales::PerformanceDetails;
+use marquee_services::orders::account_lists::GROUP_TIMEOUT;
+use marquee_services::orders::account_lists::OrderFilter;
+use marquee_services::orders::account_lists::OrderPage;
+use marquee_services::orders::lifecycle::OrderWithReceipt;
+use marquee_services::orders::purchases::current_total;
+use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::transfers::offers::tickets_transferred_to;
+use marquee_texts::FormattedTime;
+
+use crate::orders::booking::StatusBadge;
+use crate::orders::booking::order_status_badge;
+use crate::transfers::received_ticket::ticket_status_badge;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageContext;
+use crate::site::page_context::PageLayout;
+
+/// Bookings per page. Pages are fetched by purchase date, so they are large to make it likely that the first
+/// one includes the next performance.
+const PAGE_SIZE: usize = 100;
+/// How long after its start a performance still counts as upcoming, in milliseconds.
+const UPCOMING_GRACE_MS: u64 = 4 * 3_600_000;
+
+#[derive(Template)]
+#[template(path = "bookings.html")]
+struct BookingsPage {
+    frame: PageLayout,
+    /// Upcoming bookings, soonest first.
+    cards: Vec<BookingCard>,
+    /// Past and cancelled bookings, most recent first.
+    past: Vec<BookingCard>,
+    next: Option<String>,
+    /// Whether some bookings could not be read.
+    is_partial: bool,
+    /// Whether guests can recover their bookings by e-mail.
+    sends_mail: bool,
+    /// Whether this browser remembers guest bookings.
+    can_forget: bool,
+}
+
+/// A purchase, or a ticket received by transfer.
+struct BookingCard {
+    href: String,
+    title: String,
+    when: FormattedTime,
+    venue: String,
+    /// The ticket count, or the sender of a transferred ticket.
+    tickets: String,
+    status: StatusBadge,
+    /// The total after refunds. Empty for a transferred ticket.
+    total: String,
+    starts_at_ms: u64,
+    /// Whether there is a valid or pending ticket for a performance that is not over.
+    is_upcoming: bool,
+}
+
+/// Lists the signed-in account's bookings and the guest bookings that this browser remembers: upcoming ones
+/// first, then past ones.
+pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -> Result<Response, Problem> {
+    let (app, account) = (&page_context.app, page_context.caller.caller().account_id());
+    let before = page.decode_cursor::<OrderId>()?;
+    let mut found = match account {
+        Some(account) => {
+            let seller = page_context.seller_host().map(|host| host.organization);
+            app.selling
+                .list_account_orders_from(account, seller, OrderFilter::Any, before, PAGE_SIZE, GROUP_TIMEOUT)
+                .await?
+        }
+        None => OrderPage::default(),
+    };
+    let mut all: Vec<BookingCard> = Vec::new();
+    let mut purchases = Vec::new();
+    if let Some(account) = account {
+        purchases = app.selling.account_purchases(&mut found, account, before).await?;
+        // Only the cards of received tickets show door records.
+        found.orders.retain(|stored| tickets_transferred_to(&stored.order, account).next().is_some());
+        let records = RemoteRecords::for_page(&app.replica, &mut found).await;
+        for stored in &found.orders {
+            let received = tickets_transferred_to(&stored.order, account);
+            all.extend(received.filter_map(|index| {
+                BookingCard::from_transfer(&page_context, &stored.order, &records, index)
+            }));
+        }
+    }
+    let ids = if before.is_none() { page_context.remembered.order_ids() } else { Vec::new() };
+    let (remembered, is_partial) = Box::pin(load_guest_purchases(&page_context, &ids)).await?;
+    purchases.extend(remembered);
+    all.extend(purchases.into_iter().filter_map(|orders| BookingCard::from_purchase(&page_context, orders)));
+    let (mut cards, mut past): (Vec<BookingCard>, Vec<BookingCard>) =
+        all.into_iter().partition(|card| card.is_upcoming);
+    cards.sort_by_key(|card| card.starts_at_ms);
+    past.sort_by_key(|card| std::cmp::Reverse(card.starts_at_ms));
+    page_context.render(&BookingsPage {
+        frame: page_context.layout(NavItem::Bookings),
+        cards,
+        past,
+        next: found.next.and_then(encode_cursor).map(|cursor| format!("/bookings?cursor={cursor}")),
+        is_partial: found.is_partial() || is_partial,
+        sends_mail: app.settings().cluster.mail.is_enabled(),
+        can_forget: !ids.is_empty(),
+    })
+}
+
+/// Loads the purchases of the remembered orders `ids`, each with the orders that the browser's tokens open, except those
+/// of the signed-in account. Also returns whether any is unavailable.
+async fn load_guest_purchases(
+    page_context: &PageContext,
+    ids: &[OrderId],
+) -> Result<(Vec<Vec<Order>>, bool), Problem> {
+    let PageContext { app, remembered, .. } = page_context;
+    let account = page_context.caller.caller().account_id();
+    let found = app.replica.context().reachable_orders(app.replica.id(), ids, GROUP_TIMEOUT).await;
+    let orders = found.orders.into_iter().filter(|(order, _receipt)| remembered.grants_access(order));
+    let orders = orders.map(|(order, receipt)| OrderWithReceipt { order, receipt }).collect();
+    let mut page = OrderPage { orders, unavailable: found.unavailable, next: None };
+    let mut purchases = Vec::new();
+    for purchase in app.selling.whole_purchases(&mut page).await? {
+        let is_open =
+            |order: &&Order| remembered.token_for(&app.selling, None, &purchase, order) == Some(order.secret);
+        if account.is_none() || purchase.iter().all(|order| order.buyer.account != account) {
+            purchases.push(purchase.iter().filter(is_open).cloned().collect());
+        }
+    }
+    Ok((purchases, page.is_partial()))
+}
+
+impl BookingCard {
+    /// Returns `None` if this node knows none of the performances.
+    fn from_purchase(page_context: &PageContext, orders: Vec<Order>) -> Option<Self> {
+        let texts = page_context.texts();
+        let total = current_total(&orders);
+        let purchase = PurchaseDetails::new(&page_context.app, texts, orders).ok()?;
+        let shown = filing_item(&purchase);
+        let alike: Vec<&PurchaseItem> =
+            purchase.items.iter().filter(|item| item.date.is_some() && item.state == shown.state).collect();
+        Some(Self {
+            href: format!("/bookings/{}", purchase.id),
+            title: purchase.title.clone(),
+            when: format_start_time(page_context, &shown.performance),
+            venue: format_venue(&shown.performance),
+            tickets: if alike.len() > 1 {
+                let performances: BTreeSet<_> = alike.iter().map(|item| item.order.performance).collect();
+                format!(
+                    "{} · {}",
+                    texts.count("booking-performances", performances.len()),
+                    texts.count("tickets", alike.iter().map(|item| item.quantity).sum::<usize>())
+                )
+            } else {
+                shown.quantity_text(texts)
+            },
+            status: order_status_badge(texts, &shown.order),
+            total: texts.money(total, shown.order.currency),
+            starts_at_ms: shown.performance.performance.schedule.starts_at_ms,
+            is_upcoming: shown.state == ItemState::Valid
+                || (shown.state == ItemState::Unpaid && is_upcoming(page_context, &shown.performance)),
+        })
+    }
+
+    fn from_transfer(
+        page_context: &PageContext,
+        order: &Order,
+        records: &RemoteRecords,
+        index: u8,
+    ) -> Option<Self> {
+        let texts = page_context.texts();
+        let details = &page_context.app.selling.performance_details_or_draft(order.performance)?;
+        let ticket = order.tickets.get(usize::from(index))?;
+        // The list stays available if the door's records cannot be read. The ticket's page reports the error.
+        let door = records.door_status(&page_context.app.selling, order).unwrap_or_default();
+        let from = &ticket.gift.as_ref()?.from.name;
+        Some(Self {
+            href: format!("/tickets/{}", order.id.ticket(index)),
+            title: details.event.facts.title.clone(),
+            when: format_start_time(page_context, details),
+            venue: format_venue(details),
+            tickets: if from.is_empty() {
+                texts.t("given-to-you").into_owned()
+            } else {
+                texts.with("given-to-you-by", "name", from)
+            },
+            status: ticket_status_badge(texts, order, usize::from(index), &door),
+            total: String::new(),
+            starts_at_ms: details.performance.schedule.starts_at_ms,
+            is_upcoming: ticket.status != TicketStatus::Cancelled && is_upcoming(page_context, details),
+        })
+    }
+}
+
+/// Returns the item that files a purchase in the list: its next performance, or else its last one. Gift cards never end,
+/// so they count only if no performance is valid or past.
+fn filing_item(purchase: &PurchaseDetails) -> &PurchaseItem {
+    let leading = purchase.leading_item();
+    let last = purchase.items.iter().rfind(|item| item.state == ItemState::Past);
+    if leading.date.is_some() && !leading.state.has_ended() { leading } else { last.unwrap_or(leading) }
+}
+
+fn is_upcoming(page_context: &PageContext, details: &PerformanceDetails) -> bool {
+    details.performance.schedule.starts_at_ms > page_context.app.now_ms().saturating_sub(UPCOMING_GRACE_MS)
+}
+
+fn format_start_time(page_context: &PageContext, details: &PerformanceDetails) -> FormattedTime {
+    format_start(
+        page_context.texts(),
+        details.performance.schedule.starts_at_ms,
+        &details.zone,
+        page_context.app.now_ms(),
+    )
+}

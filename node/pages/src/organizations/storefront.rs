@@ -1,0 +1,90 @@
+//! `/organizer/storefront`: the URL of the organization's storefront.
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use marquee_services::problem::Problem;
+use marquee_http::routes;
+use marquee_services::organizations::storefront_settings::{StorefrontSettings, read_settings, set_slug};
+use marquee_state::organizations::SLUGS_MAX;
+
+use super::organization_forms::OrganizationContext;
+use crate::back_office::access::OrganizerContext;
+use crate::back_office::forms::form::Field;
+use crate::back_office::forms::form::FieldGroup;
+use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form_state::FormState;
+use crate::back_office::view_models::Breadcrumb;
+use crate::site::error_pages::ProblemView;
+use crate::site::page_context::NavItem;
+use crate::site::page_context::PageLayout;
+use crate::site::page_context::PostedForm;
+use crate::site::page_context::redirect_to;
+
+#[derive(Template)]
+#[template(path = "organizer/storefront.html")]
+struct StorefrontPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    is_saved: bool,
+    settings: StorefrontSettings,
+    /// `None` until the organization is approved.
+    slug_form: Option<FormView>,
+}
+
+pub(crate) async fn show_storefront(
+    organizer: OrganizerContext,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let context = OrganizationContext::load(organizer).await?;
+    let page = build_page(&context, None).await?;
+    let is_saved = FormValues::from_query(&uri).contains("saved");
+    context.organizer.render(&StorefrontPage { is_saved, ..page })
+}
+
+pub(crate) async fn save_slug(
+    organizer: OrganizerContext,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
+    let mut form_state = FormState::from_submission(&posted);
+    // Phones capitalize the first letter.
+    let slug = posted.form.get("slug").to_ascii_lowercase();
+    let result = set_slug(&context.caller, posted.idempotency_key(), context.record.id, slug.trim()).await;
+    if form_state.record_result(result, first_pointer_segment)?.is_some() {
+        return Ok(redirect_to("/organizer/storefront?saved"));
+    }
+    let page = build_page(&context, Some(&form_state)).await?;
+    context.organizer.show_rejected_form(&form_state, &page)
+}
+
+async fn build_page(
+    context: &OrganizationContext,
+    rejected: Option<&FormState>,
+) -> Result<StorefrontPage, Problem> {
+    let (page_context, localizer) = (&context.organizer.page_context, &context.organizer.localizer);
+    let settings = read_settings(&context.caller, context.record.id, &page_context.absolute_url("")).await?;
+    let stored = FormState::from_fields(FormValues::from_pairs([("slug", settings.slug.clone())]));
+    let (form_state, texts) = (rejected.unwrap_or(&stored), page_context.texts());
+    let hint = texts.with("storefront-slug-hint", "url", page_context.absolute_url("/s/"));
+    let field = Field::text("slug", localizer.t("storefront-slug")).required().with_hint(hint);
+    let group = FieldGroup::new(localizer.t("storefront-change"), vec![field]).with_hint(texts.with(
+        "storefront-change-hint",
+        "most",
+        SLUGS_MAX,
+    ));
+    let form = context.form(routes::ORGANIZER_STOREFRONT.path, vec![group], form_state);
+    Ok(StorefrontPage {
+        frame: page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(localizer)],
+        heading: localizer.t("storefront-title"),
+        problem: form_state.problem_view(),
+        is_saved: false,
+        settings,
+        slug_form: context.record.status.is_approved().then_some(form),
+    })
+}

@@ -1,0 +1,11 @@
+//! Turning holds into orders, and orders without a sale: comps and guest lists.
+
+pub mod basket_use_cases;
+pub(crate) mod baskets;
+mod comps;
+pub(crate) mod decline_limit;
+pub mod guest_lines;
+pub mod guest_list;
+mod held_checkout;
+mod submission;
+pub mod use_cases;

@@ -1,0 +1,280 @@
+//! Merging two customers, and moving a record to another customer. Neither sends anything.
+
+use crate::customers::queries::customer_lookup::find_person;
+use std::collections::BTreeSet;
+
+use marquee_cluster::audit_notes;
+use crate::customers::queries::customer_lookup::CustomerMatch;
+use crate::customers::queries::customer_lookup::FindPersonQuery;
+use marquee_cluster::queries::indexed::{Gaps, Selection};
+use marquee_cluster::replica::Replica;
+use marquee_compile_once::compile_once;
+use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_ledger::customers::{
+    CustomerAction, CustomerCommand, CustomerField, CustomerRef, CustomerRefusal, MAX_MERGED, is_same_text,
+};
+use marquee_ledger::{CustomerId, RequestKey};
+
+use super::search::{find_matches, keep_first_people};
+use super::{load_managed_customer, require_complete, submit, succeed_if_repeated};
+use crate::box_office::customer_picks::format_pick;
+use crate::customers::contacts::CustomerProfile;
+use crate::customers::contacts::NamedCustomer;
+use crate::{Problem, RequestContext, kinds};
+
+/// The fields that staff choose in a merge, with their names in forms and in the API.
+pub const MERGE_FIELDS: [(&str, CustomerField); 5] = [
+    ("name", CustomerField::Name),
+    ("email", CustomerField::Email),
+    ("phone", CustomerField::Phone),
+    ("address", CustomerField::Address),
+    ("note", CustomerField::Note),
+];
+
+/// Parses a customer's id, a booking's id, or the ids of a package and a renewal with a dot between them.
+#[must_use]
+pub fn parse_reference(text: &str) -> Option<CustomerRef> {
+    if let Ok(id) = text.parse::<CustomerId>() {
+        return Some(CustomerRef::Id(id));
+    }
+    Some(CustomerRef::Record(match text.split_once('.') {
+        Some((package, id)) => CustomerRecord::Renewal(package.parse().ok()?, id.parse().ok()?),
+        None => CustomerRecord::Order(text.parse().ok()?),
+    }))
+}
+
+/// Searches the seller's other customers at the venues that the caller covers, or only at that of the customer's record.
+#[compile_once]
+pub async fn find_other_customers(
+    context: &RequestContext,
+    customer: &CustomerProfile,
+    text: String,
+    is_same_venue: bool,
+) -> (Vec<CustomerMatch>, Gaps) {
+    let own = customer.record.partition();
+    let venues =
+        if is_same_venue { vec![own] } else { context.selling().customer_selection(&customer.grant).venues };
+    let selection = Selection::new(Some(customer.grant.organization), venues);
+    let (mut matches, gaps) = find_matches(context, &selection, text).await;
+    matches.sort_by_key(|found| (found.is_similar, found.venue() != own));
+    matches.retain(|found| !customer.is_named_by(found.customer));
+    keep_first_people(&mut matches);
+    (matches, gaps)
+}
+
+/// Loads the second customer of a merge or move.
+///
+/// # Errors
+/// `invalid` at `/customer` if the caller does not know it, `customer-conflict` if it is `customer`, or
+/// `result-incomplete`.
+#[compile_once]
+pub async fn load_other_customer(
+    context: &RequestContext,
+    customer: &CustomerProfile,
+    text: &str,
+) -> Result<CustomerProfile, Problem> {
+    let unknown = || Problem::invalid("/customer", "must be another of your customers");
+    let grant = &customer.grant;
+    let reference = parse_reference(text).ok_or_else(unknown)?;
+    let query = FindPersonQuery::of_pick(reference);
+    if !context.selling().customer_selection(grant).venues.contains(&query.venue()) {
+        return Err(unknown());
+    }
+    let person = find_person(context.replica(), query).await?.person;
+    let person = person.filter(|person| {
+        person.query.seller() == Some(grant.organization) && person.record.partition() == query.venue()
+    });
+    let person = person.ok_or_else(unknown)?;
+    if customer.is_named_by(person.query.customer().map_or(reference, CustomerRef::Id)) {
+        return Err(CustomerRefusal::SameCustomer.into());
+    }
+    let other = NamedCustomer::of_person(grant.clone(), person).load(context).await?;
+    require_complete(&other.gaps)?;
+    Ok(other)
+}
+
+/// Merges `other` into the customer of `record`. Its values win in the fields `takes`, and fill the empty ones.
+///
+/// # Errors
+/// See [`load_other_customer`]. Also `customer-conflict` if nothing could join the two, or too many were merged.
+#[compile_once]
+pub async fn merge_customers(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    record: CustomerRecord,
+    other: &str,
+    takes: &[CustomerField],
+) -> Result<(), Problem> {
+    let replica = context.replica();
+    let customer = load_managed_customer(context, record).await?;
+    let other = match load_other_customer(context, &customer, other).await {
+        Ok(other) => other,
+        Err(problem) => return succeed_if_repeated(replica, key, (&customer.grant, record), problem).await,
+    };
+    let merge = Merge::plan(&customer, &other, takes)?;
+    let mut survivor = None;
+    for venue in &merge.venues {
+        survivor = Box::pin(merge.apply_at(replica, *venue)).await?;
+    }
+    let survivor = survivor.ok_or(CustomerRefusal::Unknown)?;
+    audit_notes::note_change(None, format!("with {}", other.audit_name()));
+    customer.submit(replica, key, survivor, CustomerAction::Link).await
+}
+
+/// Moves a record, with the rest of its purchase and subscription, to another customer at its venue. Without `other`,
+/// its buyer becomes a customer of their own; see [`CustomerProfile::can_separate`].
+///
+/// # Errors
+/// See [`load_other_customer`]. Also `customer-conflict` if the venue does not know the other customer.
+#[compile_once]
+pub async fn move_record(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    record: CustomerRecord,
+    other: Option<&str>,
+) -> Result<(), Problem> {
+    let replica = context.replica();
+    let customer = load_managed_customer(context, record).await?;
+    let named = (&customer.grant, record);
+    let Some(other) = other else {
+        if !customer.can_separate() {
+            let problem = Problem::invalid("/customer", "is required");
+            return succeed_if_repeated(replica, key, named, problem).await;
+        }
+        let link = |record| {
+            CustomerCommand::new(
+                customer.grant.organization,
+                CustomerRef::Record(record),
+                CustomerAction::Link,
+            )
+        };
+        // Otherwise the new customer would be the only one with the e-mail address, and get the other orders too.
+        if let Some(order) = customer.order_of_relative() {
+            submit(replica, None, link(order)).await?;
+        }
+        audit_notes::note_change(None, "to a separate customer".to_owned());
+        return submit(replica, key, link(record)).await.map(drop);
+    };
+    let other = match load_other_customer(context, &customer, other).await {
+        Ok(other) => other,
+        Err(problem) => return succeed_if_repeated(replica, key, named, problem).await,
+    };
+    let target = other.link_at(replica, record.partition()).await?.first().copied();
+    audit_notes::note_change(None, format!("to {}", other.audit_name()));
+    customer
+        .submit(replica, key, target.ok_or(CustomerRefusal::OtherVenue)?, CustomerAction::Move(record))
+        .await
+}
+
+/// The two customers of a merge, and the values that result.
+struct Merge<'m> {
+    customer: &'m CustomerProfile,
+    other: &'m CustomerProfile,
+    takes: &'m [CustomerField],
+    /// In the order of [`MERGE_FIELDS`].
+    values: [String; 5],
+    emails: BTreeSet<String>,
+    venues: Vec<u32>,
+}
+
+impl<'m> Merge<'m> {
+    fn plan(
+        customer: &'m CustomerProfile,
+        other: &'m CustomerProfile,
+        takes: &'m [CustomerField],
+    ) -> Result<Self, Problem> {
+        let mut values = customer.field_values();
+        for ((value, theirs), (_name, field)) in values.iter_mut().zip(other.field_values()).zip(MERGE_FIELDS)
+        {
+            if !theirs.is_empty() && (value.is_empty() || takes.contains(&field)) {
+                *value = theirs;
+            }
+        }
+        let mut emails = BTreeSet::from([customer.email.to_lowercase(), other.email.to_lowercase()]);
+        emails.extend(customer.other_emails().into_iter().chain(other.other_emails()));
+        emails.remove("");
+        let venues = customer.own_venue_last(customer.venues().into_iter().chain(other.venues()));
+        if venues.len() > 1 && emails.is_empty() {
+            let detail = "customers at different venues can be merged only if one has an e-mail address";
+            return Err(Problem::new(kinds::CUSTOMER_CONFLICT).detail(detail));
+        }
+        let merged_at = |venue: u32| -> usize {
+            let known = customer.records.customers.iter().chain(&other.records.customers);
+            known.filter(|known| known.id.partition() == venue).map(|known| known.merged.len()).sum()
+        };
+        if emails.len() > MAX_MERGED || venues.iter().any(|venue| merged_at(*venue) >= MAX_MERGED) {
+            return Err(CustomerRefusal::TooMany.into());
+        }
+        Ok(Self { customer, other, takes, values, emails, venues })
+    }
+
+    /// Returns the customer that remains at the venue.
+    async fn apply_at(&self, replica: &Replica, venue: u32) -> Result<Option<CustomerId>, Problem> {
+        let own = self.customer.link_at(replica, venue).await?;
+        let theirs = self.other.link_at(replica, venue).await?;
+        let Some(survivor) = own.iter().chain(&theirs).next().copied() else { return Ok(None) };
+        let mut actions = Vec::new();
+        for id in own.iter().chain(&theirs).filter(|id| **id != survivor) {
+            let takes = if own.contains(id) { Vec::new() } else { self.takes.to_vec() };
+            actions.push(CustomerAction::Merge { other: *id, takes });
+        }
+        let [name, email, phone, address, note] = &self.values;
+        // Venues are joined by name and e-mail address, so one that knows only one of the two must follow.
+        if own.is_empty() || theirs.is_empty() {
+            let known = if own.is_empty() { self.other } else { self.customer };
+            if known.name != *name {
+                actions.push(CustomerAction::Rename(name.clone()));
+            }
+            // A renewal would get the e-mail address too, which takes a confirmation.
+            let is_renewal = |record: &CustomerRecord| {
+                matches!(record, CustomerRecord::Renewal(..)) && record.partition() == venue
+            };
+            if !is_same_text(&known.email, email) && !known.records.all.iter().any(is_renewal) {
+                actions.push(CustomerAction::SetEmail { email: email.clone(), language: String::new() });
+            }
+        }
+        if self.venues.len() > 1 {
+            actions.extend(self.emails.iter().cloned().map(CustomerAction::AddEmail));
+            actions.push(CustomerAction::Correct(ContactInput::filled(phone, address, note)));
+        }
+        for action in actions {
+            self.customer.submit(replica, None, survivor, action).await?;
+        }
+        Ok(Some(survivor))
+    }
+}
+
+impl CustomerProfile {
+    /// Returns the values of [`MERGE_FIELDS`], in that order.
+    #[must_use]
+    pub fn field_values(&self) -> [String; 5] {
+        let contact = self.records.contact();
+        [self.name.clone(), self.email.clone(), contact.phone.text, contact.address.text, contact.note.text]
+    }
+
+    /// Returns whether only a shared e-mail address lists [`record`](Self::record) together with another name.
+    #[must_use]
+    pub fn can_separate(&self) -> bool {
+        !self.is_linked && (!is_same_text(&self.buyer.name, &self.name) || self.order_of_relative().is_some())
+    }
+
+    /// Returns an order under another name at the record's venue, unless that has a customer.
+    fn order_of_relative(&self) -> Option<CustomerRecord> {
+        let mut orders = self.own_orders().filter(|order| order.id.partition() == self.record.partition());
+        let order = orders.find(|order| !is_same_text(&order.buyer.name, &self.buyer.name))?;
+        self.customer().is_none().then_some(CustomerRecord::Order(order.id))
+    }
+
+    fn is_named_by(&self, reference: CustomerRef) -> bool {
+        self.records.customers.iter().any(|known| reference == CustomerRef::Id(known.id))
+            || self.records.unlinked.iter().any(|record| reference == CustomerRef::Record(*record))
+    }
+
+    /// Returns an id, because the audit log must have no personal data.
+    fn audit_name(&self) -> String {
+        format_pick(
+            self.customer().map_or(CustomerRef::Record(self.record), |known| CustomerRef::Id(known.id)),
+        )
+    }
+}

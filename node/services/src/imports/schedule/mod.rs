@@ -1,0 +1,5 @@
+//! Plans and applies the import of venues, events and performances.
+
+pub mod images;
+pub mod importer;
+pub mod plan;

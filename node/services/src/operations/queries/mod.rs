@@ -1,0 +1,3 @@
+//! The queries of this feature, which a group's leader answers.
+
+pub mod demand;

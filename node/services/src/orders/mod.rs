@@ -1,0 +1,17 @@
+//! Reading, listing, searching and correcting orders, and the permission to do so.
+
+pub mod access;
+pub mod account_lists;
+pub mod after_sales;
+pub(crate) mod guest_linking;
+pub mod history;
+pub mod lifecycle;
+mod member_links;
+pub mod permissions;
+pub mod purchases;
+pub mod queries;
+pub mod remote_records;
+pub mod search;
+pub mod seller_list;
+pub mod staff_search;
+pub mod view;

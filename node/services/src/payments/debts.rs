@@ -1,0 +1,102 @@
+//! Settling debts and invoices, and listing the orders that need the organizer's attention.
+
+use std::collections::BTreeSet;
+
+use marquee_cluster::replica::{Failure, Snapshot};
+use crate::reports::queries::revenue::try_for_each_order;
+use marquee_compile_once::compile_once;
+use marquee_ledger::payments::debts::DebtAction;
+use marquee_ledger::payments::debts::DebtSettlement;
+use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, RequestKey, VenueId};
+
+use crate::sales::SalesError;
+use crate::sales::SalesService;
+use crate::sales::unexpected_outcome;
+
+impl SalesService {
+    /// Retries, pays or writes off a debt, or records the payment of an invoice. The reason of a retry becomes
+    /// the new refund's reason, which the buyer sees; if it is empty, the failed refund's reason is used.
+    ///
+    /// # Errors
+    /// If the ledger rejects the command or does not respond.
+    #[compile_once]
+    pub async fn settle_debt(
+        &self,
+        key: Option<RequestKey>,
+        mut settlement: DebtSettlement,
+    ) -> Result<(), SalesError> {
+        if let DebtAction::Retry(refund) = settlement.action
+            && settlement.reason.is_empty()
+            && let Some(found) = self.order_with_receipt(settlement.order)?
+            && let Some(failed) = found.order.refunds.get(usize::from(refund.0))
+        {
+            settlement.reason.clone_from(&failed.reason);
+        }
+        tracing::info!(order = %settlement.order, by = %settlement.by, action = ?settlement.action, "settling an order's open balance");
+        let outcome = self.submit(key, Command::SettleDebt(settlement)).await?;
+        let Outcome::Done = outcome else { return Err(unexpected_outcome(&outcome)) };
+        Ok(())
+    }
+
+    /// Returns up to `limit` of a venue's orders that have a debt or an unpaid invoice, oldest first, after the
+    /// cursor `after`.
+    ///
+    /// # Errors
+    /// If storage fails or the venue is moving to another group.
+    pub fn open_balances(
+        &self,
+        venue: VenueId,
+        after: Option<OrderId>,
+        limit: usize,
+    ) -> Result<Vec<Order>, Failure> {
+        let snapshot = self.venue_snapshot(venue.partition())?;
+        let orders = snapshot.ledger()?.open_balances(venue.partition(), after, limit)?;
+        Ok(orders)
+    }
+
+    /// Returns up to `limit` of a venue's orders of which used tickets were returned, oldest first, after the
+    /// cursor `after`.
+    ///
+    /// # Errors
+    /// If storage fails or the venue is moving to another group.
+    pub fn used_returns(
+        &self,
+        venue: VenueId,
+        after: Option<OrderId>,
+        limit: usize,
+    ) -> Result<Vec<Order>, Failure> {
+        let snapshot = self.venue_snapshot(venue.partition())?;
+        let orders = snapshot.ledger()?.used_returns(venue.partition(), after, limit)?;
+        Ok(orders)
+    }
+
+    /// Counts the unpaid refunds for a performance's orders, whichever payment they draw on. It reads all the orders, so
+    /// call it on a blocking thread.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn count_unpaid_refunds(&self, performance: PerformanceId) -> Result<usize, Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        let mut unpaid = BTreeSet::new();
+        try_for_each_order(&ledger, performance, |order| {
+            unpaid.extend(ledger.refunds_owed_for(order)?.iter().map(|refund| (refund.payer, refund.id.0)));
+            // A refund that failed below feature level 9 is not recorded as owed.
+            for (index, refund) in (0..=u16::MAX).zip(&order.refunds) {
+                if matches!(refund.status, RefundStatus::Failed { .. }) {
+                    unpaid.insert((order.id, index));
+                }
+            }
+            Ok(())
+        })?;
+        Ok(unpaid.len())
+    }
+
+    /// Returns a snapshot, unless the venue is moving: its orders may already have changed in the new group.
+    pub(crate) fn venue_snapshot(&self, venue: u32) -> Result<Snapshot, Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        let is_selling = snapshot.ledger()?.migration_state(venue)?.is_selling();
+        if is_selling { Ok(snapshot) } else { Err(Failure::Moved { group: self.0.replica.id() }) }
+    }
+}

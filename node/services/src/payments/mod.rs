@@ -1,0 +1,30 @@
+//! Charges, disputes, payouts and debts, and their reconciliation with the gateway.
+
+pub mod balances;
+mod bank_transfers;
+pub(crate) mod call_log;
+pub(crate) mod charges;
+pub mod comparison_job;
+mod comparison_tally;
+mod debts;
+mod disputes;
+mod external_reversals;
+pub mod gateway_jobs;
+pub(crate) mod gateway_metadata;
+pub(crate) mod gateway_webhooks;
+mod hold_extension;
+pub(crate) mod in_flight;
+mod legacy_faults;
+mod merchant_probe;
+pub(crate) mod merchants;
+pub mod missed_events;
+pub(crate) mod paid_order_check;
+pub(crate) mod payout_import;
+pub(crate) mod payouts;
+pub(crate) mod polling;
+pub mod queries;
+pub mod reconciliation;
+mod relay;
+pub mod settlement;
+pub mod wallet_domains;
+pub mod without_gateway;

@@ -1,0 +1,109 @@
+//! The names on tickets: an event's policy, the tickets that share a name, and the erasure of an attendee.
+
+use std::collections::BTreeMap;
+
+use crate::orders::queries::order_list::OrderFilter;
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_ledger::tickets::attendees::NameChange;
+use marquee_ledger::{Command, EventId, Order, OrderId, TicketId};
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::terms::TicketPolicy;
+
+use crate::sales::SalesService;
+use crate::privacy::erasure::GuestErasure;
+use crate::orders::remote_records::RemoteRecords;
+use crate::reports::scope::OrganizerScope;
+use crate::Problem;
+
+/// The number of orders per query of an erasure.
+const READ_BATCH_SIZE: usize = 200;
+
+impl SalesService {
+    /// Returns an event's rules for names and transfers.
+    #[must_use]
+    pub fn ticket_policy(&self, event: EventId) -> TicketPolicy {
+        self.0.replica.catalog_cache().read().ticket_policy(event)
+    }
+
+    /// Returns the time until which buyers can change the names on a performance's tickets, in Unix milliseconds. It is
+    /// `None` if the event asks for no names.
+    #[must_use]
+    pub fn name_deadline_ms(&self, performance: &Performance) -> Option<u64> {
+        let policy = self.ticket_policy(performance.event);
+        policy.name_deadline_ms(performance.schedule.starts_at_ms)
+    }
+
+    /// Removes a name from all tickets that have it, in any letter case, and erases the comps' guests who have that name
+    /// and no e-mail address. Adds the orders to `erasure`.
+    #[compile_once]
+    pub(crate) async fn erase_attendee(&self, name: &str, erasure: &mut GuestErasure) -> Result<(), Problem> {
+        let selection = OrganizerScope::All.selection(&self.0.replica.catalog_cache().read());
+        let filter = OrderFilter::matching(name);
+        let mut found = BTreeMap::<OrderId, Vec<(TicketId, String)>>::new();
+        let mut guests = Vec::new();
+        let mut cursor = None;
+        loop {
+            let page = self.list_orders(&selection, &filter, cursor, READ_BATCH_SIZE).await;
+            erasure.has_more |= !page.gaps.is_empty();
+            found.extend(self.find_attendee(&page.orders, name).await?);
+            guests.extend(page.orders.into_iter().filter(|order| is_name_only_guest(order, name)));
+            cursor = page.next;
+            if cursor.is_none() {
+                break;
+            }
+        }
+        for (order, removals) in found {
+            let change = NameChange::new(order.partition(), removals, true);
+            self.0.replica.submit(None, Command::NameTickets(Box::new(change))).await?.result?;
+            if !erasure.erased.contains(&order) {
+                erasure.erased.push(order);
+            }
+        }
+        for order in guests {
+            let obstacle = self.erase(&order, order.buyer_erasure_scope()).await?;
+            erasure.erased.retain(|id| *id != order.id);
+            match obstacle {
+                Some(obstacle) => erasure.deferred.push((order.id, obstacle)),
+                None => erasure.erased.push(order.id),
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the tickets with this name in the purchases of the `listed` orders, each with an empty name.
+    async fn find_attendee(
+        &self,
+        listed: &[Order],
+        name: &str,
+    ) -> Result<Vec<(OrderId, Vec<(TicketId, String)>)>, Failure> {
+        let mut ids: Vec<OrderId> = listed.iter().map(|order| order.id).collect();
+        let records = RemoteRecords::fetch(&self.0.replica, &ids).await?;
+        let mut orders = Vec::new();
+        for order in listed {
+            orders.extend(self.purchase_orders(order, &records)?);
+        }
+        ids = orders.iter().map(|order| order.id).collect();
+        let records = RemoteRecords::fetch(&self.0.replica, &ids).await?;
+        let mut found = Vec::new();
+        for order in &orders {
+            let attendees = records.attendees(self, order)?;
+            let equal =
+                attendees.named().filter(|(_index, known)| known.to_lowercase() == name.to_lowercase());
+            let removals: Vec<_> =
+                equal.map(|(index, _name)| (order.id.ticket(index), String::new())).collect();
+            if !removals.is_empty() {
+                found.push((order.id, removals));
+            }
+        }
+        Ok(found)
+    }
+}
+
+fn is_name_only_guest(order: &Order, name: &str) -> bool {
+    let buyer = &order.buyer;
+    order.is_comp()
+        && buyer.account.is_none()
+        && buyer.email.is_empty()
+        && buyer.name.to_lowercase() == name.to_lowercase()
+}

@@ -1,0 +1,5 @@
+//! Tests of door scanning.
+
+mod old_barcodes;
+mod scans;
+mod sync;

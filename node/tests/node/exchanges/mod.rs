@@ -1,0 +1,4 @@
+//! Tests of exchanges.
+
+mod api;
+mod pages;

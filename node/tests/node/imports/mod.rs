@@ -1,0 +1,9 @@
+//! Tests of imports.
+
+pub(crate) mod demo_import;
+mod files;
+mod imported_details;
+mod limits;
+mod notations;
+pub(crate) mod orders;
+mod patches;

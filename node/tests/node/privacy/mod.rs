@@ -1,0 +1,5 @@
+//! Tests of erasure.
+
+pub(crate) mod account_deletion;
+mod bounded_deletion;
+pub(crate) mod erasure;

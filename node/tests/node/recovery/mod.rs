@@ -1,0 +1,3 @@
+//! Tests of restores, rollbacks and takeovers.
+
+pub(crate) mod venue_takeover;

@@ -1,0 +1,5 @@
+//! Tests of search.
+
+mod demo;
+mod locations;
+pub(crate) mod queries;

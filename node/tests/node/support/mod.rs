@@ -1,0 +1,4 @@
+//! Tests of support and help.
+
+pub(crate) mod conversations;
+mod help;

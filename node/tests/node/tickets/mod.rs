@@ -1,0 +1,4 @@
+//! Tests of tickets and wallet passes.
+
+mod attendees;
+pub(crate) mod wallets;

@@ -1,0 +1,4 @@
+//! Tests of waiting rooms.
+
+mod queue;
+mod settings;

@@ -1,0 +1,31 @@
+//! The ids and links of an account's event lists.
+
+use marquee_services::problem::kinds;
+use marquee_services::problem::Problem;
+use marquee_http::credentials::guest_tokens;
+use marquee_ledger::AccountId;
+use marquee_ledger::EventId;
+use marquee_ledger::command::Secret;
+use marquee_state::accounts::event_lists::EventList;
+use marquee_state::accounts::event_lists::ListEdit;
+use marquee_state::keys::random_bytes;
+
+/// Returns the path of a list's public page, if the list is shared.
+#[must_use]
+pub fn shared_path(account: AccountId, list: &EventList) -> Option<String> {
+    list.link.map(|link| format!("/lists/{account}?key={}", guest_tokens::encode(link)))
+}
+
+/// Returns the edit that shares a list under an unguessable link.
+#[must_use]
+pub fn new_share_edit() -> ListEdit {
+    ListEdit::Share(Secret(u128::from_be_bytes(random_bytes())))
+}
+
+/// Parses an event id from a request.
+///
+/// # Errors
+/// `unknown-event` if the text is not an event id.
+pub fn parse_event_id(text: &str) -> Result<EventId, Problem> {
+    text.parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_EVENT))
+}

@@ -1,0 +1,6 @@
+//! A customer's details, export and e-mails.
+
+pub mod bodies;
+pub(crate) mod emails;
+pub mod export;
+pub mod links;

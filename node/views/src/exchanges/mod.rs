@@ -1,0 +1,3 @@
+//! Exchanges of tickets.
+
+pub mod body;

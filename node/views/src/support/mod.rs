@@ -1,0 +1,4 @@
+//! Support conversations and their e-mails.
+
+pub mod bodies;
+mod emails;

@@ -1,0 +1,4 @@
+//! The links and e-mails of ticket transfers.
+
+pub(crate) mod emails;
+pub(crate) mod links;

@@ -1,0 +1,3 @@
+//! Webhook endpoints.
+
+pub mod bodies;
