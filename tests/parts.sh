@@ -268,7 +268,7 @@ with_release() {
 }
 
 rolling_upgrade() {
-  tests/update "$1" "$bin/marquee" "$(sed -n 's/^pub const LATEST: Level = Level(\(.*\));/\1/p' node/state/src/levels.rs)"
+  tests/update "$1" "$bin/marquee" "$(sed -n 's/^pub const LATEST: Level = Level(\(.*\));/\1/p' node/state/src/levels/mod.rs)"
 }
 
 mixed_versions() { tests/mixed-versions "$1" "$bin/marquee"; }

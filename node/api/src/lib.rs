@@ -1,4 +1,11 @@
-//! Parts that all API routes share: the router, the OpenAPI document and common types.
+//! The JSON API: one folder of handlers and bodies for each feature.
+//!
+//! A handler parses the request with the extractors of [`marquee_http`], calls one use case of [`marquee_services`], and
+//! renders the result. It decides no permission, and does not read the ledger. A body that pages or exports also need is
+//! in [`marquee_views`].
+//!
+//! Each resource has a `router()` that registers its handlers together with their documentation. The OpenAPI document
+//! (`openapi`) is generated from the same handlers, and `docs` renders it as HTML.
 
 pub mod accounting;
 pub mod accounts;

@@ -1,22 +1,14 @@
-//! The HTTP layer: listener, routing, and JSON API.
+//! The HTTP server: everything that happens to a request before and after its handler.
 //!
-//! The [`listener::server`](listener::server) accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is
-//! configured. Every request first passes `web::request_pipeline`, which assigns a request id, applies the
-//! [`limits::rate_limits`](limits::rate_limits) of the client's IP address, sets a deadline, and turns a handler panic into an error
-//! response. [`routing`] looks the request up in the [`routes`] table, and `web::dispatch` forwards it to the
-//! leader of the responsible group, on this node or another. There the route's role check runs before the
-//! handler. A handler parses the request with extractors (`extract`), calls a service or submits a command,
-//! and converts the result. Every failure is a [`Problem`](marquee_services::problem::Problem) of one of the [`kinds`](marquee_services::problem::kinds), with advice for the
-//! client.
+//! The [`listener`] accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is configured. Every
+//! request first passes the [`pipeline`], which assigns a request id, applies the [`limits`] of the client's IP address,
+//! sets a deadline, and turns a handler's panic into an error response. [`routing`] looks the request up in the
+//! [`routes`] table, and `pipeline::dispatch` forwards it to the leader of the responsible group, on this node or another.
+//! There the route's role check runs before the handler, which is in `marquee-api` or `marquee-pages`. Every failure is a
+//! [`Problem`], with advice for the client.
 //!
-//! Each resource has a `router()` that registers its handlers together with their documentation. The OpenAPI
-//! document (`api::openapi`) is generated from the same handlers, and `api::docs` renders it as HTML.
-//!
-//! **Architecture invariant**: decisions about seats and money belong to the ledger, never to this crate.
-//! Authorization is split: the route table checks roles, and the services and the state machine check most
-//! ownership. Some modules here also check ownership or permissions themselves, among them
-//! `selling::analytics`, `messaging::announcements`, `selling::bookings`, `selling::kills`,
-//! `catalog::publishing`, `support`, `messaging::scheduled` and `office::staff`.
+//! **Architecture invariant**: decisions about seats and money belong to the ledger, never to this crate. The route
+//! table only rejects early: the services and the state machine check permissions and ownership.
 
 pub mod box_office;
 pub mod caches;

@@ -130,9 +130,6 @@ async fn mark_notifications_read(
 
 
 
-pub const fn default_true() -> bool {
-    true
-}
 
 
 

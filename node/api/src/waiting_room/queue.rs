@@ -32,8 +32,6 @@ use marquee_http::App;
 use marquee_http::routes;
 
 
-/// The start of the name of the cookie that carries a browser's pass. See [`pass_cookie_name`](marquee_http::waiting_room::passes::pass_cookie_name).
-pub const PASS_COOKIE: &str = "marquee_pass";
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -19,7 +19,7 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
-use marquee_pictures::{DiskCache, FileStore};
+use marquee_images::{DiskCache, FileStore};
 use marquee_replication::{GroupId, StorageKey, StoreOptions};
 use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::presentation::ImageHash;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use marquee_pictures::MASTER_BYTES_MAX;
+use marquee_images::MASTER_BYTES_MAX;
 use marquee_replication::transport::TrafficKind;
 use marquee_replication::transport::call;
 use marquee_replication::transport::call;

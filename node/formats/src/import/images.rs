@@ -5,8 +5,6 @@ use std::collections::BTreeMap;
 
 use futures_util::{StreamExt, stream};
 use marquee_ledger::{EventId, VenueId};
-use marquee_services::catalog::CatalogWriter;
-use marquee_services::catalog::images::{AddImageError, Album, ImageService, MAX_CONCURRENT_UPLOADS};
 use marquee_state::catalog::EntityKind;
 use marquee_state::catalog::images::{ImageMetadataEdit, ImageOwner};
 use marquee_state::catalog::presentation::ImageHash;

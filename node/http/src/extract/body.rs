@@ -60,7 +60,7 @@ pub(crate) async fn read_body(
     let limit = match size {
         Size::Small => limits.body.as_usize(),
         Size::Large => limits.upload.as_usize(),
-        Size::Photo => marquee_pictures::UPLOAD_BYTES_MAX,
+        Size::Photo => marquee_images::UPLOAD_BYTES_MAX,
     };
     let announced = parts.headers.get(header::CONTENT_LENGTH);
     let announced: Option<usize> = announced.and_then(|length| length.to_str().ok()?.parse().ok());

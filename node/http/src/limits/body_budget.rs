@@ -8,7 +8,7 @@ use std::collections::hash_map::Entry;
 use std::sync::Arc;
 
 use marquee_config::Limits;
-use marquee_pictures::UPLOAD_BYTES_MAX;
+use marquee_images::UPLOAD_BYTES_MAX;
 use parking_lot::Mutex;
 
 use marquee_services::holds::unpaid_limit::ClientNetwork;

@@ -6,7 +6,6 @@ use axum::http::header;
 use axum::response::IntoResponse;
 use axum::response::Response;
 use crate::App;
-use marquee_api::waiting_room::queue::PASS_COOKIE;
 use crate::credentials::cookies;
 use marquee_cluster::waiting_room::queue::QueueAnswer;
 use marquee_cluster::waiting_room::queue::RoomMode;
@@ -16,6 +15,9 @@ use marquee_ledger::PerformanceId;
 use serde::Deserialize;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+/// The start of the name of the cookie that carries a browser's pass. See [`pass_cookie_name`](marquee_http::waiting_room::passes::pass_cookie_name).
+const PASS_COOKIE: &str = "marquee_pass";
 
 /// The request header that carries a pass.
 pub const PASS_HEADER: &str = "x-queue-pass";

@@ -1,5 +1,5 @@
 /**
- * Decides a code without the node, in the order of ledger/src/apply/office/door.rs.
+ * Decides a code without the node, in the order of ledger/src/door/rules.rs.
  *
  * The phone knows no rule of the house: those come as bars, ranges of a fact that refuse, which the ledger goes through as well.
  */

@@ -17,7 +17,7 @@ export function hasOldBarcodes(lists) {
 
 /**
  * Returns the ticket of the first reading that is a barcode at this door. Among several performances, it chooses as
- * node/services/src/office/old_barcodes.rs does.
+ * node/services/src/door/old_barcodes.rs does.
  * @type {(lists: Lists, readings: string[]) => Promise<OldTicket | undefined>}
  */
 export async function findOldTicket(lists, readings) {

@@ -1,4 +1,4 @@
-/** Ticket codes: what they say, whether they are signed, and the name that each unseals. See node/services/src/selling/codes.rs. */
+/** Ticket codes: what they say, whether they are signed, and the name that each unseals. See node/services/src/tickets/codes.rs. */
 
 /** @typedef {{keyNumber: number, ticket: string, counter: number, performance: string, office: string, serial: number, startsAtMs: number}} Claims */
 /** @typedef {{from: number, to: number, category: number, serial: number}} TicketRun Consecutive ticket indices, inclusive. */

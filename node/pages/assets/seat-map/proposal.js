@@ -1,7 +1,7 @@
 /**
  * Proposes seats side by side.
  *
- * The best ones are those that the node would give itself (ledger/src/best_available.rs), so that the map and the form without it tell
+ * The best ones are those that the node would give itself (ledger/src/holds/best_available.rs), so that the map and the form without it tell
  * the same; a test compares them. Where a seat is wanted near another, nearness decides. Seats with a restricted view are
  * proposed only when there are no others.
  */

@@ -7,7 +7,6 @@ use axum::response::Response;
 use marquee_formats::numbers::parse_integer;
 use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_api::exchanges;
 use marquee_ledger::PerformanceId;
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::catalog::hall::HallMap;

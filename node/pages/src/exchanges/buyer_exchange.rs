@@ -14,8 +14,6 @@ use jiff::civil::Date;
 use marquee_views::catalog::display_text::format_line_item;
 use marquee_http::extract::Id;
 use marquee_views::packages::pass_wording::pass_key;
-use marquee_api::exchanges;
-use marquee_api::waiting_room::queue;
 use marquee_services::problem::Problem;
 use marquee_services::problem::kinds;
 use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};

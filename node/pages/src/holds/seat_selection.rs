@@ -16,7 +16,6 @@ use marquee_views::catalog::start_text::format_start;
 use marquee_http::extract::{ClientIp, Id, Query};
 use marquee_http::caches::page_cache::SeatMapView;
 use marquee_services::problem::kinds;
-use marquee_api::waiting_room::queue;
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, PlacedHold, Selection};
 use marquee_ledger::{HoldId, PerformanceId, RequestKey};

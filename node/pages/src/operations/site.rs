@@ -9,7 +9,7 @@ use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::organizations::branding::site;
-use marquee_pictures::UPLOAD_BYTES_MAX;
+use marquee_images::UPLOAD_BYTES_MAX;
 use marquee_services::organizations::seller_branding::Logo;
 use marquee_state::accounts::Role;
 use serde::Deserialize;

@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_services::problem::Problem;
-use marquee_pictures::UPLOAD_BYTES_MAX;
+use marquee_images::UPLOAD_BYTES_MAX;
 use marquee_services::organizations::record_or_implicit;
 use marquee_services::organizations::seller_branding::Logo;
 

@@ -23,7 +23,6 @@ use marquee_views::tickets::pdf;
 use marquee_views::tickets::pdf::PaperSizeQuery;
 use marquee_services::problem::Problem;
 use marquee_services::problem::kinds;
-use marquee_api::orders;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::orders::order::Ticket;
 use marquee_ledger::orders::order::TicketStatus;

@@ -1,5 +1,5 @@
 //! Expires holds. The leader proposes a command for this, so that all replicas agree on the moment. The log's
-//! time determines whether a hold has expired; see `ledger/src/apply/holds/lifecycle.rs`.
+//! time determines whether a hold has expired; see `ledger/src/holds/rules/lifecycle.rs`.
 
 use std::time::Duration;
 

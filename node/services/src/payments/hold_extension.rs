@@ -1,6 +1,6 @@
 //! Extends the holds of orders whose payment is queued behind the gateway's rate limit. At 25 calls per
 //! second, the last of 10,000 buyers waits longer than a hold lasts. The ledger limits the extension; see
-//! `ledger/src/apply/holds/lifecycle.rs`.
+//! `ledger/src/holds/rules/lifecycle.rs`.
 
 use std::time::Duration;
 

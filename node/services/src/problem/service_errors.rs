@@ -15,7 +15,7 @@ use marquee_state::organizations::{Denial, Restriction};
 
 use crate::catalog::images;
 use crate::catalog::images::AddImageError;
-use marquee_pictures::InvalidImage;
+use marquee_images::InvalidImage;
 use crate::catalog::reviews;
 use crate::payments::gateway_webhooks::GatewayWebhookError;
 use crate::sales::SalesError;

@@ -63,7 +63,7 @@ const RESCHEDULE_PROPAGATION_MS: u64 = 10 * 60_000;
 pub struct MessageComposer(pub App);
 
 #[derive(Template)]
-#[template(path = "letter.html")]
+#[template(path = "email.html")]
 struct EmailHtml<'e> {
     email: &'e EmailContent,
     branding: &'e EmailBranding,

@@ -2,7 +2,6 @@
 
 use marquee_http::App;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_api::messaging::notifications::default_true;
 use marquee_services::problem::Problem;
 use marquee_services::messaging::preferences;
 use marquee_state::messages;
@@ -177,4 +176,8 @@ impl PhoneBody {
             messages: messages.collect(),
         }
     }
+}
+
+const fn default_true() -> bool {
+    true
 }

@@ -5,7 +5,7 @@ use axum::extract::{Path, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use marquee_pictures::Encoding;
+use marquee_images::Encoding;
 use marquee_services::catalog::images::RETRY_AFTER;
 use marquee_state::catalog::presentation::IMAGE_WIDTHS;
 use marquee_state::organizations::Resource;

@@ -8,9 +8,9 @@ use axum::response::Response;
 use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::{EventId, VenueId};
-use marquee_pictures::MEGAPIXELS_ANY_FORMAT;
-use marquee_pictures::MEGAPIXELS_MAX;
-use marquee_pictures::UPLOAD_BYTES_MAX;
+use marquee_images::MEGAPIXELS_ANY_FORMAT;
+use marquee_images::MEGAPIXELS_MAX;
+use marquee_images::UPLOAD_BYTES_MAX;
 use marquee_state::catalog::validation::TEXT_CHARS_MAX;
 
 use crate::back_office::access::OrganizerContext;

@@ -1,7 +1,7 @@
 //! Stores the file of an organization's logo.
 
 use marquee_cluster::replica::Replica;
-use marquee_pictures::MasterImage;
+use marquee_images::MasterImage;
 use marquee_state::catalog::cache::CatalogUsage;
 use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::presentation::{CatalogImage, CropFocus, ImageHash, ImageRole};

@@ -13,9 +13,9 @@ pub use album::Album;
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use marquee_cluster::images::{ImageStore, ReplicateError};
-use marquee_pictures::InvalidImage;
-use marquee_pictures::MasterImage;
-use marquee_pictures::UPLOAD_BYTES_MAX;
+use marquee_images::InvalidImage;
+use marquee_images::MasterImage;
+use marquee_images::UPLOAD_BYTES_MAX;
 use marquee_webhooks::{DownloadError, Downloader};
 pub(crate) use renditions::RenditionCache;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -85,7 +85,7 @@ impl ImageService {
         &self,
         upload: impl Future<Output = Result<Bytes, E>>,
     ) -> Result<MasterImage, E> {
-        self.receive_with(upload, marquee_pictures::create_master).await
+        self.receive_with(upload, marquee_images::create_master).await
     }
 
     /// Like [`Self::receive_upload`], with the lower pixel limits of a logo.
@@ -93,7 +93,7 @@ impl ImageService {
         &self,
         upload: impl Future<Output = Result<Bytes, E>>,
     ) -> Result<MasterImage, E> {
-        self.receive_with(upload, marquee_pictures::create_logo_master).await
+        self.receive_with(upload, marquee_images::create_logo_master).await
     }
 
     async fn receive_with<E: From<InvalidImage>>(

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_cluster::images::ImageStore;
-use marquee_pictures::Encoding;
+use marquee_images::Encoding;
 use marquee_state::catalog::presentation::ImageHash;
 use moka::future::Cache;
 use tokio::sync::Semaphore;
@@ -60,7 +60,7 @@ impl RenditionCache {
     /// Like [`logo_jpeg`](Self::logo_jpeg), but returns a PNG of the given width and height.
     pub async fn logo_png(&self, logo: &Logo, size: (u32, u32)) -> Option<Bytes> {
         let jpeg = self.logo_jpeg(logo).await?;
-        let convert = move || marquee_pictures::jpeg_to_png(&jpeg, size).ok().map(Bytes::from);
+        let convert = move || marquee_images::jpeg_to_png(&jpeg, size).ok().map(Bytes::from);
         let png = async { run_blocking(&self.renders, convert).await.flatten() };
         self.memory.optionally_get_with(format!("{}-{size:?}", logo.path), png).await
     }
@@ -73,7 +73,7 @@ impl RenditionCache {
         let _held = acquire_permit(&self.masters).await;
         let (store, master) = (Arc::clone(&self.store), self.store.load_master(hash).await?);
         let render = move || {
-            let file = marquee_pictures::render(&master, width, encoding);
+            let file = marquee_images::render(&master, width, encoding);
             let file = file
                 .inspect_err(
                     |error| tracing::error!(%hash, %error, "failed to render an image from its master"),

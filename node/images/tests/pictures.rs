@@ -8,7 +8,7 @@ use std::io::Cursor;
 use image::codecs::jpeg::JpegEncoder;
 use image::codecs::png::PngEncoder;
 use image::{DynamicImage, ImageEncoder, ImageFormat, Rgb, RgbImage, Rgba, RgbaImage};
-use marquee_pictures::{DiskCache, Encoding, FileStore, InvalidImage, create_master, render};
+use marquee_images::{DiskCache, Encoding, FileStore, InvalidImage, create_master, render};
 
 const RED: [u8; 3] = [200, 60, 60];
 const BLUE: [u8; 3] = [40, 40, 200];
