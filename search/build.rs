@@ -82,6 +82,7 @@ fn main() {
 
 /// Returns a ZIP code's coordinates. The data uses 0, 0 for codes without a location, such as military ones.
 fn zip_coordinates(zip: &zipcodes::Zipcode) -> Option<(f64, f64)> {
-    let (lat, lon) = (zip.lat.parse().ok()?, zip.long.parse().ok()?);
+    let lat = zip.lat.parse().ok()?;
+    let lon = zip.long.parse().ok()?;
     (lat != 0.0 || lon != 0.0).then_some((lat, lon))
 }

@@ -113,7 +113,8 @@ impl ArchiveSettings {
             rest.is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_graphic()))
         };
         let has_credentials = self.access_key_id.is_some() && self.secret_access_key.is_some();
-        let (location, periods) = ("cluster.archive.location", Duration::from_secs(1)..=DAY * 3_650);
+        let location = "cluster.archive.location";
+        let periods = Duration::from_secs(1)..=DAY * 3_650;
         [
             rule(
                 location,

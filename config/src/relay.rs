@@ -43,7 +43,8 @@ impl RelaySettings {
 
     pub(crate) fn validation_rules(&self, mail: &Mail) -> [ValidationRule; 7] {
         let timeout = Duration::from_millis(100)..=Duration::from_secs(60);
-        let (is_named, has_channel) = (self.url.is_some(), self.push || !self.sms.is_empty());
+        let is_named = self.url.is_some();
+        let has_channel = self.push || !self.sms.is_empty();
         let is_safe = |url: &str| {
             let plain = url.strip_prefix("http://").and_then(|rest| rest.split(['/', '?']).next());
             url.starts_with("https://") || plain.is_some_and(is_loopback_host)

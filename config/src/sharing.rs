@@ -226,7 +226,8 @@ mod tests {
     /// Loads the production sample, with its paths moved to a directory that has none of its files.
     fn sample() -> SettingsSource {
         let folder = tempfile::tempdir().unwrap();
-        let (file, source) = (folder.path().join("node.toml"), folder.path().join("source"));
+        let file = folder.path().join("node.toml");
+        let source = folder.path().join("source");
         fs::write(&file, include_str!("../node.toml").replace("/etc/marquee", source.to_str().unwrap()))
             .unwrap();
         SettingsSource::load(&file).unwrap()
@@ -241,7 +242,8 @@ mod tests {
     fn export_keeps_values_and_refers_to_no_path_of_the_source() {
         let source = sample();
         let export = source.export(Path::new("/joined"), true);
-        let (joined, original) = (parse_export(&export).cluster, source.settings.cluster);
+        let joined = parse_export(&export).cluster;
+        let original = source.settings.cluster;
         assert_eq!((joined.regions, joined.accounts), (original.regions, original.accounts));
         assert_eq!(joined.payments.api_key, Some(SecretSource::File("/joined/payments.api_key".into())));
         assert!(export.toml.contains("/joined/mail.servers.0.password"), "{}", export.toml);

@@ -30,7 +30,8 @@ impl ShopNames {
     /// Returns `cluster.shop.hosts` or, if that is empty, `dns.zone` and `http.acme.extra_domains`.
     #[must_use]
     pub fn new(settings: &Settings) -> Self {
-        let (http, is_configured) = (&settings.http, !settings.cluster.shop.hosts.is_empty());
+        let http = &settings.http;
+        let is_configured = !settings.cluster.shop.hosts.is_empty();
         let mut names: Vec<&DomainName> = settings.cluster.shop.hosts.iter().collect();
         if !is_configured {
             names.extend(&settings.dns.zone);
@@ -66,7 +67,8 @@ impl ShopNames {
 }
 
 pub(crate) fn validation_rules(settings: &Settings) -> [ValidationRule; 4] {
-    let (key, hosts) = ("cluster.shop.hosts", &settings.cluster.shop.hosts);
+    let key = "cluster.shop.hosts";
+    let hosts = &settings.cluster.shop.hosts;
     // Browsers read a host whose last label is a number as an IP address.
     let is_ip_address = |host: &DomainName| {
         host.as_str().rsplit('.').next().is_some_and(|label| label.parse::<u64>().is_ok())

@@ -72,7 +72,8 @@ impl Default for Wallets {
 
 impl Wallets {
     pub(crate) fn validation_rules(&self) -> [ValidationRule; 5] {
-        let (apple, google) = (self.apple.as_ref(), self.google.as_ref());
+        let apple = self.apple.as_ref();
+        let google = self.google.as_ref();
         let recheck = Duration::from_secs(1)..=Duration::from_secs(24 * 3_600);
         let is_safe = |url: &PublicUrl| url.as_str().strip_prefix("http://").is_none_or(is_loopback_host);
         let is_number = |text: &str| !text.is_empty() && text.bytes().all(|digit| digit.is_ascii_digit());

@@ -241,7 +241,8 @@ impl StadiumFixture {
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn the_frozen_part_of_a_move(bencher: Bencher<'_, '_>) {
     let copied = || {
-        let (mut from, mut to) = (StadiumFixture::new(), StadiumFixture::empty());
+        let mut from = StadiumFixture::new();
+        let mut to = StadiumFixture::empty();
         from.sell_pairs(10_000);
         from.apply_migration_step(MigrationAction::Prepare);
         to.apply_migration_step(MigrationAction::Await { attempt: 1 });
@@ -437,7 +438,10 @@ fn hold_command(selection: Selection) -> Command {
 }
 
 fn hold_best_pair() -> Command {
-    let (concessions, section, category, accessible) = (vec![0, 0], None, None, false);
+    let concessions = vec![0, 0];
+    let section = None;
+    let category = None;
+    let accessible = false;
     hold_command(Selection::BestAvailable(BestAvailable { concessions, section, category, accessible }))
 }
 

@@ -82,7 +82,8 @@ impl BenchNode {
 
 impl Drop for BenchNode {
     fn drop(&mut self) {
-        let (group, store) = (self.group.take().unwrap(), self.store.take().unwrap());
+        let group = self.group.take().unwrap();
+        let store = self.store.take().unwrap();
         let metrics = (group.metrics(), store.metrics());
         self.runtime.block_on(async {
             group.close().await;

@@ -59,7 +59,8 @@ impl NodePair {
                 serve_call(stream, from, |_question| async { Bytes::from_static(&[7; 40]) }).await.unwrap();
             });
         });
-        let (caller, answerer) = (node(1, Dispatcher::new()), node(2, switch));
+        let caller = node(1, Dispatcher::new());
+        let answerer = node(2, switch);
         caller.1.set_address(NodeId(2), answerer.1.local_addr());
         let pair = Self { caller, _answerer: answerer };
         pair.call_concurrently(1, 10, 100);
@@ -73,7 +74,8 @@ impl NodePair {
         runtime.block_on(async {
             let callers: Vec<_> = (0..callers)
                 .map(|_| {
-                    let (transport, question) = (Arc::clone(transport), question.clone());
+                    let transport = Arc::clone(transport);
+                    let question = question.clone();
                     tokio::spawn(async move {
                         for _ in 0..calls / callers {
                             let question = question.clone();

@@ -407,7 +407,8 @@ mod tests {
     fn top_results_are_kept_in_any_input_order() {
         let group = |id: u64| ResultId { class: EntityClass::Event, id: u128::from(id) };
         for factor in [1, 7, 999] {
-            let (mut kept, mut all) = (ResultCollector::top_n(10), ResultCollector::unbounded());
+            let mut kept = ResultCollector::top_n(10);
+            let mut all = ResultCollector::unbounded();
             for nth in 0..1_000_u64 {
                 // Offer each group twice, once with a lower rank.
                 let number = nth * factor % 1_000;

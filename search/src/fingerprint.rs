@@ -80,7 +80,8 @@ mod tests {
         let document = |id, title: &str| {
             Document::new(DocumentKey::standalone(EntityClass::Venue, id), Kind::Venue, title)
         };
-        let (fox, globe) = (document(1, "Fox"), document(2, "Globe"));
+        let fox = document(1, "Fox");
+        let globe = document(2, "Globe");
         writer.put(&fox).unwrap();
         writer.put(&globe).unwrap();
         writer.commit(b"").unwrap();

@@ -242,7 +242,9 @@ impl QueryInterpreter<'_> {
         chunks: &[QueryChunk],
         extraction: Extraction,
     ) -> Result<Vec<ConstraintSpan>, TantivyError> {
-        let (snapshot, query, reader) = (self.snapshot, self.query, self.place_resolver());
+        let snapshot = self.snapshot;
+        let query = self.query;
+        let reader = self.place_resolver();
         let mut habits = LocaleContext {
             now: now.to_zoned_datetime(query.zone.clone()),
             currency: query.currency,
@@ -375,8 +377,9 @@ impl QueryInterpreter<'_> {
                 let near = self.query.near.filter(|_point| !self.scope.is_near_guessed);
                 self.conditions.needs_location = near.is_none() && filters.place.is_none();
                 if let Some(point) = near {
-                    let (label, others, radius_km) =
-                        (String::new(), Vec::new(), validate_radius(self.query.radius_km)?);
+                    let label = String::new();
+                    let others = Vec::new();
+                    let radius_km = validate_radius(self.query.radius_km)?;
                     self.set_location(ExtractedPlace {
                         label,
                         point,
@@ -418,7 +421,8 @@ impl QueryInterpreter<'_> {
         now: Timestamp,
         has_understood: bool,
     ) -> Result<InterpretedQuery, SearchError> {
-        let (query, filters) = (self.query, &self.query.filters);
+        let query = self.query;
+        let filters = &self.query.filters;
         let mut tags = self.filter_tag_queries();
         let mut bare_city = self.bare_city.take().filter(|_| self.area.is_some());
         if let Some(city) = &mut bare_city {
@@ -523,7 +527,8 @@ impl QueryInterpreter<'_> {
 
     /// Returns queries on the `tags` field for the kind, genre, audience, venue, language and accessibility filters.
     fn filter_tag_queries(&self) -> Vec<Box<dyn TantivyQuery>> {
-        let (fields, filters) = (&self.snapshot.fields, &self.query.filters);
+        let fields = &self.snapshot.fields;
+        let filters = &self.query.filters;
         let mut tags = Vec::new();
         if !filters.kinds.is_empty() {
             tags.push(any_tag_query(fields, filters.kinds.iter().map(|kind| tag::kind(*kind))));

@@ -133,7 +133,8 @@ mod tests {
 
     #[test]
     fn documents_can_match_jointly() {
-        let (event, venue) = (Document::new(["Cherry Orchard"]), Document::new(["Fox Theatre", "Oakland"]));
+        let event = Document::new(["Cherry Orchard"]);
+        let venue = Document::new(["Fox Theatre", "Oakland"]);
         let query = Query::new("cherry oak");
         assert!(!query.matches(&event) && !query.matches(&venue));
         assert_eq!((query.matched_word_mask(&event), query.matched_word_mask(&venue)), (0b01, 0b10));

@@ -211,7 +211,8 @@ pub(crate) fn drop_spans_in_names(
             continue;
         }
         let others = all.iter().filter(|other| *other != reading);
-        let (mut first, mut end) = (0, chunks.len());
+        let mut first = 0;
+        let mut end = chunks.len();
         for other in others {
             if other.chunks.end <= reading.chunks.start {
                 first = first.max(other.chunks.end);

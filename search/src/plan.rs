@@ -83,7 +83,8 @@ pub(crate) struct Planner<'a> {
 
 impl<'a> Planner<'a> {
     pub(crate) fn new(snapshot: &'a Snapshot, words: &'a QueryWords) -> Result<Self, TantivyError> {
-        let (mut known, mut compounds) = (BTreeMap::new(), BTreeMap::new());
+        let mut known = BTreeMap::new();
+        let mut compounds = BTreeMap::new();
         for unit in &words.required {
             if let RequiredTerm::Word(word) = unit {
                 let terms = compound_terms(snapshot, word, &words.all)?;

@@ -341,8 +341,8 @@ impl Fields {
             let venue = truncate_chars(&place.venue, NAME_CHARS_MAX);
             d.add_text(self.venue, venue);
             d.add_text(self.words, venue);
-            let (city, region) =
-                (truncate_chars(&place.city, NAME_CHARS_MAX), truncate_chars(&place.region, NAME_CHARS_MAX));
+            let city = truncate_chars(&place.city, NAME_CHARS_MAX);
+            let region = truncate_chars(&place.region, NAME_CHARS_MAX);
             d.add_text(self.city, city);
             d.add_text(self.words, city);
             d.add_text(self.city, region);
@@ -444,7 +444,9 @@ impl Fields {
 
     fn read_place(&self, d: &TantivyDocument) -> VenueLocation {
         let text = |field| d.get_first(field).and_then(|value| value.as_str()).unwrap_or_default().to_owned();
-        let (label, region, country) = (text(self.city_facet), text(self.region), text(self.country));
+        let label = text(self.city_facet);
+        let region = text(self.region);
+        let country = text(self.country);
         let ends = [&region, &country].map(|part| format!(", {part}"));
         let city = ends.iter().find_map(|end| label.strip_suffix(end.as_str())).unwrap_or(&label).to_owned();
         VenueLocation { venue: text(self.venue), city, region, country, zip: text(self.zip), point: None }

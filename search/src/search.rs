@@ -258,7 +258,9 @@ pub(crate) fn find_matches(
     };
     if asked.words.is_empty() {
         let (groups, cities) = run(None)?;
-        let (effort, did_you_mean, wanted) = (MatchStrictness::Strict, None, Highlighter::default());
+        let effort = MatchStrictness::Strict;
+        let did_you_mean = None;
+        let wanted = Highlighter::default();
         return Ok(QueryMatches { groups, effort, did_you_mean, wanted, cities });
     }
     let mut planner = Planner::new(snapshot, &asked.words)?;

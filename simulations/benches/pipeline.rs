@@ -53,7 +53,9 @@ impl Bench {
             let next = Arc::new(AtomicU32::new(0));
             let mut lanes = tokio::task::JoinSet::new();
             for _caller in 0..callers {
-                let (home, next, keys) = (self.pipeline.replica(), next.clone(), self.keys.clone());
+                let home = self.pipeline.replica();
+                let next = next.clone();
+                let keys = self.keys.clone();
                 lanes.spawn(async move {
                     loop {
                         let nth = next.fetch_add(1, Ordering::Relaxed);

@@ -87,7 +87,8 @@ pub async fn measure(folder: &Path, tickets: u64, options: &Options) -> anyhow::
     ensure!(options.starts > 0 && options.tickets_per_order > 0, "starts and order size must be positive");
     let last = fill(&folder.join("data"), tickets, options.tickets_per_order).await?;
     run_node(folder, last, options).await?;
-    let (mut memory, mut times) = (Vec::new(), Vec::new());
+    let mut memory = Vec::new();
+    let mut times = Vec::new();
     for _start in 0..options.starts {
         let (anonymous_mb, ready_ms) = run_node(folder, last, options).await?;
         memory.push(anonymous_mb);
@@ -106,11 +107,13 @@ fn median(mut values: Vec<f64>) -> f64 {
 async fn fill(data: &Path, tickets: u64, tickets_per_order: u32) -> anyhow::Result<PerformanceId> {
     let count = tickets.div_ceil(SEATS.into());
     let behind_ms = Arc::new(AtomicU64::new(AGE_MS + (count + 1) * PERFORMANCE_INTERVAL_MS));
-    let (behind, system) = (Arc::clone(&behind_ms), system_clock());
+    let behind = Arc::clone(&behind_ms);
+    let system = system_clock();
     let clock: Clock = Arc::new(move || system().saturating_sub(behind.load(Ordering::Relaxed)));
     let first_start_ms = clock() + PERFORMANCE_INTERVAL_MS;
     let pipeline = Pipeline::open_with_clock(data, clock).await?;
-    let (replica, keys) = (pipeline.replica(), KeySource::new()?);
+    let replica = pipeline.replica();
+    let keys = KeySource::new()?;
     replica.raise_feature_level().await?;
 
     let hall = create_hall(&replica).await?;
@@ -262,7 +265,9 @@ async fn run_node(
     // No payment is made. The listener only reserves the gateway's port.
     let gateway = TcpListener::bind("127.0.0.1:0")?;
     let address = ReservedPort::find()?.keep();
-    let (config, log, data) = (folder.join("node.toml"), folder.join("node.log"), folder.join("data"));
+    let config = folder.join("node.toml");
+    let log = folder.join("node.log");
+    let data = folder.join("data");
     let settings = format!(
         "[http]\nlisten = \"{address}\"\n[storage]\ndata_dir = {data:?}\ncache = \"{}MiB\"\n\
          [cluster.payments]\ngateway = \"sandbox\"\nurl = \"http://{}\"\n",
@@ -271,7 +276,8 @@ async fn run_node(
     );
     std::fs::write(&config, settings)?;
 
-    let (path, began) = (format!("/v1/performances/{performance}"), Instant::now());
+    let path = format!("/v1/performances/{performance}");
+    let began = Instant::now();
     let mut node = Process::serve("the node", &mut Executable::current()?.command(), &config, Some(&log))?;
     while !is_served(address, &path).await {
         node.check_running()?;

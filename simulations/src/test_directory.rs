@@ -40,7 +40,8 @@ impl Drop for TestDirectory {
 
 fn copy_logs(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)?.flatten() {
-        let (source, target) = (entry.path(), to.join(entry.file_name()));
+        let source = entry.path();
+        let target = to.join(entry.file_name());
         if entry.file_type()?.is_dir() {
             copy_logs(&source, &target)?;
         } else if source.extension().is_some_and(|extension| extension == "log") {

@@ -73,7 +73,8 @@ fn field_bindings(record: &ParsedRecord) -> Vec<Ident> {
 }
 
 fn match_pattern(record: &ParsedRecord) -> TokenStream {
-    let (variant, bindings) = (record.variant.iter(), field_bindings(record));
+    let variant = record.variant.iter();
+    let bindings = field_bindings(record);
     let members = record.fields.iter().map(|field| &field.member);
     quote!(Self #(::#variant)* { #(#members: #bindings),* })
 }
@@ -99,7 +100,9 @@ fn required_level(record: &ParsedRecord) -> TokenStream {
 
 /// Makes the same calls to the serializer as serde's own derive, except for added fields.
 fn serialize_body(parsed: &ParsedType, index: u32, record: &ParsedRecord) -> TokenStream {
-    let (type_name, name, values) = (&parsed.name, &record.name, field_bindings(record));
+    let type_name = &parsed.name;
+    let name = &record.name;
+    let values = field_bindings(record);
     if parsed.is_transparent {
         return quote!(::serde::Serialize::serialize(#(#values),*, serializer));
     }

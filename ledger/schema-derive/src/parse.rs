@@ -206,8 +206,8 @@ mod tests {
             ("{}", "has lost an original field"),
             ("(u8, u8)", "a field cannot be added"),
         ] {
-            let (attribute, end) =
-                ("#[stored(since = 2, fields = 1)]", if fields.ends_with(')') { ";" } else { "" });
+            let attribute = "#[stored(since = 2, fields = 1)]";
+            let end = if fields.ends_with(')') { ";" } else { "" };
             assert_rejected(&format!("{attribute} struct S {fields}{end}"), expected);
             assert_rejected(&format!("enum E {{ {attribute} V {fields} }}"), expected);
         }

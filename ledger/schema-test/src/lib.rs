@@ -111,13 +111,15 @@ fn golden_lines(name: &str, encode: EncodeFn<'_>) -> Vec<String> {
         let shape = sampler.shape();
         let label = shape.variants.get(variant).map(|variant| format!(".{variant}")).unwrap_or_default();
         for optional in 0..=shape.fields - shape.required {
-            let (mut hasher, mut level) = (blake3::Hasher::new(), 0);
+            let mut hasher = blake3::Hasher::new();
+            let mut level = 0;
             for unset in 0..1 << optional {
                 let encoded = sampler.build_sample(SampleSelector { variant, optional, unset }, encode);
                 hasher.update(&encoded.bytes);
                 level = level.max(encoded.level);
             }
-            let (length, digest) = (shape.required + optional, hasher.finalize().to_hex());
+            let length = shape.required + optional;
+            let digest = hasher.finalize().to_hex();
             lines.push(format!("{name}{label}/{length} {level} {}", &digest[..12]));
         }
         if variant + 1 >= shape.variants.len() {

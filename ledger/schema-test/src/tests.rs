@@ -61,7 +61,8 @@ fn every_combination_of_two_added_fields_survives_a_round_trip() {
         assert_eq!(serde_json::from_slice::<Order>(&serde_json::to_vec(&order).unwrap()).unwrap(), order);
         assert_eq!(order.required_level(), Level(level.max(1)));
 
-        let (command, bytes) = (Command::Place { total: 9, fee, tax }, [b"\x81\xa5Place", bytes].concat());
+        let command = Command::Place { total: 9, fee, tax };
+        let bytes = [b"\x81\xa5Place", bytes].concat();
         assert_eq!(rmp_serde::to_vec(&command).unwrap(), bytes);
         assert_eq!(rmp_serde::from_slice::<Command>(&bytes).unwrap(), command);
         assert_eq!(command.required_level(), Level(level));

@@ -106,10 +106,12 @@ impl Reader<'_> {
         guest: Option<OrganizationId>,
         list_later: impl FnOnce(u64) -> Result<Option<Vec<PerformanceId>>, FatalError>,
     ) -> Result<SellerClosing, FatalError> {
-        let (venue, selection) = (period.venue.partition(), JournalSelection::Numbers(0..=period.last_entry));
+        let venue = period.venue.partition();
+        let selection = JournalSelection::Numbers(0..=period.last_entry);
         let previous = self.seller_periods(venue, guest, u64::MAX, 1)?.pop();
         let mut cursor = Some(previous.map_or(0, |previous| previous.last_entry));
-        let (mut journaled, mut last_ms) = (BTreeSet::new(), u64::MAX);
+        let mut journaled = BTreeSet::new();
+        let mut last_ms = u64::MAX;
         while let Some(after) = cursor {
             cursor = self.scan_journal_rows(venue, &selection, after, |_number, row| {
                 if let Some(order) = row.order() {
@@ -120,7 +122,8 @@ impl Reader<'_> {
             })?;
         }
         let later = list_later(last_ms)?.map_or_else(|| self.performances(None, usize::MAX), Ok)?;
-        let (mut candidates, mut starts) = (journaled.clone(), Vec::new());
+        let mut candidates = journaled.clone();
+        let mut starts = Vec::new();
         candidates.extend(later.into_iter().filter(|id| id.partition() == venue));
         for id in candidates {
             let Some(performance) = self.performance(id)? else { continue };

@@ -27,7 +27,9 @@ impl Order {
         if self.capture_posting().is_none() {
             return position.0;
         }
-        let (mut sales, mut retained, mut goodwill) = (0, 0, 0);
+        let mut sales = 0;
+        let mut retained = 0;
+        let mut goodwill = 0;
         for &(account, amount) in self.postings.iter().flat_map(|posting| &posting.lines) {
             match account {
                 PostingAccount::Sales => sales += amount,
@@ -219,13 +221,15 @@ const fn revenue_account(kind: &LineKind) -> JournalAccount {
 /// Divides a gross amount among tax rates, and into net and tax, in the proportions of `totals`. The parts sum to the
 /// amount unless the totals are zero.
 fn divide(mut amount: i64, totals: &[TaxTotal]) -> Vec<TaxTotal> {
-    let (mut whole, mut parts) = (gross(totals), Vec::new());
+    let mut whole = gross(totals);
+    let mut parts = Vec::new();
     for total in totals.iter().filter(|total| total.net + total.tax > 0) {
         let weight = total.net + total.tax;
         let part = share(amount, weight, whole);
         let tax = share(part, total.tax, weight);
         parts.push(TaxTotal { rate: total.rate, net: part - tax, tax });
-        (amount, whole) = (amount - part, whole - weight);
+        amount = amount - part;
+        whole = whole - weight;
     }
     parts
 }
@@ -253,6 +257,7 @@ fn gross(totals: &[TaxTotal]) -> i64 {
 
 /// Returns `amount * part / whole`. Halves round away from zero, so that a reversal cancels its original.
 fn share(amount: i64, part: i64, whole: i64) -> i64 {
-    let (product, whole) = (i128::from(amount) * i128::from(part), i128::from(whole.max(1)));
+    let product = i128::from(amount) * i128::from(part);
+    let whole = i128::from(whole.max(1));
     i64::try_from((product + product.signum() * (whole / 2)) / whole).unwrap_or(amount)
 }

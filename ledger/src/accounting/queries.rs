@@ -212,7 +212,8 @@ fn day_boundaries(rows: &impl OfficeRows, scope: u128, time: &Range<u64>) -> Res
 /// Finds [`Reader::journal_cut`] from the number and day of each boundary.
 fn latest_cut(mut boundaries: Vec<(u64, u64)>, last_entry: u64) -> Option<(u64, u64)> {
     boundaries.sort_unstable();
-    let (mut cuts, mut next_day) = (Vec::<(u64, u64)>::new(), 0_u64);
+    let mut cuts = Vec::<(u64, u64)>::new();
+    let mut next_day = 0_u64;
     for (number, day) in boundaries {
         // This entry has a higher number than every cut so far, so it must not be earlier.
         while cuts.pop_if(|cut| cut.0 > day).is_some() {}

@@ -105,7 +105,8 @@ impl JournalRow {
     pub fn method(&self) -> Option<Method> {
         let chosen = self.order()?.method;
         let Self::Transaction(transaction) = self else { return Some(chosen) };
-        let (payments, shared) = (self.payments(), transaction.exchange_credit());
+        let payments = self.payments();
+        let shared = transaction.exchange_credit();
         Some(match payments.first() {
             Some((first, _)) if payments.iter().all(|(method, _)| method == first) => *first,
             Some(_) => Method::Split,
@@ -385,7 +386,8 @@ use crate::money::TransactionCause;
             is_basket_member: false,
             method: Method::BankTransfer,
         });
-        let (line, amount) = (Some((0, Item::Ticket)), Amount::new(10_000, 700));
+        let line = Some((0, Item::Ticket));
+        let amount = Amount::new(10_000, 700);
         sale.charges.push(Charge { kind: ChargeKind::Sale, line, rate: RATE, amount });
         change(&mut sale);
         JournalRow::Transaction(sale)
@@ -424,8 +426,9 @@ use crate::money::TransactionCause;
         assert_eq!(amounts(&hosted.host_lines()), [("cash", 10_702), ("due_to_guests", -10_702)]);
 
         let paid = sale(|payment| {
-            (payment.seller.host, payment.order, payment.charges) =
-                (Some(OrganizationId(2)), None, Vec::new());
+            payment.seller.host = Some(OrganizationId(2));
+            payment.order = None;
+            payment.charges = Vec::new();
             payment.movements = vec![Movement::new(Tender::Host, -500), Movement::new(Tender::Bank, 500)];
         });
         assert_eq!(amounts(&paid.lines()), [("bank", 500), ("due_from_host", -500)]);

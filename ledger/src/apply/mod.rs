@@ -177,7 +177,9 @@ impl Ledger {
     pub fn new(namespace: &str, options: Options) -> Self {
         let names = TableNames::new(namespace);
         let journal = Journal::new(&names.journal, options.keys_max);
-        let (memory, numbers, limits) = (LedgerCache::default(), IdCounters::default(), options.into());
+        let memory = LedgerCache::default();
+        let numbers = IdCounters::default();
+        let limits = options.into();
         Self { names, options, limits, journal, memory, seat_counter: Arc::default(), numbers }
     }
 
@@ -449,7 +451,10 @@ impl LedgerEntry<'_> {
             Command::IssueComps(request) => self.issue_comps(request),
             Command::SettlePayment { order, result } => self.settle_payment(*order, result),
             Command::CancelTickets { order, tickets, ground, reason, by } => {
-                let (order, tickets, ground, reason) = (*order, tickets.clone(), *ground, reason.clone());
+                let order = *order;
+                let tickets = tickets.clone();
+                let ground = *ground;
+                let reason = reason.clone();
                 let request =
                     Cancellation { order, tickets, ground, reason, by: *by, frees_used_seats: false };
                 self.cancel_tickets(&request, false, None)

@@ -31,15 +31,16 @@ use crate::store::record;
 use crate::store::tables::split_pair;
 
 pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<(), FatalError> {
-    let (mut journaled, rows) = (sum_rows(ledger, findings)?, ledger.open_office_table()?);
+    let mut journaled = sum_rows(ledger, findings)?;
+    let rows = ledger.open_office_table()?;
     for row in ledger.orders_table()?.iter()? {
         let Ok(order) = record::decode::<Order>(row?.1.value()) else { continue };
         let purchase = rows.and_then(|rows| read_purchase(rows, &order).ok().flatten());
         let stored = purchase
             .as_ref()
             .and_then(|purchase| Some(totals(&order, purchase, purchase.account(order.id)?)));
-        let (id, expected) =
-            (order.id, stored.map_or_else(|| Fingerprint::of_position(&order), Fingerprint::of_transaction));
+        let id = order.id;
+        let expected = stored.map_or_else(|| Fingerprint::of_position(&order), Fingerprint::of_transaction);
         let is_journaled = order.pricing.is_some() || order.is_imported();
         let is_right = match journaled.remove(&id) {
             Some((_earlier_postings, sum)) if is_journaled => sum == expected,
@@ -110,11 +111,13 @@ fn sum_rows(
     ledger: &Reader<'_>,
     findings: &mut Findings<'_>,
 ) -> Result<BTreeMap<OrderId, (Option<u32>, Fingerprint)>, FatalError> {
-    let (mut orders, mut last_numbers) = (BTreeMap::new(), BTreeMap::new());
+    let mut orders = BTreeMap::new();
+    let mut last_numbers = BTreeMap::new();
     let Some(rows) = ledger.open_office_table()? else { return Ok(orders) };
     for row in rows.iter()? {
         let (key, bytes) = row?;
-        let ((scope, number), venue) = (split_pair(key.value()), venue_from_key(key.value()));
+        let (scope, number) = split_pair(key.value());
+        let venue = venue_from_key(key.value());
         if ![JournalEntry::KIND, Transaction::KIND].contains(&(scope as u8)) || !is_sold(ledger, venue) {
             continue;
         }

@@ -96,7 +96,8 @@ impl PerformanceTables {
         wrong: &mut Vec<String>,
     ) -> Result<CheckCursor, FatalError> {
         let performance = self.performance;
-        let (first, last) = (order_key(performance, from), order_key(performance, OrderId(u128::MAX)));
+        let first = order_key(performance, from);
+        let last = order_key(performance, OrderId(u128::MAX));
         for (nth, row) in self.index.range::<&PairKey>(&first..=&last)?.enumerate() {
             let id = OrderId(tables::split_pair(row?.0.value()).1);
             if nth == limit {
@@ -126,7 +127,8 @@ impl PerformanceTables {
         wrong: &mut Vec<String>,
     ) -> Result<Option<CheckCursor>, FatalError> {
         let performance = self.performance;
-        let (first, last) = (block_key(performance, from), block_key(performance, u32::MAX));
+        let first = block_key(performance, from);
+        let last = block_key(performance, u32::MAX);
         for (nth, row) in self.seats.range::<&SeatsKey>(&first..=&last)?.enumerate() {
             let (key, bytes) = row?;
             let (_performance, number) = tables::split_block_key(key.value());

@@ -65,7 +65,8 @@ pub(super) fn check_conflicts(
 ) -> Result<(), FatalError> {
     for row in table.range::<(u32, u128)>(..)? {
         let (key, bytes) = row?;
-        let (venue, order) = (key.value().0, OrderId(key.value().1));
+        let venue = key.value().0;
+        let order = OrderId(key.value().1);
         let name = || format!("the conflict of {order}");
         let Some(conflict) = findings.decode_or_report::<Conflict>(bytes.value(), name) else { continue };
         let is_wanted = standings.get(&venue).is_some_and(|standing| match standing.stage {

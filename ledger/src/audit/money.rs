@@ -58,8 +58,8 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
         order.refunds.iter().filter(|refund| status(&refund.status)).map(|refund| refund.amount).sum()
     };
     let paid_otherwise = refunds(|status| *status == RefundStatus::PaidOtherwise);
-    let (settled, owed) =
-        (refunds(RefundStatus::is_refunded) - paid_otherwise, refunds(RefundStatus::is_owed));
+    let settled = refunds(RefundStatus::is_refunded) - paid_otherwise;
+    let owed = refunds(RefundStatus::is_owed);
     let sold = |account: &OrderAccount| {
         account.lines.iter().filter(|line| line.is_sold).map(|line| line.price.gross()).sum()
     };

@@ -126,7 +126,9 @@ pub(super) fn check(
 fn check_till(ledger: &Reader<'_>, id: TillId) -> Result<Option<String>, FatalError> {
     let till = ledger.till(id)?;
     let rollbacks = ledger.rollbacks(id.partition())?;
-    let (mut hash, mut session, mut previous) = ([0; 32], None, 0);
+    let mut hash = [0; 32];
+    let mut session = None;
+    let mut previous = 0;
     for found in ledger.receipt_numbers(id, till.receipts, usize::MAX)?.into_iter().rev() {
         let starts_series = rollbacks.iter().any(|rollback| rollback.next_counter.saturating_add(1) == found);
         let number = if starts_series { found } else { previous + 1 };
@@ -139,7 +141,8 @@ fn check_till(ledger: &Reader<'_>, id: TillId) -> Result<Option<String>, FatalEr
         if receipt.follows != hash || has_other_sums {
             return Ok(Some(format!("receipt {number} of {id} does not follow from those before")));
         }
-        (hash, session) = (receipt.hash(), Session::apply_receipt(session, &receipt));
+        hash = receipt.hash();
+        session = Session::apply_receipt(session, &receipt);
     }
     if previous != till.receipts {
         return Ok(Some(format!("{id} has lost receipt {}", previous + 1)));
@@ -148,7 +151,8 @@ fn check_till(ledger: &Reader<'_>, id: TillId) -> Result<Option<String>, FatalEr
 }
 
 fn check_attendance(ledger: &Reader<'_>, id: PerformanceId) -> Result<Option<String>, FatalError> {
-    let (count, used) = (ledger.visitors(id)?, ledger.attendances(id)?);
+    let count = ledger.visitors(id)?;
+    let used = ledger.attendances(id)?;
     let inside: u32 = used.iter().map(|(_ticket, used)| used.entries.saturating_sub(used.exits)).sum();
     let is_right = (count.admitted as usize, count.inside) == (used.len(), inside);
     Ok((!is_right)

@@ -52,7 +52,8 @@ impl CodeAudit {
     ) -> Result<(), FatalError> {
         for row in audited.rows(audited.names.offices())? {
             let (key, bytes) = row?;
-            let ((scope, item), venue) = (split_pair(key.value()), venue_from_key(key.value()));
+            let (scope, item) = split_pair(key.value());
+            let venue = venue_from_key(key.value());
             if scope as u8 != CodeUsage::KIND || !migrations::is_venue_complete(standings, venue) {
                 continue;
             }

@@ -147,7 +147,8 @@ fn load_tallies(
     }
     let headers = state.open_table(names.inventory_counts())?;
     let offers = state.open_table(names.performances_table())?;
-    let (mut tallies, total) = (BTreeMap::new(), offers.len()?);
+    let mut tallies = BTreeMap::new();
+    let total = offers.len()?;
     for (done, row) in (1..).zip(scope.rows(names.performances_table())?) {
         findings.report_progress("performances", done, total);
         let (key, bytes) = row?;
@@ -183,7 +184,9 @@ fn load_tallies(
             }
         }
         let areas = vec![(0, 0); area_capacities.len()];
-        let (status, stored, claimed) = (offer.status, [0; 4], [0; 4]);
+        let status = offer.status;
+        let stored = [0; 4];
+        let claimed = [0; 4];
         let event = offer.terms.event;
         let cancel_task = offer.called_off.and_then(|progress| progress.task);
         tallies.insert(
@@ -351,7 +354,8 @@ impl SeatAuditor<'_> {
     fn check_listed_orders(&mut self, findings: &mut Findings<'_>) -> Result<(), FatalError> {
         for row in self.scope.rows(self.scope.names.performance_orders())? {
             let (performance, id) = tables::split_pair(row?.0.value());
-            let (performance, id) = (PerformanceId(performance), OrderId(id));
+            let performance = PerformanceId(performance);
+            let id = OrderId(id);
             findings.report.orders += 1;
             let order = self.load_order(id).filter(|order| order.performance == performance);
             match order.filter(|_order| self.tallies.contains_key(&performance)) {
@@ -501,7 +505,8 @@ impl SeatAuditor<'_> {
         for row in self.scope.rows(self.scope.names.customers())? {
             let (key, bytes) = row?;
             let (performance, customer) = tables::split_pair(key.value());
-            let (performance, customer) = (PerformanceId(performance), CustomerKey(customer));
+            let performance = PerformanceId(performance);
+            let customer = CustomerKey(customer);
             let claimed = self.customers.remove(&(performance, customer)).unwrap_or(0);
             let name = || format!("a customer of {performance}");
             let Some(counted) = findings.decode_or_report::<u32>(bytes.value(), name) else { continue };

@@ -39,10 +39,10 @@ pub(super) fn check_counts(
     rows: &impl OfficeRows,
     performance: PerformanceId,
 ) -> Result<Option<String>, FatalError> {
-    let (queued, offers) =
-        (rows.all::<QueuedParty>(performance.0)?.len(), ledger.open_offers(performance)?.len());
-    let (waiting, entries) =
-        (ledger.waitlist(performance)?.waiting, ledger.party_entries(performance)?.len());
+    let queued = rows.all::<QueuedParty>(performance.0)?.len();
+    let offers = ledger.open_offers(performance)?.len();
+    let waiting = ledger.waitlist(performance)?.waiting;
+    let entries = ledger.party_entries(performance)?.len();
     let is_right = queued == waiting as usize && entries == queued + offers && entries > 0;
     Ok((!is_right).then(|| {
         format!("{performance} counts {waiting} waiting parties, but has {queued}, {offers} offers and {entries} entries")

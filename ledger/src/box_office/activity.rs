@@ -37,7 +37,8 @@ impl Reader<'_> {
         for row in rows.iter()? {
             let (key, bytes) = row?;
             let (scope, item) = split_pair(key.value());
-            let (id, bytes) = (scope & !0xff, bytes.value());
+            let id = scope & !0xff;
+            let bytes = bytes.value();
             let (activity, at_ms) = match scope as u8 {
                 Receipt::KIND => (Activity::Receipts(TillId(id)), record::decode::<Receipt>(bytes)?.at_ms),
                 TicketAttendance::KIND => (
@@ -52,7 +53,8 @@ impl Reader<'_> {
             };
             if at_ms > after_ms {
                 let (count, last_ms) = all.entry(activity).or_insert((0, 0));
-                (*count, *last_ms) = (*count + 1, at_ms.max(*last_ms));
+                *count = *count + 1;
+                *last_ms = at_ms.max(*last_ms);
             }
         }
         Ok(all)

@@ -325,7 +325,8 @@ impl CounterSale {
     /// Builds the booked order for this sale.
     #[must_use]
     pub(crate) fn to_order(&self, performance: PerformanceId, terms: &Terms) -> Order {
-        let (total, at_ms) = (self.total(), self.at_ms);
+        let total = self.total();
+        let at_ms = self.at_ms;
         let ticket = |place| Ticket::new(place, TicketStatus::Valid);
         // A reseller collects the money itself, so only a till's invoice is a receivable.
         let is_receivable =

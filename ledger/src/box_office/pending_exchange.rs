@@ -78,7 +78,8 @@ impl PendingExchange {
             lines: Vec::new(),
             payments: self.sale.payments.iter().map(reverse).collect(),
         };
-        let (method, tax) = (Some(self.sale.method.clone()), Some(self.tax.clone()));
+        let method = Some(self.sale.method.clone());
+        let tax = Some(self.tax.clone());
         let cards = self.cards.iter().map(|part| (part.card, -part.amount)).collect();
         PricedReturn { method, tax, cards, ..PricedReturn::without_payout(lines) }
     }

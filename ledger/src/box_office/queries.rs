@@ -185,7 +185,8 @@ impl Reader<'_> {
         &self,
         performance: PerformanceId,
     ) -> Result<Vec<(TicketId, TicketAttendance)>, FatalError> {
-        let (mut used, unreported) = (self.attendances(performance)?, self.unreported_tickets(performance)?);
+        let mut used = self.attendances(performance)?;
+        let unreported = self.unreported_tickets(performance)?;
         for (_ticket, attendance) in used.iter_mut().filter(|(ticket, _scans)| unreported.contains(ticket)) {
             for entry in attendance.passages.iter_mut().filter(|passage| !passage.is_exit) {
                 entry.objection = entry.objection.or(Some(Denial::Unknown));
@@ -212,7 +213,8 @@ impl Reader<'_> {
         self.with_office_table(|rows| {
             let mut tickets = BTreeSet::new();
             for allotment in rows.allotments(performance)?.iter().filter(|allotment| !allotment.is_open()) {
-                let (start, end) = (allotment.id.order(0).0, allotment.id.order(allotment.seats).0);
+                let start = allotment.id.order(0).0;
+                let end = allotment.id.order(allotment.seats).0;
                 // A branch issues and reports its order ids in ascending order.
                 let reported = rows.items_down_from::<ReportedOrder>(performance.0, end - 1, 1)?;
                 let first = reported.first().map_or(start, |last| start.max(*last | 0xff));

@@ -124,7 +124,8 @@ impl PricedReturn {
 
     fn from_postings(order: &Order, others: &[Order], tickets: &[usize], increment: i64) -> Self {
         let lines = ReceiptLines::for_return(order, tickets, increment);
-        let (price, own) = (order.price_of(tickets), lines.amount);
+        let price = order.price_of(tickets);
+        let own = lines.amount;
         let method = (own > 0).then(|| order.choice.method.clone());
         let mut back = Self { method, ..Self::without_payout(lines) };
         let mut shares = till_shares(order, others, RefundQuote::split(order, price, price).amount);
@@ -167,7 +168,8 @@ impl PricedExchange {
     ) -> Result<Self, Refusal> {
         let TillExchangeTerms { performance, terms, available, tender, cash_increment, by, now_ms } =
             exchange;
-        let (order, tickets) = (&source.order, source.indices());
+        let order = &source.order;
+        let tickets = source.indices();
         // A clerk may take back a reseller's or a transferred ticket, but its money is not the buyer's credit.
         for index in &tickets {
             order.permits(Action::Exchange, Party::Seller, *index, false)?;
@@ -269,7 +271,8 @@ impl Reader<'_> {
         }
         // The cast is safe: an order has at most 200 tickets. Only the index affects the amounts.
         let describe = |index: &usize| ReplacedTicket { index: *index as u8, serial: 0, is_used: false };
-        let (tickets, rows) = (tickets.iter().map(describe).collect(), self.open_office_table()?);
+        let tickets = tickets.iter().map(describe).collect();
+        let rows = self.open_office_table()?;
         let target = ExchangeTarget { performance: query.performance, terms: &new.terms, quoted: &[] };
         let source =
             ExchangeSource::read(level, order, tickets, old.terms, target, rows, |id| self.linked_order(id))?;
@@ -294,7 +297,9 @@ impl Reader<'_> {
             }
             let seats = query.seats.iter().map(|seat| at_configured_price(&new.terms, seat));
             let seats = seats.collect::<Result<Vec<_>, _>>()?;
-            let (terms, tender, now_ms) = (&new.terms, query.tender, query.now_ms);
+            let terms = &new.terms;
+            let tender = query.tender;
+            let now_ms = query.now_ms;
             let exchange = TillExchangeTerms {
                 performance: query.performance,
                 terms,

@@ -139,7 +139,8 @@ impl PricedReturn {
         let payout = plan_at_till(state, payer, PurchaseChange::PayOut { refund, cash_increment }, steps)?;
         let mut paid = 0;
         for movement in payout.transactions.iter().flat_map(|transaction| &transaction.movements) {
-            let (amount, rounding) = (movement.amount, movement.rounding);
+            let amount = movement.amount;
+            let rounding = movement.rounding;
             paid -= amount;
             self.lines.payments.extend(till_method(movement.tender).map(|method| TillPayment {
                 method,

@@ -122,7 +122,8 @@ impl Reader<'_> {
             Ok(lines.places.is_empty() && self.order(lines.order)?.is_some_and(|order| order.is_card_sale()))
         };
         let mut cards_sold = 0;
-        let (mut sums, mut up_to) = (TaxShares::default(), last);
+        let mut sums = TaxShares::default();
+        let mut up_to = last;
         // Without sales rules, a branch's void has no lines. Its sale has them, earlier in the same session.
         let mut voided = BTreeSet::<OrderId>::new();
         while let Some(number) = self.receipt_numbers(till, up_to, 1)?.pop()
@@ -161,7 +162,8 @@ impl Reader<'_> {
 
     /// Sums the returns that a till's receipts `first..=last` credited to resellers. They have the tender `invoice`.
     pub fn reseller_returns(&self, till: TillId, first: u64, last: u64) -> Result<i64, FatalError> {
-        let (mut sum, mut up_to) = (0, last);
+        let mut sum = 0;
+        let mut up_to = last;
         while let Some(number) = self.receipt_numbers(till, up_to, 1)?.pop().filter(|number| *number >= first)
         {
             up_to = number - 1;

@@ -155,7 +155,9 @@ pub(crate) fn validate_layout(layout: &Layout) -> Result<(), Refusal> {
         if let Some(seat) =
             row.seats.iter().find(|seat| usize::from(seat.category) >= layout.categories.len())
         {
-            let (row, seat, category) = (&row.label, &seat.label, seat.category);
+            let row = &row.label;
+            let category = seat.category;
+            let seat = &seat.label;
             return wrong(format!(
                 "seat {seat:?} of row {row:?} has category {category}, which does not exist"
             ));

@@ -43,7 +43,8 @@ impl<H: Copy + Ord, S: Copy + Ord> HallSchedule<H, S> {
     #[must_use]
     pub fn find_overlap(&self, show: Option<S>, hall: H, from_ms: u64, until_ms: u64) -> Option<S> {
         let longest_ms = self.longest_ms.get(&hall)?;
-        let (first, last) = (*self.shows.keys().next()?, *self.shows.keys().next_back()?);
+        let first = *self.shows.keys().next()?;
+        let last = *self.shows.keys().next_back()?;
         let since_ms = from_ms.saturating_sub(*longest_ms);
         // Back-to-back shows do not overlap.
         let before = until_ms.saturating_sub(1).max(from_ms);

@@ -100,7 +100,8 @@ impl LedgerEntry<'_> {
     }
 
     fn scan_ticket(&mut self, scan: &Scan) -> Result<ScanResult, ApplyError> {
-        let (scope, now_ms) = (scan.performance.0, self.at.now_ms);
+        let scope = scan.performance.0;
+        let now_ms = self.at.now_ms;
         let mut attendance: TicketAttendance =
             self.tables.offices.one(scope, scan.ticket.0)?.unwrap_or_default();
         let mut count: Visitors = self.tables.offices.one(scope, 0)?.unwrap_or_default();
@@ -148,7 +149,8 @@ impl LedgerEntry<'_> {
     }
 
     fn undo_scan(&mut self, undo: &ScanUndo) -> Result<ScanResult, ApplyError> {
-        let (scope, now_ms) = (undo.performance.0, self.at.now_ms);
+        let scope = undo.performance.0;
+        let now_ms = self.at.now_ms;
         let mut attendance: TicketAttendance =
             self.tables.offices.one(scope, undo.ticket.0)?.unwrap_or_default();
         let mut count: Visitors = self.tables.offices.one(scope, 0)?.unwrap_or_default();
@@ -201,7 +203,8 @@ impl LedgerEntry<'_> {
         let terms = &inventory.offer.terms;
         let rules = rules.for_performance(terms.starts_at_ms, terms.default_closing_ms(level));
         let bars = rules.deny_conditions(&scan.gate, terms.starts_at_ms, &inventory.plan.category_keys);
-        let (id, index) = (scan.ticket.order(), scan.ticket.index().unwrap_or(u8::MAX));
+        let id = scan.ticket.order();
+        let index = scan.ticket.index().unwrap_or(u8::MAX);
         let category = match tables::read_order(&*self.tables.orders, id)? {
             Some(order) if order.performance == scan.performance => {
                 let is_blocked = self

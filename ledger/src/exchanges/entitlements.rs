@@ -77,7 +77,8 @@ impl Entitlements {
         target: ExchangeTarget<'_>,
         rows: Option<&impl OfficeRows>,
     ) -> Result<Self, FatalError> {
-        let (order, indices) = (&source.order, source.indices());
+        let order = &source.order;
+        let indices = source.indices();
         let missing = || FatalError::contradiction(format!("the purchase of {} lacks its lines", order.id));
         let account = state.purchase.account(order.id).ok_or_else(missing)?;
         let position = state.orders.iter().position(|other| other.id == order.id).ok_or_else(missing)?;
@@ -181,7 +182,8 @@ impl PurchaseState {
                 *amount = 0;
             }
         }
-        let (step, mut budget) = (order.currency.price_step(), taken.discount.max(0));
+        let step = order.currency.price_step();
+        let mut budget = taken.discount.max(0);
         let mut total: i64 = growth.iter().sum();
         for amount in growth {
             if total > budget {
@@ -238,7 +240,8 @@ fn sum_sold(state: &PurchaseState, exchanged: &Order, item: Item, amount: fn(&Or
 
 /// Turns a line's reductions into a discount. `ordered` is `None` for a ticket from before feature level 12.
 fn open_line(ordered: Option<&OrderLine>, line: &Line) -> OrderLine {
-    let (open, list_price) = (line.open(), ordered.map_or(line.price.gross(), |ordered| ordered.list_price));
+    let open = line.open();
+    let list_price = ordered.map_or(line.price.gross(), |ordered| ordered.list_price);
     OrderLine {
         kind: ordered.map_or(LineKind::Ticket(0), |ordered| ordered.kind.clone()),
         name: ordered.map(|ordered| ordered.name.clone()).unwrap_or_default(),
@@ -262,7 +265,8 @@ fn code_discounts(state: &PurchaseState, order: &Order, steps: Steps) -> Vec<Opt
         return own.map(|discount| discount.or(unnamed)).collect();
     };
     let earlier = code_discounts(state, old, steps);
-    let (mut inherited, mut growth) = (Vec::new(), Vec::new());
+    let mut inherited = Vec::new();
+    let mut growth = Vec::new();
     for (discount, origin) in own.zip(order.ticket_origins(old)) {
         let counted = earlier.get(usize::from(origin)).copied().flatten();
         growth.push(counted.map_or(0, |counted| counted.max(discount.unwrap_or(0)) - counted));

@@ -15,7 +15,8 @@ pub(crate) fn waive(lines: &mut [OrderLine], limit: i64, is_carried_over: impl F
     let mut lines: Vec<&mut OrderLine> = lines.iter_mut().collect();
     lines.sort_by_key(|line| is_carried_over(line));
     for line in lines {
-        let (amount, discount) = (line.amount(), excess.min(line.amount()));
+        let amount = line.amount();
+        let discount = excess.min(line.amount());
         if discount > 0 {
             set_amount(line, amount - discount);
             excess -= discount;

@@ -132,7 +132,9 @@ impl<'e> ExchangePricer<'e> {
     }
 
     fn similarity(&self, seat: &PricedSeat, list_price: i64, old: &OldTicket) -> Similarity {
-        let (order, terms, index) = (&self.source.order, self.exchange.terms, usize::from(old.state.index));
+        let order = &self.source.order;
+        let terms = self.exchange.terms;
+        let index = usize::from(old.state.index);
         if self.source.concession(index) != terms.concessions.get(usize::from(seat.concession)) {
             Similarity::Different
         } else if self.exchange.performance == order.performance
@@ -154,7 +156,8 @@ impl<'e> ExchangePricer<'e> {
 
     /// Returns whether the ticket has a group discount that the new performance does not offer.
     fn loses_group_discount(&self, old: &OldTicket) -> bool {
-        let (name, rules) = (&old.lines[0].name, self.source.terms.rules());
+        let name = &old.lines[0].name;
+        let rules = self.source.terms.rules();
         if name.is_empty() || self.is_discounted_by_code(old) || old.lines[0].discount <= old.reduction {
             return false;
         }
@@ -190,7 +193,8 @@ impl<'e> ExchangePricer<'e> {
             GroupPart::Partial => self.price_pairs(pairs, false),
             GroupPart::Whole => self.price_pairs(pairs, !pairs.iter().all(|pair| self.keeps_lines(pair))),
             GroupPart::NoGroup => {
-                let (separate, together) = (self.price_pairs(pairs, false)?, self.price_pairs(pairs, true)?);
+                let separate = self.price_pairs(pairs, false)?;
+                let together = self.price_pairs(pairs, true)?;
                 let earns_discount =
                     without_fees(&together) < without_fees(&separate) && together.total() < separate.total();
                 Ok(if earns_discount { together } else { separate })
@@ -200,7 +204,8 @@ impl<'e> ExchangePricer<'e> {
 
     /// A cheaper seat refunds nothing. It keeps the list price, so that changing back is free.
     fn price_package_tickets(&self, pairs: &[Pair<'_>]) -> Pricing {
-        let (old_terms, terms) = (&self.source.terms, self.exchange.terms);
+        let old_terms = &self.source.terms;
+        let terms = self.exchange.terms;
         let mut pricing =
             Pricing { tax: terms.rules().tax, priced_at_ms: self.exchange.now_ms, ..Pricing::default() };
         for (index, pair) in (0..=u8::MAX).zip(pairs) {
@@ -227,7 +232,8 @@ impl<'e> ExchangePricer<'e> {
         };
         let repriced: Vec<Pair<'_>> = pairs.iter().copied().filter(|pair| !is_kept(pair)).collect();
         let mut pricing = self.price_basket(&repriced)?;
-        let (basket_lines, mut position) = (std::mem::take(&mut pricing.lines), 0);
+        let basket_lines = std::mem::take(&mut pricing.lines);
+        let mut position = 0;
         for (index, pair) in (0..=u8::MAX).zip(pairs) {
             let mut lines: Vec<OrderLine> = Vec::new();
             if is_kept(pair) {
@@ -276,9 +282,11 @@ impl<'e> ExchangePricer<'e> {
 
     /// Prices seats by the rules of the new performance. The code takes no second use.
     fn price_basket(&self, pairs: &[Pair<'_>]) -> Result<Pricing, PricingRefusal> {
-        let (terms, code) = (self.exchange.terms, self.code());
+        let terms = self.exchange.terms;
+        let code = self.code();
         let effect = code.and_then(|code| code.definition.as_ref()?.discount(terms).ok());
-        let (at_ms, kind) = (self.exchange.now_ms, self.exchange.kind);
+        let at_ms = self.exchange.now_ms;
+        let kind = self.exchange.kind;
         let basket = Basket { at_ms, kind, code: effect.as_ref(), ..Basket::default() };
         let inherit = |pair: &Pair<'_>| InheritedPrice {
             seat: pair.seat,

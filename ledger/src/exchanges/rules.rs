@@ -49,7 +49,9 @@ const STRANDED_REASON: &str = "The add-on ended with the last ticket for its per
 impl LedgerEntry<'_> {
     pub(crate) fn place_exchange_hold(&mut self, request: &ExchangeRequest) -> CommandResult {
         let by = request.by.map_or(Actor::Buyer, Actor::Account);
-        let (party, performance, now_ms) = (party_of(&by), request.hold.performance, self.at.now_ms);
+        let party = party_of(&by);
+        let performance = request.hold.performance;
+        let now_ms = self.at.now_ms;
         if request.waives_difference && party == Party::Buyer {
             return Err(Prohibition::WrongParty.into());
         }
@@ -74,7 +76,9 @@ impl LedgerEntry<'_> {
             now_ms,
         };
         let (pricing, replacement) = source.price(&mut places, exchange)?;
-        let (ticket_limit, currency, hold_ms) = (terms.ticket_limit, terms.currency, terms.hold_ms);
+        let ticket_limit = terms.ticket_limit;
+        let currency = terms.currency;
+        let hold_ms = terms.hold_ms;
         let mut granted = ValidatedHold {
             places,
             customers: self.check_exchange_limit(&source, request, ticket_limit)?,
@@ -216,7 +220,8 @@ impl LedgerEntry<'_> {
         let terms = offer.terms.clone();
         let new_terms = self.inventory(performance)?.offer.terms.clone();
         let target = ExchangeTarget { performance, terms: &new_terms, quoted };
-        let (rows, load) = (Some(&*self.tables.offices), |id| self.load_linked_order(id));
+        let rows = Some(&*self.tables.offices);
+        let load = |id| self.load_linked_order(id);
         Ok(ExchangeSource::read(self.level, order, tickets, terms, target, rows, load)?)
     }
 
@@ -230,7 +235,8 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         let old = self.load_linked_order(replacement.order)?;
         let keeps_rights = self.steps.passes_rights_to(&old, order);
-        let (performance, stored_until_ms) = (old.performance, old.cancel_until_ms);
+        let performance = old.performance;
+        let stored_until_ms = old.cancel_until_ms;
         let old = old.with_current_deadlines(&self.inventory_mut(performance)?.offer.terms);
         if keeps_rights {
             order.whole_until_ms = old.whole_until_ms;
@@ -245,7 +251,8 @@ impl LedgerEntry<'_> {
             && !becomes_paid
             && (is_reseating || !order.is_paid_at_counter())
         {
-            (order.refund_policy, order.cancel_until_ms) = (old.refund_policy, stored_until_ms);
+            order.refund_policy = old.refund_policy;
+            order.cancel_until_ms = stored_until_ms;
             if order.is_paid_at_counter() && order.refund_policy.share_basis_points == 0 {
                 // Distinguishes the policy from the placeholder. A share of 0 has nothing to round.
                 order.refund_policy.halves_up = false;
@@ -259,7 +266,8 @@ impl LedgerEntry<'_> {
             restrict_refund_terms(order, &old, starts_at_ms);
         }
         let part = order.purchase_part();
-        (part.first_order, part.replaces) = (old.purchase_id(), Some(replacement));
+        part.first_order = old.purchase_id();
+        part.replaces = Some(replacement);
         if let Some(row) = self.load_campaign(&old)? {
             self.record_campaign(order, &row.campaign)?;
         }
@@ -372,7 +380,9 @@ impl LedgerEntry<'_> {
         request: &HoldRequest,
         party: Party,
     ) -> Result<Vec<PricedSeat>, ApplyError> {
-        let (now_ms, limits, steps) = (self.at.now_ms, *self.limits, self.steps);
+        let now_ms = self.at.now_ms;
+        let limits = *self.limits;
+        let steps = self.steps;
         self.check_may_hold(request)?;
         let inventory = self.inventory(request.performance)?;
         let offer = &inventory.offer;
@@ -403,7 +413,8 @@ impl LedgerEntry<'_> {
         request: &ExchangeRequest,
         limit: u16,
     ) -> Result<Vec<CustomerKey>, ApplyError> {
-        let (old, performance) = (&source.order, request.hold.performance);
+        let old = &source.order;
+        let performance = request.hold.performance;
         if limit == 0 {
             return Ok(Vec::new());
         }

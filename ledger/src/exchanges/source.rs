@@ -98,7 +98,8 @@ impl ExchangeSource {
         exchange: ExchangeTerms<'_>,
     ) -> Result<(Pricing, Replacement), PricingRefusal> {
         let Some(entitlements) = &self.entitlements else { return self.legacy_price(seats, exchange) };
-        let (terms, available) = (exchange.terms, exchange.available);
+        let terms = exchange.terms;
+        let available = exchange.available;
         let rules = available.rules_with_room(terms.rules(), seats.len());
         let with_room = rules.map(|rules| Terms { rules: Some(Arc::new(rules)), ..terms.clone() });
         let exchange = ExchangeTerms { terms: with_room.as_ref().unwrap_or(terms), ..exchange };

@@ -99,7 +99,8 @@ impl Inventory {
             let first = block as usize * SEATS_PER_BLOCK;
             for (seat, (status, owner)) in (first..).zip(content.seats) {
                 if let (Some(known), Some(holder)) = (statuses.get_mut(seat), owners.get_mut(seat)) {
-                    (*known, *holder) = (status, owner);
+                    *known = status;
+                    *holder = owner;
                 } else if status != SeatStatus::Free {
                     return Err(FatalError::contradiction(format!(
                         "{performance} has no seat {seat}, but it is sold"
@@ -405,7 +406,9 @@ impl Inventory {
     /// runs, and the number of those seats.
     fn scan_row_runs(&self, position: usize, is_open: impl Fn(SeatIndex) -> bool) -> (u64, u16) {
         let row = self.plan.rows[position];
-        let (mut lengths, mut run, mut open) = (0u64, 0u32, 0u16);
+        let mut lengths = 0u64;
+        let mut run = 0u32;
+        let mut open = 0u16;
         let close = |lengths: &mut u64, run: u32| {
             if run > 0 {
                 *lengths |= 1 << run.min(63);

@@ -25,7 +25,8 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn preview_import(&self, orders: &[ImportedOrder]) -> Result<Vec<Vec<RowVerdict>>, FatalError> {
-        let (mut performances, mut verdicts) = (BTreeMap::new(), Vec::with_capacity(orders.len()));
+        let mut performances = BTreeMap::new();
+        let mut verdicts = Vec::with_capacity(orders.len());
         for order in orders {
             let id = order.performance;
             let (stored, pending) = match performances.entry(id) {
@@ -111,8 +112,8 @@ impl Reader<'_> {
         limit: usize,
     ) -> Result<Vec<ImportRecord>, FatalError> {
         let Some(rows) = self.open_office_table()? else { return Ok(Vec::new()) };
-        let (scope, last) =
-            (seller_scope(venue, seller), before.map_or(u128::MAX, |id| id.0.saturating_sub(1)));
+        let scope = seller_scope(venue, seller);
+        let last = before.map_or(u128::MAX, |id| id.0.saturating_sub(1));
         let ids = rows.items_down_from::<ImportRecord>(scope, last, limit)?;
         ids.into_iter().filter_map(|id| rows.one(scope, id).transpose()).collect()
     }

@@ -103,7 +103,8 @@ impl<R: OfficeRows> ImportTarget<'_, R> {
             return Ok(for_all(RowVerdict::Invalid));
         }
         let mut known = self.known_tickets(order)?;
-        let (mut count, mut decisions) = (known.len(), for_all(RowVerdict::Skipped));
+        let mut count = known.len();
+        let mut decisions = for_all(RowVerdict::Skipped);
         // Known tickets come first, because a cancellation can free the seat of a new row.
         for (index, known) in match_rows(&order.tickets, &mut known) {
             let verdict = known.verdict(&order.tickets[index]);
@@ -162,7 +163,8 @@ impl<R: OfficeRows> ImportTarget<'_, R> {
     }
 
     fn known_tickets(&self, imported: &ImportedOrder) -> Result<Vec<KnownTicket>, FatalError> {
-        let (scope, mut known) = (imported.performance.0, Vec::new());
+        let scope = imported.performance.0;
+        let mut known = Vec::new();
         let orders: ReferencedOrders =
             self.rows.one(scope, reference_key(&imported.reference))?.unwrap_or_default();
         for id in orders.0 {
@@ -254,7 +256,8 @@ impl KnownTicket {
 /// The tickets without a row remain in `known`.
 fn match_rows(rows: &[ImportedTicket], known: &mut Vec<KnownTicket>) -> Vec<(usize, KnownTicket)> {
     known.sort_by_key(|ticket| (ticket.state, ticket.attendance.is_none()));
-    let (mut unmatched, mut pairs): (Vec<usize>, _) = ((0..rows.len()).collect(), Vec::new());
+    let mut unmatched: Vec<usize> = (0..rows.len()).collect();
+    let mut pairs = Vec::new();
     unmatched.sort_by_key(|index| (!rows[*index].is_valid, rows[*index].checked_in_at_ms.is_none()));
     for is_same in [KnownTicket::has_barcode_of, KnownTicket::has_seat_and_type_of] {
         unmatched.retain(|index| {

@@ -70,7 +70,8 @@ impl LedgerEntry<'_> {
             let Some(due) = order.transfer_due() else { continue };
             let due_at_ms = rescheduled_due_ms(due.due_at_ms, self.at.now_ms, starts_at_ms);
             if due_at_ms != due.due_at_ms {
-                let (instructions, mut hold) = (due.instructions.to_owned(), self.pending_hold(&order)?);
+                let instructions = due.instructions.to_owned();
+                let mut hold = self.pending_hold(&order)?;
                 self.set_expiry(order.hold, &mut hold, due_at_ms);
                 self.save_hold(order.hold, &hold)?;
                 self.add_remark(
@@ -115,7 +116,8 @@ impl LedgerEntry<'_> {
         came: CaptureTiming,
         cause: &Cause<'_>,
     ) -> Result<(), ApplyError> {
-        let (total, amount) = (order.total, amount.unwrap_or(order.total));
+        let total = order.total;
+        let amount = amount.unwrap_or(order.total);
         if !(1..=INVOICE_MAX.max(total)).contains(&amount) {
             return Err(invalid_payment().into());
         }

@@ -106,7 +106,8 @@ impl LedgerEntry<'_> {
         if order.dispute_state() == DisputeState::Open {
             // Gateways reject refunds of a disputed payment. Its idempotency key is spent, so a new refund waits.
             order.refunds[index].status = RefundStatus::Retried;
-            let (amount, reason) = (order.refunds[index].amount, order.refunds[index].reason.clone());
+            let amount = order.refunds[index].amount;
+            let reason = order.refunds[index].reason.clone();
             self.request_refund(order, amount, &Cause::system(&reason))?;
         }
         let entries = order.refunds.len();
@@ -144,9 +145,10 @@ impl LedgerEntry<'_> {
             if excess <= 0 || !refund.status.is_unsent() {
                 continue;
             }
-            let (covered, rest) = (refund.amount.min(excess), refund.amount - excess);
-            let (status, reason) =
-                (std::mem::replace(&mut refund.status, RefundStatus::Dropped), refund.reason.clone());
+            let covered = refund.amount.min(excess);
+            let rest = refund.amount - excess;
+            let status = std::mem::replace(&mut refund.status, RefundStatus::Dropped);
+            let reason = refund.reason.clone();
             self.add_posting(order, &[(Goodwill, -covered), (Owed, covered)]);
             if rest > 0 {
                 self.push_refund(order, rest, status, &Cause::system(&reason));

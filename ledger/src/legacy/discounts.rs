@@ -19,7 +19,9 @@ pub(crate) fn apply_discounts<'n>(
         for ticket in tickets.iter_mut().filter(|ticket| ticket.is_covered_by_code && !ticket.is_used) {
             ticket.paid = list.reduce(ticket.list, reduction);
             if ticket.paid < ticket.list {
-                (ticket.name, ticket.is_discounted_by_code, ticket.is_used) = (&code.code, true, true);
+                ticket.name = &code.code;
+                ticket.is_discounted_by_code = true;
+                ticket.is_used = true;
             }
         }
         apply_group_discounts(list, &mut tickets);

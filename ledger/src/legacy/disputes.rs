@@ -41,7 +41,8 @@ impl LedgerEntry<'_> {
 
     /// Cancels all valid tickets and posts their price against the chargeback. The caller must save the order.
     pub(super) fn cancel_charged_back_tickets(&mut self, order: &mut Order) -> Result<(), FatalError> {
-        let (tickets, price) = (order.valid_ticket_indices(), full_refund_quote(order).price);
+        let tickets = order.valid_ticket_indices();
+        let price = full_refund_quote(order).price;
         if !tickets.is_empty() {
             // The seats are always freed. An occupied seat matters only while a till can still sell it.
             let level = self.level();
@@ -108,7 +109,8 @@ impl LedgerEntry<'_> {
             }
             if order.has_exchanges() && order.own_funds() < 0 {
                 // The chargeback emptied the order's own payment, so the refund must draw on the others.
-                let (amount, reason) = (order.refunds[index].amount, order.refunds[index].reason.clone());
+                let amount = order.refunds[index].amount;
+                let reason = order.refunds[index].reason.clone();
                 order.refunds[index].status = RefundStatus::Retried;
                 if let Some(refund) = self.request_refund(order, amount, &Cause::system(&reason))? {
                     self.notify_buyer(order, OrderNotice::RefundSent { refund })?;

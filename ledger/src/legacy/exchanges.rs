@@ -30,7 +30,8 @@ impl ExchangeSource {
         exchange: ExchangeTerms<'_>,
     ) -> Result<(Pricing, Replacement), PricingRefusal> {
         let ExchangeTerms { terms, kind, by, waives_difference, now_ms, .. } = exchange;
-        let (order, indices) = (&self.order, self.indices());
+        let order = &self.order;
+        let indices = self.indices();
         let basket = Basket { at_ms: now_ms, kind, ..Basket::default() };
         let listed = terms.price_list().price(&mut seats.to_vec(), &basket)?;
         let kept = self.kept_lines(seats, &listed, terms);
@@ -38,7 +39,8 @@ impl ExchangeSource {
         let mut others: Vec<PricedSeat> = others.map(|(seat, _lines)| *seat).collect();
         let fresh = terms.price_list().price(&mut others, &basket)?;
 
-        let (mut lines, mut next_fresh) = (Vec::new(), 0);
+        let mut lines = Vec::new();
+        let mut next_fresh = 0;
         for (index, kept) in (0..=u8::MAX).zip(&kept) {
             let own = kept.clone().unwrap_or_else(|| {
                 next_fresh += 1;
@@ -68,7 +70,8 @@ impl ExchangeSource {
         let credit = available.min(pricing.total());
         let surplus = available - credit;
         let refund = if by == Actor::Buyer { self.buyer_refund(surplus, &pricing, now_ms) } else { surplus };
-        let (tickets, fee) = (self.tickets.clone(), surplus - refund);
+        let tickets = self.tickets.clone();
+        let fee = surplus - refund;
         Ok((pricing, Replacement { order: order.id, tickets, by, price, credit, refund, fee }))
     }
 

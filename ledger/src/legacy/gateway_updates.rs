@@ -47,7 +47,8 @@ impl LedgerEntry<'_> {
         mut order: Order,
         update: GatewayUpdate<'_>,
     ) -> CommandResult {
-        let (id, known) = (order.id, order.gateway_entry(update.name));
+        let id = order.id;
+        let known = order.gateway_entry(update.name);
         let before = known.map(|index| order.refunds[index].clone());
         let was_blocked = order.is_blocked();
         let Some(amount) = self.post_gateway_update(&mut order, before.as_ref(), update) else {
@@ -139,8 +140,9 @@ impl LedgerEntry<'_> {
             // Date the chargeback now, not when the dispute was opened.
             entry.requested_at_ms = self.at.now_ms;
         }
-        (entry.amount, entry.status, entry.actor) =
-            (update.amount, status, self.stored_actor(&Actor::Gateway));
+        entry.amount = update.amount;
+        entry.status = status;
+        entry.actor = self.stored_actor(&Actor::Gateway);
         // The cast is safe: every entry got a `RefundId` when it was added.
         RefundId(index as u16)
     }

@@ -13,7 +13,8 @@ use crate::store::record;
 impl LedgerEntry<'_> {
     /// Stores an order, and journals the change in its position.
     pub(crate) fn write_and_journal_order(&mut self, order: &Order) -> Result<(), FatalError> {
-        let (key, bytes) = (id_key(order.id.0), record::encode(order));
+        let key = id_key(order.id.0);
+        let bytes = record::encode(order);
         if self.level < levels::ORDER_LINES || order.capture_posting().is_none() {
             return self.tables.orders.insert(&key, &bytes);
         }

@@ -134,7 +134,8 @@ impl LedgerEntry<'_> {
             let (earlier, later) = orders.split_at_mut(index);
             let second = &mut later[0];
             for first in earlier {
-                let (left, right) = (first.balance(Chargebacks), second.balance(Chargebacks));
+                let left = first.balance(Chargebacks);
+                let right = second.balance(Chargebacks);
                 if left.signum() == -right.signum() {
                     self.transfer(first, second, Chargebacks, left.signum() * left.abs().min(right.abs()));
                 }
@@ -155,7 +156,8 @@ fn share_dispute_states(disputed: &mut Order, others: &mut [Order]) {
         let orders = others.iter().chain([&*disputed]);
         orders.filter(|order| order.has_gateway_state(state)).map(|order| order.id).collect()
     };
-    let (open, lost) = (having(GatewayRefundState::Disputed), having(GatewayRefundState::DisputeLost));
+    let open = having(GatewayRefundState::Disputed);
+    let lost = having(GatewayRefundState::DisputeLost);
     for order in others.iter_mut().chain([disputed]) {
         let has_other = |ids: &[OrderId]| ids.iter().any(|id| *id != order.id);
         let states = (has_other(&open), has_other(&lost));

@@ -120,7 +120,8 @@ use crate::orders::order::RefundStatus::WrittenOff;
         let mut order = self.load_order(id)?;
         let known = order.refunds.get_mut(usize::from(refund.0)).ok_or(Refusal::UnknownRefund)?;
         // All checks passed; no rejection past this point.
-        let (amount, stays_owed) = (known.amount, self.has_after_sales_rules());
+        let amount = known.amount;
+        let stays_owed = self.has_after_sales_rules();
         let failed_account = if stays_owed { Owed } else { Goodwill };
         let lines = match (&known.status, result) {
             (Requested, Ok(())) => vec![(Gateway, -amount), (Owed, amount)],

@@ -26,14 +26,16 @@ impl LedgerEntry<'_> {
     ) -> Result<OrderNotice, FatalError> {
         // An office's order arrives with a posting for its sale.
         if order.capture_posting().is_none() {
-            let (total, due) = (order.total, order.amount_due());
+            let total = order.total;
+            let due = order.amount_due();
             let is_invoiced = order.is_paid_by_transfer() || order.payment == PaymentStatus::Invoiced;
             let account = if is_invoiced { Receivable } else { Gateway };
             self.add_posting(order, &[(account, due), (Exchange, total - due), (Sales, -total)]);
         }
         let Some(replacement) = order.replacement().cloned() else { return Ok(OrderNotice::Booked) };
         let Replacement { price, credit, refund, fee, .. } = replacement;
-        let (mut old, tickets) = (self.load_linked_order(replacement.order)?, replacement.indices());
+        let mut old = self.load_linked_order(replacement.order)?;
+        let tickets = replacement.indices();
         let cause = Cause::by(replacement.by.clone());
         let occupied = self.record_used_returns(&mut old, &tickets, frees_used_seats, &cause)?;
         self.revoke_tickets(&mut old, &tickets, &occupied)?;
@@ -48,8 +50,8 @@ impl LedgerEntry<'_> {
         let cause = Cause { reason: EXCHANGE_REFUND_REASON, ..cause };
         let own = self.draw_on_purchase(&mut old, refund, &cause, false)?;
         self.request_refund(&mut old, own, &cause)?;
-        let (first_order, tickets) =
-            (old.purchase_id(), replacement.tickets.iter().map(|ticket| ticket.index).collect());
+        let first_order = old.purchase_id();
+        let tickets = replacement.tickets.iter().map(|ticket| ticket.index).collect();
         let part = old.purchase_part();
         part.first_order = first_order;
         part.successors.push(Successor { order: order.id, tickets, credit });

@@ -49,7 +49,8 @@ impl Amount {
 pub(crate) fn spread(amount: i64, limits: &[i64]) -> Vec<i64> {
     let limit = |index: usize| i128::from(limits[index].max(0));
     let whole: i128 = (0..limits.len()).map(limit).sum();
-    let (amount, divisor) = (i128::from(amount).clamp(0, whole), whole.max(1));
+    let amount = i128::from(amount).clamp(0, whole);
+    let divisor = whole.max(1);
     // The casts are safe: a share is at most its limit, and less than one unit per share is left over.
     let mut shares: Vec<i64> =
         (0..limits.len()).map(|index| (amount * limit(index) / divisor) as i64).collect();

@@ -143,7 +143,8 @@ impl LedgerEntry<'_> {
         if matches!(change, PurchaseChange::Sale) {
             state.purchase.card_payments.extend(self.reserved_cards(order)?);
         }
-        let (now_ms, epoch) = (self.at.now_ms, self.rollback_epoch(order.id.partition()));
+        let now_ms = self.at.now_ms;
+        let epoch = self.rollback_epoch(order.id.partition());
         let imported_rate = match state.predecessor(order) {
             Some(old) => self.imported_rate(old)?,
             None => None,
@@ -314,7 +315,9 @@ impl LedgerEntry<'_> {
         let epoch = self.rollback_epoch(order.id.partition());
         for index in tickets {
             let ticket = &mut order.tickets[*index];
-            (ticket.status, ticket.offered, ticket.comes_ms) = (TicketStatus::Valid, None, 0);
+            ticket.status = TicketStatus::Valid;
+            ticket.offered = None;
+            ticket.comes_ms = 0;
             ticket.replace_code(epoch);
         }
         // The cast is safe: an order has at most 200 tickets.

@@ -46,7 +46,8 @@ impl Purchase {
     }
 
     pub(super) fn add_movement(&mut self, order: &Order, movement: &Movement) {
-        let (order, tender) = (order.id, movement.tender);
+        let order = order.id;
+        let tender = movement.tender;
         match self.payments.iter_mut().find(|payment| payment.order == order && payment.tender == tender) {
             Some(payment) => payment.held += movement.amount,
             None => self.payments.push(Payment { order, tender, held: movement.amount, due: 0 }),
@@ -112,7 +113,8 @@ impl OrderAccount {
     #[must_use]
     pub fn from_order(order: &Order) -> Self {
         let mut account = Self::unsold(order);
-        (account.receivable, account.charged_back) = (order.receivable(), order.balance(Chargebacks));
+        account.receivable = order.receivable();
+        account.charged_back = order.balance(Chargebacks);
         let has_ticket = order.valid_tickets().next().is_some();
         let is_charged_back = order.tickets.iter().any(|ticket| ticket.is_charged_back);
         for line in &mut account.lines {
@@ -137,8 +139,8 @@ impl OrderAccount {
         }
         // Postings have one account for reductions and write-offs.
         let written_off = order.refunds.iter().filter(|refund| refund.status == RefundStatus::WrittenOff);
-        (account.bad_debt, account.forfeited) =
-            (order.written_off_invoice(), written_off.map(|refund| refund.amount).sum());
+        account.bad_debt = order.written_off_invoice();
+        account.forfeited = written_off.map(|refund| refund.amount).sum();
         let reduced = order.balance(Goodwill) - account.bad_debt + account.forfeited;
         for part in &order.goodwill_by_rate(reduced.min(account.open().gross()).max(0), &retained) {
             account.assign(order, part, Line::open, |line| &mut line.reduced);

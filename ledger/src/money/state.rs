@@ -51,7 +51,8 @@ impl PurchaseState {
                     load(account.order)?
                 });
             }
-            (state.purchase, state.is_stored) = (purchase, true);
+            state.purchase = purchase;
+            state.is_stored = true;
         } else {
             state.orders = order.other_orders(load)?;
             state.orders.push(order.clone());

@@ -158,7 +158,8 @@ impl<'o> PurchaseView<'o> {
             return self.preview(PurchaseChange::Reduce { amount, tickets }, 0);
         }
         let max = self.order.refundable().max(0);
-        let (amount, payout) = (amount.unwrap_or(max), self.order.payout());
+        let amount = amount.unwrap_or(max);
+        let payout = self.order.payout();
         if amount > max {
             return Err(Refusal::RefundTooHigh { max });
         }
@@ -273,7 +274,8 @@ impl RefundPreview {
     }
 
     pub(crate) fn from_plan(plan: &Plan, withheld_discount: i64) -> Self {
-        let (mut payouts, mut retained) = (Vec::new(), Vec::new());
+        let mut payouts = Vec::new();
+        let mut retained = Vec::new();
         for refund in &plan.refunds {
             add_to(&mut payouts, refund.payout, refund.amount);
         }

@@ -144,13 +144,15 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn plan_sandbox_removal(&self, sales: &mut SandboxSales) -> Result<Vec<RemovalStep>, FatalError> {
-        let (state, names) = (self.state, &self.names);
+        let state = self.state;
+        let names = &self.names;
         let mut steps = Vec::new();
         // These come first, because only the office rows tell allotments and held-back seats from other kills.
         for row in state.open_table(names.performances_table())?.iter()? {
             steps.push(RemovalStep::Performance(PerformanceId(u128::from_be_bytes(*row?.0.value()))));
         }
-        let (mut orders, mut kept) = (Vec::new(), BTreeSet::new());
+        let mut orders = Vec::new();
+        let mut kept = BTreeSet::new();
         for row in state.open_table(names.orders())?.iter()? {
             let order: Order = record::decode(row?.1.value())?;
             orders.push(order.id);

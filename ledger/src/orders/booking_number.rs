@@ -76,7 +76,8 @@ impl FromStr for BookingNumber {
                 .map(parse_digit)
                 .collect::<Option<Vec<u8>>>()
         };
-        let (venue, rest) = (read(venue).ok_or(NotABookingNumber)?, read(rest).ok_or(NotABookingNumber)?);
+        let venue = read(venue).ok_or(NotABookingNumber)?;
+        let rest = read(rest).ok_or(NotABookingNumber)?;
         let (check_digit, counter) = rest.split_last().ok_or(NotABookingNumber)?;
         let is_whole = (1..=7).contains(&venue.len())
             && COUNTER_DIGITS.contains(&counter.len())

@@ -87,7 +87,9 @@ impl Order {
 
 /// Returns `amount * part / whole`, rounded half up.
 fn share(amount: i64, part: i64, whole: i64) -> i64 {
-    let (amount, part, whole) = (i128::from(amount), i128::from(part), i128::from(whole));
+    let amount = i128::from(amount);
+    let part = i128::from(part);
+    let whole = i128::from(whole);
     i64::try_from((amount * part + whole / 2) / whole).unwrap_or(i64::MAX)
 }
 

@@ -242,7 +242,8 @@ impl Order {
         // The bank line of a sale that cards paid is no overpayment.
         let credits = money.skip(usize::from(self.paid_by_cards() > 0)).filter_map(move |posting| {
             let line = |account| posting.lines.iter().find(|line| line.0 == account).map_or(0, |line| line.1);
-            let (bank, receivable) = (line(PostingAccount::Bank), line(PostingAccount::Receivable));
+            let bank = line(PostingAccount::Bank);
+            let receivable = line(PostingAccount::Receivable);
             // An overpayment counts as negative, because its refund does not reduce the revenue.
             let credit = if bank > 0 {
                 -bank - receivable

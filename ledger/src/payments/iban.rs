@@ -58,7 +58,8 @@ pub fn contains_mistyped_iban(text: &str) -> bool {
         .filter(|word| !word.is_empty())
         .collect();
     (0..words.len()).any(|start| {
-        let (mut compact, mut is_mistyped) = (String::new(), false);
+        let mut compact = String::new();
+        let mut is_mistyped = false;
         // An IBAN has at most nine groups. The word after it may look like one more.
         for word in words[start..].iter().take(9) {
             compact.push_str(word);

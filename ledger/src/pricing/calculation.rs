@@ -157,7 +157,8 @@ impl<'r> PriceList<'r> {
         tickets: &[TicketPrice<'_>],
         basket: &Basket<'_>,
     ) -> Result<Pricing, PricingRefusal> {
-        let (add_ons, donation) = (self.add_on_lines(basket)?, self.donation_line(basket.donation)?);
+        let add_ons = self.add_on_lines(basket)?;
+        let donation = self.donation_line(basket.donation)?;
         let spread = self.spread_discounts(tickets, basket.kind);
 
         let mut lines = Vec::with_capacity(seats.len());
@@ -250,11 +251,13 @@ impl<'r> PriceList<'r> {
 
     /// Returns the tier that would apply at `at_ms` if only the `eligible` ones existed.
     pub(crate) fn first_tier(&self, at_ms: u64, eligible: &dyn Fn(&Tier) -> bool) -> Option<&'r Tier> {
-        let (mut first, mut earliest_ms) = (None, u64::MAX);
+        let mut first = None;
+        let mut earliest_ms = u64::MAX;
         for tier in self.rules.tiers.iter().rev() {
             let end_ms = tier.ends.at_ms(self.starts_at_ms);
             if at_ms < end_ms && (end_ms <= earliest_ms || tier.ends == TierEnd::NEVER) && eligible(tier) {
-                (first, earliest_ms) = (Some(tier), earliest_ms.min(end_ms));
+                first = Some(tier);
+                earliest_ms = earliest_ms.min(end_ms);
             }
         }
         first
@@ -329,7 +332,8 @@ impl<'r> PriceList<'r> {
 
     /// Returns the fee on tickets that cost `base`, before any tax is added.
     pub(super) fn fee_amount(&self, fee: &Fee, base: i64) -> i64 {
-        let (percent, step) = (i64::from(fee.percent.0), self.currency.price_step());
+        let percent = i64::from(fee.percent.0);
+        let step = self.currency.price_step();
         if fee.is_grossed_up {
             (scale(base + fee.fixed, WHOLE, WHOLE - percent, step) - base).max(0)
         } else {
@@ -350,7 +354,8 @@ impl<'r> PriceList<'r> {
     }
 
     fn add_on_lines(&self, basket: &Basket<'_>) -> Result<Vec<OrderLine>, PricingRefusal> {
-        let (mut lines, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut lines = Vec::new();
+        let mut seen = BTreeSet::new();
         for (key, quantity) in basket.add_ons {
             let add_on =
                 self.rules.add_ons.iter().find(|add_on| add_on.key == *key).filter(|_known| seen.insert(key));
@@ -406,7 +411,9 @@ pub(super) fn split_line(
     tax_rate: Option<Percent>,
 ) -> OrderLine {
     let net = tax_rate.map_or(paid, |rate| rate.net_of(paid));
-    let (name, discount, refund) = (name.to_owned(), list_price - paid, LineRefund::ByPolicy);
+    let name = name.to_owned();
+    let discount = list_price - paid;
+    let refund = LineRefund::ByPolicy;
     OrderLine { kind, name, list_price, discount, net, tax: paid - net, tax_rate, refund }
 }
 
@@ -424,8 +431,10 @@ fn round_tax_per_rate(lines: &mut [OrderLine]) {
         let spare = net - taxed.iter().map(|line| floor(line)).sum::<i64>();
         taxed.sort_by_key(|line| Reverse(dividend(line) % divisor));
         for (rank, line) in (0..).zip(taxed) {
-            let (amount, net) = (line.amount(), floor(line) + i64::from(rank < spare));
-            (line.net, line.tax) = (net, amount - net);
+            let amount = line.amount();
+            let net = floor(line) + i64::from(rank < spare);
+            line.net = net;
+            line.tax = amount - net;
         }
     }
 }

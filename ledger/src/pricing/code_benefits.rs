@@ -40,7 +40,9 @@ impl<'r> PriceList<'r> {
             let paid = self.price_with_code(ticket, code);
             if paid < ticket.paid {
                 ticket.name = &code.code;
-                (ticket.paid, ticket.is_discounted_by_code, ticket.is_used) = (paid, true, true);
+                ticket.paid = paid;
+                ticket.is_discounted_by_code = true;
+                ticket.is_used = true;
             }
         }
         self.apply_group_discounts(&mut with_code);
@@ -88,7 +90,8 @@ impl<'r> PriceList<'r> {
         candidates.sort_by_key(|&(is_unlocked, discount, index)| {
             Reverse((is_unlocked, discount, tickets[index].list))
         });
-        let (mut chosen, mut budget) = (Vec::new(), allowance.budget);
+        let mut chosen = Vec::new();
+        let mut budget = allowance.budget;
         for &(is_unlocked, discount, index) in &candidates {
             if is_unlocked || (chosen.len() < allowance.uses as usize && discount <= budget) {
                 chosen.push(index);

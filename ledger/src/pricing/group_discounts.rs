@@ -33,7 +33,8 @@ impl<'r> PriceList<'r> {
         let mut unused: Vec<_> = tickets.iter_mut().filter(|ticket| !ticket.is_used).collect();
         unused.sort_by_key(|ticket| ticket.list);
         let prices: Vec<i64> = unused.iter().map(|ticket| ticket.list).collect();
-        let (mut first, mut known) = (0, BTreeMap::new());
+        let mut first = 0;
+        let mut known = BTreeMap::new();
         while let Some(Choice { rule, earning, discounted, .. }) =
             self.best_rule(&prices[first..], &mut known)
         {

@@ -42,7 +42,8 @@ impl Percent {
 
 /// Returns `amount * part / whole`, rounded half up to a multiple of `step`. No argument may be negative.
 pub(super) fn scale(amount: i64, part: i64, whole: i64, step: i64) -> i64 {
-    let (product, unit) = (i128::from(amount) * i128::from(part), i128::from(whole) * i128::from(step));
+    let product = i128::from(amount) * i128::from(part);
+    let unit = i128::from(whole) * i128::from(step);
     i64::try_from((product + unit / 2) / unit * i128::from(step)).unwrap_or(i64::MAX)
 }
 

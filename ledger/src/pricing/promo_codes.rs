@@ -259,7 +259,10 @@ impl ReturnedUses {
         if self.tickets.is_empty() {
             return Some(taken);
         }
-        let (mut unnamed_uses, mut named, mut unnamed, mut discount) = (taken.tickets, 0_u32, 0_u32, 0_i64);
+        let mut unnamed_uses = taken.tickets;
+        let mut named = 0_u32;
+        let mut unnamed = 0_u32;
+        let mut discount = 0_i64;
         for line in order.lines() {
             let LineKind::Ticket(index) = line.kind else { continue };
             let remains = !self.tickets.contains(&index);

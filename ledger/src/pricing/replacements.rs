@@ -38,8 +38,11 @@ impl PriceList<'_> {
             ticket.is_covered_by_code &= old.code_discount.is_some();
             if let Some(price) = old.list_price.filter(|price| *price != self.with_tax(ticket.list, None)) {
                 let list = self.without_tax(price);
-                (ticket.list, ticket.paid, ticket.name) = (list, list, "");
-                (ticket.pays_fees, ticket.is_used) = (list > 0, list == 0);
+                ticket.list = list;
+                ticket.paid = list;
+                ticket.name = "";
+                ticket.pays_fees = list > 0;
+                ticket.is_used = list == 0;
             }
         }
         let mut tickets = self.apply_discounts(listed, basket, CodeAllowance::UNLIMITED);
@@ -66,7 +69,8 @@ impl PriceList<'_> {
 
     /// Returns the lowest configured price, in steps of the currency, that costs at least `gross` with tax.
     fn without_tax(&self, gross: i64) -> i64 {
-        let (whole, step) = (i64::from(Percent::WHOLE.0), self.currency.price_step());
+        let whole = i64::from(Percent::WHOLE.0);
+        let step = self.currency.price_step();
         let added = self.rules.tax.filter(|tax| !tax.is_included);
         let nearest = scale(gross, whole, added.map_or(whole, |tax| tax.rate.with_whole()), step);
         if self.with_tax(nearest, None) < gross { nearest + step } else { nearest }

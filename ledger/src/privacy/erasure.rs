@@ -296,7 +296,8 @@ impl Order {
             pending.extend(rows.one::<ExchangeOrders>(office, self.first_order().0)?.unwrap_or_default().0);
         }
         pending.push(self.first_order());
-        let (mut seen, mut copies) = (BTreeSet::new(), Vec::new());
+        let mut seen = BTreeSet::new();
+        let mut copies = Vec::new();
         while let Some(id) = pending.pop() {
             if seen.insert(id)
                 && let Some(order) = load(id)?
@@ -419,8 +420,8 @@ impl Reader<'_> {
         after: Option<OrderId>,
         limit: usize,
     ) -> Result<Vec<(OrderId, Vec<DeferredErasure>)>, FatalError> {
-        let (office, first) =
-            (OfficeId::for_venue(venue), after.map_or(0, |order| order.0.saturating_add(1)));
+        let office = OfficeId::for_venue(venue);
+        let first = after.map_or(0, |order| order.0.saturating_add(1));
         if !self.has_office_records::<DeferredErasures>(office.0)? {
             return Ok(Vec::new());
         }

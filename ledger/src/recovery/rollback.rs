@@ -127,7 +127,8 @@ pub(crate) fn counter_after_loss(counter: u64, since_ms: u64, now_ms: u64) -> u6
 /// Returns the owner fields that have office-level rows: venues, and groups that host branches. The scopes of
 /// these rows have no timestamp, so they come first in the table.
 pub(crate) fn office_partitions(rows: &impl OfficeRows) -> Result<BTreeSet<u32>, FatalError> {
-    let (mut partitions, mut next) = (BTreeSet::new(), Some(0));
+    let mut partitions = BTreeSet::new();
+    let mut next = Some(0);
     let end = pair_key(pack(1, 0, 0, 0), 0);
     while let Some(first) = next {
         let Some(row) = rows.range::<&PairKey>(&pair_key(group_scope(first), 0)..&end)?.next() else { break };
@@ -216,7 +217,8 @@ impl Reader<'_> {
         }
         let mut existing = BTreeSet::new();
         let index = self.state.open_table(self.names.performance_orders())?;
-        let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
+        let first = order_key(performance, OrderId(0));
+        let last = order_key(performance, OrderId(u128::MAX));
         for row in index.range::<&PairKey>(&first..=&last)?.inspect(count_key) {
             let id = OrderId(split_pair(row?.0.value()).1);
             if ranges.iter().any(|range| range.contains(&id.counter()))
@@ -261,9 +263,11 @@ impl Reader<'_> {
 /// Returns the numbers of `ranges` that are not in `except`, as disjoint ranges in ascending order.
 fn subtract(mut ranges: Vec<RangeInclusive<u64>>, except: &BTreeSet<u64>) -> Vec<RangeInclusive<u64>> {
     ranges.sort_by_key(|range| *range.start());
-    let (mut result, mut next) = (Vec::new(), 0_u64);
+    let mut result = Vec::new();
+    let mut next = 0_u64;
     for range in ranges {
-        let (mut first, last) = (next.max(*range.start()), *range.end());
+        let mut first = next.max(*range.start());
+        let last = *range.end();
         if first > last {
             continue;
         }
@@ -293,7 +297,8 @@ mod tests {
 
     #[test]
     fn counter_advances_with_the_clock_even_if_it_is_ahead() {
-        let (since_ms, minute_ms) = (1_800_000_000_000, 60_000);
+        let since_ms = 1_800_000_000_000;
+        let minute_ms = 60_000;
         for counter in [7, counter_at(since_ms) + BLIND_COUNTER_GAP] {
             let [first, second] =
                 [1, 2].map(|minutes| counter_after_loss(counter, since_ms, since_ms + minutes * minute_ms));

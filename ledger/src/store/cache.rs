@@ -204,7 +204,8 @@ impl LedgerCache {
             else {
                 return Ok(None);
             };
-            let (hall, version) = (offer.terms.hall, offer.terms.layout_version);
+            let hall = offer.terms.hall;
+            let version = offer.terms.layout_version;
             let plan = self.compiled_layout(tables, hall, version)?.ok_or_else(|| {
                 FatalError::contradiction(format!(
                     "the layout of {performance} is missing: {hall}, version {version}"

@@ -63,7 +63,8 @@ mod tests {
 
     #[test]
     fn only_the_leading_fields_are_decoded_but_the_whole_record_is_verified() {
-        let (status, payment) = (OrderStatus::Booked, PaymentStatus::Captured { at_ms: 5 });
+        let status = OrderStatus::Booked;
+        let payment = PaymentStatus::Captured { at_ms: 5 };
         let fields = (1_u128, 0, 0, 0, ("ann", 1), 0, 0, status, ("card", 2), &payment, 0, 0, 0, 0, 0, 7);
         let mut stored = record::encode(&fields);
         assert_eq!(decode_progress(&stored).unwrap(), (status, payment));

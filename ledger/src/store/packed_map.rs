@@ -135,7 +135,8 @@ mod tests {
 
     #[test]
     fn behaves_like_a_btree_map_while_growing_and_emptying() {
-        let (mut packed, mut model) = (PackedMap::default(), BTreeMap::new());
+        let mut packed = PackedMap::default();
+        let mut model = BTreeMap::new();
         let bounds = |key| [Bound::Included(key), Bound::Excluded(key), Bound::Unbounded];
         for step in 0..4_000 {
             let key = if step < 3_000 { random_key(step) } else { step * 7 % 1_000 };

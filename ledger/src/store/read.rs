@@ -239,8 +239,8 @@ impl<'t> Reader<'t> {
         limit: usize,
     ) -> Result<Vec<Order>, FatalError> {
         let first = after.map_or(0, |order| order.0.saturating_add(1));
-        let (first, last) =
-            (order_key(performance, OrderId(first)), order_key(performance, OrderId(u128::MAX)));
+        let first = order_key(performance, OrderId(first));
+        let last = order_key(performance, OrderId(u128::MAX));
         let index = self.state.open_table(self.names.performance_orders())?;
         let mut orders = Vec::new();
         for row in index.range::<&PairKey>(&first..=&last)?.take(limit) {
@@ -262,10 +262,14 @@ impl<'t> Reader<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn order_by_number(&self, number: BookingNumber) -> Result<Option<OrderId>, FatalError> {
-        let (orders, mut low, mut high) = (self.orders_table()?, 0_u128, u128::MAX);
+        let orders = self.orders_table()?;
+        let mut low = 0_u128;
+        let mut high = u128::MAX;
         while low < high {
-            let (middle, mut pivot) = (low + (high - low) / 2, None);
-            let (first, end) = (id_key(middle), id_key(high));
+            let middle = low + (high - low) / 2;
+            let mut pivot = None;
+            let first = id_key(middle);
+            let end = id_key(high);
             // Another venue's counter is only a fallback, because it may come from another group.
             for (skipped, row) in orders.range::<&IdKey>(&first..&end)?.enumerate() {
                 let order = OrderId(u128::from_be_bytes(*row?.0.value()));
@@ -398,7 +402,8 @@ impl<'t> Reader<'t> {
             ids.extend(seats.map(|(_status, kill)| kill));
             Ok(())
         })?;
-        let (kills, mut killed) = (self.state.open_table(self.names.kills())?, Vec::new());
+        let kills = self.state.open_table(self.names.kills())?;
+        let mut killed = Vec::new();
         for id in ids {
             if let Some(kill) = tables::read_record::<KillRecord>(&kills, id)?
                 && self.allotment(AllotmentId(id))?.is_none()
@@ -481,7 +486,8 @@ impl<'t> Reader<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn has_orders(&self, id: PerformanceId) -> Result<bool, FatalError> {
-        let (first, last) = (order_key(id, OrderId(0)), order_key(id, OrderId(u128::MAX)));
+        let first = order_key(id, OrderId(0));
+        let last = order_key(id, OrderId(u128::MAX));
         let index = self.state.open_table(self.names.performance_orders())?;
         let first_order = index.range::<&PairKey>(&first..=&last)?.next();
         Ok(first_order.transpose()?.is_some())

@@ -371,7 +371,8 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
 
     /// Returns whether a scope has a record of this kind.
     fn has_any<T: OfficeRecord>(&self, scope: u128) -> Result<bool, FatalError> {
-        let (first, last) = (record_key::<T>(scope, 0), record_key::<T>(scope, u128::MAX));
+        let first = record_key::<T>(scope, 0);
+        let last = record_key::<T>(scope, u128::MAX);
         let mut rows = self.range::<&PairKey>(&first..=&last)?;
         let row = rows.next().transpose()?;
         Ok(row.is_some())

@@ -132,7 +132,8 @@ use crate::store::record::encode;
 
     #[test]
     fn rows_count_for_the_innermost_counter_and_follow_inherited_work() {
-        let (outer, inner) = (RowCounter::named("test", "outer"), RowCounter::named("test", "inner"));
+        let outer = RowCounter::named("test", "outer");
+        let inner = RowCounter::named("test", "inner");
         let before = unattributed();
         {
             let _outer = outer.enter();

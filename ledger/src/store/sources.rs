@@ -385,7 +385,8 @@ impl<'t> SourceTables<'t> {
         else {
             return Ok(Vec::new());
         };
-        let (hall, version) = (terms.hall.0.to_be_bytes(), terms.layout_version.to_be_bytes());
+        let hall = terms.hall.0.to_be_bytes();
+        let version = terms.layout_version.to_be_bytes();
         Ok([&hall[..], &version[..], terms.concessions.join("\0").as_bytes()].concat())
     }
 

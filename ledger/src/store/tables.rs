@@ -339,7 +339,8 @@ pub(crate) fn customer_key(performance: PerformanceId, customer: CustomerKey) ->
 
 /// Splits a key into its two 128-bit halves.
 pub(crate) fn split_pair(key: &PairKey) -> (u128, u128) {
-    let (mut first, mut second) = ([0; 16], [0; 16]);
+    let mut first = [0; 16];
+    let mut second = [0; 16];
     first.copy_from_slice(&key[..16]);
     second.copy_from_slice(&key[16..]);
     (u128::from_be_bytes(first), u128::from_be_bytes(second))
@@ -353,7 +354,8 @@ fn id_and_number_key(id: u128, number: u32) -> SeatsKey {
 }
 
 fn split_id_and_number(key: &SeatsKey) -> (u128, u32) {
-    let (mut id, mut number) = ([0; 16], [0; 4]);
+    let mut id = [0; 16];
+    let mut number = [0; 4];
     id.copy_from_slice(&key[..16]);
     number.copy_from_slice(&key[16..]);
     (u128::from_be_bytes(id), u32::from_be_bytes(number))
@@ -427,7 +429,8 @@ pub(crate) fn for_each_block(
     performance: PerformanceId,
     mut take: impl FnMut(u32, SeatBlock) -> Result<(), FatalError>,
 ) -> Result<(), FatalError> {
-    let (first, last) = (block_key(performance, 0), block_key(performance, u32::MAX));
+    let first = block_key(performance, 0);
+    let last = block_key(performance, u32::MAX);
     for row in table.range::<&SeatsKey>(&first..=&last)? {
         let (key, bytes) = row?;
         take(split_block_key(key.value()).1, SeatBlock::decode(bytes.value())?)?;

@@ -73,7 +73,8 @@ impl Reader<'_> {
         let per_venue = (limit / preferred.len().max(1)).max(1);
         let mut records = Vec::new();
         for venue in venues {
-            let (scope, count) = (group_scope(venue), per_venue.min(limit - records.len()));
+            let scope = group_scope(venue);
+            let count = per_venue.min(limit - records.len());
             if count == 0 {
                 break;
             }

@@ -392,7 +392,8 @@ impl Reader<'_> {
             let row = row.filter(|(item, _queued)| *item <= (first | place_mask));
             Ok(row.map(|(item, QueuedParty(key))| (item & place_mask, (item, key))))
         };
-        let (mut heads, mut next_queue) = (BTreeMap::<u128, (u128, CustomerKey)>::new(), Some(0));
+        let mut heads = BTreeMap::<u128, (u128, CustomerKey)>::new();
+        let mut next_queue = Some(0);
         while let Some(first) = next_queue
             && let Some((item, _queued)) = rows.some::<QueuedParty>(performance.0, first, 1)?.pop()
         {

@@ -105,8 +105,10 @@ impl TestLedger {
     pub(crate) fn with_options(options: Options) -> Self {
         let state = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         let ledger = Ledger::new(NAMESPACE, options);
-        let (now_ms, changes) = (START_MS, Vec::new());
-        let (tells_programs, writes_to_all) = (false, false);
+        let now_ms = START_MS;
+        let changes = Vec::new();
+        let tells_programs = false;
+        let writes_to_all = false;
         let mut stage = Self {
             state,
             ledger,
@@ -215,7 +217,8 @@ pub(crate) fn parse_layout(text: &str) -> Layout {
         if word == "/" {
             layout.sections.push(format!("S{}", section + 1));
         } else if let Some(capacity) = word.strip_prefix("area:") {
-            let (name, capacity) = (format!("G{}", layout.areas.len()), capacity.parse().unwrap());
+            let name = format!("G{}", layout.areas.len());
+            let capacity = capacity.parse().unwrap();
             layout.areas.push(Area { section, name, category: 0, capacity });
         } else {
             let rank = layout.rows.len() as u32;
@@ -250,7 +253,8 @@ fn parse_sightlines(text: &str) -> Option<Sightlines> {
 }
 
 fn parse_row(word: &str) -> Vec<Seat> {
-    let (mut seats, mut apart) = (Vec::new(), false);
+    let mut seats = Vec::new();
+    let mut apart = false;
     for letter in word.chars() {
         let (category, kind) = match letter {
             '|' => {

@@ -233,7 +233,9 @@ impl ModelHarness {
             }
             TestAction::Best { who, quantity, accessible, category, children } => {
                 let concessions = vec![concession(*children); *quantity];
-                let (section, category, accessible) = (None, *category, *accessible);
+                let section = None;
+                let category = *category;
+                let accessible = *accessible;
                 let wish = BestAvailable { concessions, section, category, accessible };
                 Command::Hold(fixture::hold_request(name(*who), Selection::BestAvailable(wish)))
             }
@@ -263,7 +265,8 @@ impl ModelHarness {
                 fixture::capture_command(order(*number), total - short_by)
             }
             TestAction::Declined { order: number } => {
-                let (code, message) = ("no-funds".to_owned(), String::new());
+                let code = "no-funds".to_owned();
+                let message = String::new();
                 Command::SettlePayment {
                     order: order(*number),
                     result: PaymentResult::Declined { code, message },
@@ -329,7 +332,8 @@ impl ModelHarness {
                     SeatOrArea::Seat(seat) => ModelSeat::Seat(seat),
                     SeatOrArea::Area(_) => ModelSeat::Area,
                 });
-                let (total, until_ms) = (held.total.amount, held.expires_at_ms);
+                let total = held.total.amount;
+                let until_ms = held.expires_at_ms;
                 ExpectedResponse::Held { places: places.collect(), total, until_ms }
             }
             Ok(Outcome::Extended { expires_at_ms }) => ExpectedResponse::Until(expires_at_ms),
@@ -398,7 +402,8 @@ fn arbitrary_actions() -> impl Strategy<Value = Vec<TestAction>> {
 fn arbitrary_action() -> impl Strategy<Value = TestAction> {
     let who = || 0u8..4;
     // Use small index ranges, so that actions often hit the same hold or order.
-    let (hold, order) = (|| 0usize..12, || 0usize..10);
+    let hold = || 0usize..12;
+    let order = || 0usize..10;
     let seats = || {
         (0..SEATS, prop::collection::btree_set(0u32..5, 0..4)).prop_map(|(first, more)| {
             more.into_iter().map(|seat| (first + seat) % SEATS).collect::<BTreeSet<_>>()
@@ -506,7 +511,8 @@ proptest! {
     #[test]
     fn replay_is_deterministic_across_restarts(acts in arbitrary_actions(), per_entry in 1usize..9) {
         let story = run_actions(&acts)?.story;
-        let (one, other) = (replay_requests(&story, per_entry, false), replay_requests(&story, per_entry, true));
+        let one = replay_requests(&story, per_entry, false);
+        let other = replay_requests(&story, per_entry, true);
         prop_assert_eq!(one.ledger.chain_head(), other.ledger.chain_head());
         prop_assert_eq!(sales_snapshot(&one), sales_snapshot(&other));
         one.audit();
@@ -542,8 +548,10 @@ proptest! {
         let mut other = TestLedger::new();
         let mut cuts: Vec<usize> = cuts.into_iter().map(|cut| cut % acts.len()).collect();
         cuts.sort_unstable();
-        let (mut moves, mut epoch) = (cuts.chunks(2), 0);
-        let (mut begun, mut window) = (None, moves.next());
+        let mut moves = cuts.chunks(2);
+        let mut epoch = 0;
+        let mut begun = None;
+        let mut window = moves.next();
         for (nth, act) in acts.iter().enumerate() {
             if window.is_some_and(|window| window[0] == nth) {
                 epoch += 1;
@@ -562,7 +570,8 @@ proptest! {
                 prop_assert!(was > 0);
                 std::mem::swap(&mut pair.stage, &mut other);
                 pair.stage.now_ms = other.now_ms;
-                (begun, window) = (None, moves.next());
+                begun = None;
+                window = moves.next();
                 pair.retry_all_requests()?;
                 pair.next_expiry_ms = pair.stage.read(|reader| reader.next_expiry()).unwrap().unwrap_or(u64::MAX);
             }

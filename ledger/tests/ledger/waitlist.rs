@@ -24,7 +24,8 @@ const HOUR_MS: u64 = 3_600_000;
 /// Opens a performance and takes all of its seats off sale.
 fn sold_out(layout: &str, terms: Terms) -> TestLedger {
     let mut stage = TestLedger::new();
-    (stage.level, stage.durability) = (levels::ORDER_LINES, Durability::None);
+    stage.level = levels::ORDER_LINES;
+    stage.durability = Durability::None;
     let layout = fixture::parse_layout(layout);
     let seats: Vec<u32> = (0..layout.seat_count() as u32).collect();
     stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
@@ -67,7 +68,8 @@ fn leave(stage: &mut TestLedger, who: &str) {
 }
 
 fn accept(who: &str, (id, hold): &(HoldId, Hold)) -> Command {
-    let (buyer, payment) = (guest_buyer(who), fixture::sandbox_payment());
+    let buyer = guest_buyer(who);
+    let payment = fixture::sandbox_payment();
     Command::PlaceOrder(OrderRequest { hold: *id, secret: hold.secret, buyer, payment })
 }
 
@@ -126,7 +128,8 @@ fn a_person_has_one_entry_and_loses_it_by_buying() {
         assert_eq!(join(&mut stage, "Ann+2", together(3)), Err(Refusal::AlreadyExists));
         revive(&mut stage, 0..2);
         let orders = [("ann", 0), ("a.nn", 1)].map(|(who, seat)| {
-            let (hold, buyer) = (fixture::hold_seats(who, &[seat]), guest_buyer(who));
+            let hold = fixture::hold_seats(who, &[seat]);
+            let buyer = guest_buyer(who);
             let bought =
                 stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
             let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
@@ -288,7 +291,8 @@ fn ticket_limit_and_cutoff_apply() {
         join(&mut stage, who, together(2)).unwrap();
     }
     revive(&mut stage, [0]);
-    let (hold, payment) = (fixture::hold_seats("ann", &[0]), fixture::sandbox_payment());
+    let hold = fixture::hold_seats("ann", &[0]);
+    let payment = fixture::sandbox_payment();
     stage.apply_command(Command::Buy { hold, buyer: guest_buyer("ann"), payment }).unwrap();
     stage.apply_command(Command::ReleaseHold { hold: held.hold, secret: secret_for("cy") }).unwrap();
     assert_eq!(entry(&stage, "ann"), None, "two more tickets would exceed her limit");
@@ -305,7 +309,10 @@ fn ticket_limit_and_cutoff_apply() {
 
 /// Returns whether the party can sit in `free`, by trying every position in the layout.
 pub(crate) fn fits(layout: &Layout, free: &[bool], party: &Party) -> bool {
-    let (mut free, mut run, mut longest, mut total) = (free.iter(), 0, 0, 0);
+    let mut free = free.iter();
+    let mut run = 0;
+    let mut longest = 0;
+    let mut total = 0;
     for (nth, seat) in layout.rows.iter().flat_map(|row| row.seats.iter().enumerate()) {
         let category = &layout.categories[usize::from(seat.category)];
         let is_usable = *free.next().unwrap()
@@ -313,7 +320,8 @@ pub(crate) fn fits(layout: &Layout, free: &[bool], party: &Party) -> bool {
             && party.category.as_ref().is_none_or(|wanted| wanted == category);
         run = if nth == 0 || seat.apart { 0 } else { run };
         run = if is_usable { run + 1 } else { 0 };
-        (longest, total) = (longest.max(run), total + u8::from(is_usable));
+        longest = longest.max(run);
+        total = total + u8::from(is_usable);
     }
     party.size <= if party.may_sit_apart { total } else { longest }
 }
@@ -321,10 +329,11 @@ pub(crate) fn fits(layout: &Layout, free: &[bool], party: &Party) -> bool {
 #[test]
 fn no_earlier_fitting_party_is_passed_over() {
     const LAYOUT: &str = "...|.... ..,,,x ,,,,@c";
-    let (layout, mut offers) = (fixture::parse_layout(LAYOUT), 0);
+    let layout = fixture::parse_layout(LAYOUT);
+    let mut offers = 0;
     for seed in 0..20 {
-        let (mut random, mut stage) =
-            (fastrand::Rng::with_seed(seed), sold_out(LAYOUT, fixture::default_terms()));
+        let mut random = fastrand::Rng::with_seed(seed);
+        let mut stage = sold_out(LAYOUT, fixture::default_terms());
         let mut waiting: Vec<(String, Party)> = Vec::new();
         let mut offered: Vec<String> = Vec::new();
         for step in 0..60 {
@@ -379,14 +388,16 @@ pub(crate) fn seat_statuses(stage: &TestLedger) -> Vec<SeatStatus> {
 
 #[test]
 fn parties_at_their_limit_keep_their_places_and_are_skipped_in_bounded_steps() {
-    let (count, terms) = (OFFER_STEPS_MAX + 1, Terms { ticket_limit: 2, ..fixture::default_terms() });
+    let count = OFFER_STEPS_MAX + 1;
+    let terms = Terms { ticket_limit: 2, ..fixture::default_terms() };
     let mut stage = sold_out(&".".repeat(count as usize + 2), terms.clone());
     stage.level = levels::PEOPLE;
     for seat in 0..count {
         let who = format!("p{seat}");
         join(&mut stage, &who, together(2)).unwrap();
         revive(&mut stage, [seat]);
-        let (hold, buyer) = (fixture::hold_seats(&who, &[seat]), guest_buyer(&format!("{who}+x")));
+        let hold = fixture::hold_seats(&who, &[seat]);
+        let buyer = guest_buyer(&format!("{who}+x"));
         stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() }).unwrap();
     }
     join(&mut stage, "last", together(2)).unwrap();

@@ -81,7 +81,8 @@ async fn start_exchange(
     Json(body): Json<ExchangeForm>,
 ) -> Result<Response, Problem> {
     let mut input = ExchangeInput::default();
-    (input.tickets, input.performance) = (body.tickets.clone(), body.performance_id);
+    input.tickets = body.tickets.clone();
+    input.performance = body.performance_id;
     input.waives_difference = body.waive_difference;
     let select = |performance| {
         let resolver = SeatResolver::for_published(&app, performance)?;
@@ -89,7 +90,8 @@ async fn start_exchange(
         let selection = resolver.resolve_exchange_selection(&body.selection, replaced)?;
         Ok((selection, pass_from(&app, &headers, performance)))
     };
-    let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
+    let key = idempotency.key();
+    let secret = guest_tokens::new_secret(&idempotency);
     let (performance, held) = marquee_services::holds::use_cases::start_exchange(
         &context,
         key,

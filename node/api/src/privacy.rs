@@ -145,7 +145,8 @@ async fn erase_guest(
     Json(form): Json<GuestErasureForm>,
 ) -> Result<axum::Json<GuestErasureBody>, Problem> {
     let report = marquee_services::privacy::use_cases::erase_guest_and_attendee(&context, &form.email, &form.attendee_name).await?;
-    let (result, unavailable_venues) = (report.erasure, report.unavailable_venues);
+    let result = report.erasure;
+    let unavailable_venues = report.unavailable_venues;
     let erased = result.erased.iter().map(|order| ErasureBody::new(*order, None));
     let deferred = result.deferred.iter().map(|(order, obstacle)| ErasureBody::new(*order, Some(*obstacle)));
     Ok(axum::Json(GuestErasureBody {

@@ -375,7 +375,9 @@ impl NodeContext {
     /// Creates the context of a standalone node.
     #[must_use]
     pub fn standalone(clock: Clock) -> Arc<Self> {
-        let (copy, views, revocations) = (Arc::default(), Arc::default(), Arc::default());
+        let copy = Arc::default();
+        let views = Arc::default();
+        let revocations = Arc::default();
         let spread = PublicCache::new(Arc::clone(&copy), Arc::clone(&views), Arc::clone(&revocations), clock);
         let home_client = LeaderClient::new(NodeId(1), None, Arc::clone(&views));
         Self::new(copy, views, revocations, spread, home_client)

@@ -115,10 +115,13 @@ impl KeyRotation {
         if self.is_confined() {
             return std::future::pending().await;
         }
-        let (mut changes, mut reported) = (self.views.subscribe(), Vec::new());
+        let mut changes = self.views.subscribe();
+        let mut reported = Vec::new();
         let mut interval = RETRY_INTERVAL;
         loop {
-            let (view, mut is_complete, mut has_failed) = (self.views.current(), true, false);
+            let view = self.views.current();
+            let mut is_complete = true;
+            let mut has_failed = false;
             let mut keys: Vec<SigningKeyRecord> = Vec::new();
             for kind in KeyKind::ALL {
                 keys.extend(view.signing_keys(kind).filter(|key| key.expires_ms.is_none()));
@@ -132,7 +135,8 @@ impl KeyRotation {
                     Ok(()) if key.is_pending() => self.activate_if_ready(&replica, key).await,
                     Err(error) if !reported.contains(&key) => {
                         reported.push(key);
-                        let (kind, number) = (key.kind.name(), key.number);
+                        let kind = key.kind.name();
+                        let number = key.number;
                         tracing::warn!(kind, number, %error, "failed to store a signing key; will retry");
                     }
                     Ok(()) | Err(_) => {}
@@ -186,7 +190,8 @@ impl KeyRotation {
     }
 
     async fn fetch(&self, key: SigningKeyRecord) -> Option<SecretKey> {
-        let (net, view) = (self.net.as_ref()?, self.views.current());
+        let net = self.net.as_ref()?;
+        let view = self.views.current();
         let mut peers = net.live_peers();
         peers.retain(|peer| !view.offices().contains_key(peer));
         for peer in peers {
@@ -218,7 +223,8 @@ impl KeyRotation {
             KeyKind::Token => u64::try_from((lifetime + SWITCH_MARGIN).as_millis()).ok(),
             KeyKind::Ticket => None,
         };
-        let (kind, number) = (key.kind.name(), key.number);
+        let kind = key.kind.name();
+        let number = key.number;
         let command = Command::ActivateSigningKey { kind: key.kind, number, overlap_ms };
         match directory.submit_directory(None, command).await {
             Ok(Ok(_done)) => tracing::info!(kind, number, "activated a signing key"),

@@ -91,8 +91,8 @@ pub async fn follow_settings(replica: Replica) {
     let mut changes = context.watch_settings();
     loop {
         if replica.is_leader() && context.has_replicated_settings() {
-            let (change, limits) =
-                (LimitsChange::from_settings(&context.settings()), replica.current_limits());
+            let change = LimitsChange::from_settings(&context.settings());
+            let limits = replica.current_limits();
             if change.apply_to(limits) != limits
                 && let Err(error) = change_group_limits(&replica, replica.id(), change, false).await
             {

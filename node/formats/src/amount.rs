@@ -9,8 +9,10 @@ use crate::forms::amount::{ParseAmountError, parse_amount_with_code};
 /// Formats minor units as a decimal number: `4500` in USD is `45.00`.
 pub fn format_decimal(amount: i64, currency: Currency) -> String {
     let digits = decimal_places(currency.code());
-    let (unit, sign) = (10_u64.pow(digits), if amount < 0 { "-" } else { "" });
-    let (whole, part) = (amount.unsigned_abs() / unit, amount.unsigned_abs() % unit);
+    let unit = 10_u64.pow(digits);
+    let sign = if amount < 0 { "-" } else { "" };
+    let whole = amount.unsigned_abs() / unit;
+    let part = amount.unsigned_abs() % unit;
     match digits {
         0 => format!("{sign}{whole}"),
         _ => format!("{sign}{whole}.{part:0width$}", width = digits as usize),

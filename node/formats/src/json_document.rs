@@ -239,7 +239,8 @@ impl<'de> Visitor<'de> for &mut Encoder {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
-        let (start, mut items) = (self.begin(LIST), 0);
+        let start = self.begin(LIST);
+        let mut items = 0;
         while list.next_element_seed(&mut *self)?.is_some() {
             increment::<A::Error>(&mut items, self.limits.list_items, "items per list")?;
             increment::<A::Error>(&mut self.values, self.limits.values, "values")?;
@@ -248,7 +249,8 @@ impl<'de> Visitor<'de> for &mut Encoder {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<(), A::Error> {
-        let (start, mut members) = (self.begin(OBJECT), 0);
+        let start = self.begin(OBJECT);
+        let mut members = 0;
         while object.next_key_seed(&mut *self)?.is_some() {
             increment::<A::Error>(&mut members, self.limits.object_members, "members per object")?;
             increment::<A::Error>(&mut self.values, self.limits.values, "values")?;

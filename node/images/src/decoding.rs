@@ -29,7 +29,8 @@ pub(crate) fn decode(
     let mut limits = Limits::default();
     // The PNG decoder decompresses the color profile as soon as it is created, up to this limit.
     limits.max_alloc = Some(METADATA_BYTES_MAX);
-    (limits.max_image_width, limits.max_image_height) = (Some(DIMENSION_MAX), Some(DIMENSION_MAX));
+    limits.max_image_width = Some(DIMENSION_MAX);
+    limits.max_image_height = Some(DIMENSION_MAX);
     let mut reader = ImageReader::with_format(Cursor::new(&*file), format);
     reader.limits(limits.clone());
     let mut decoder = reader.into_decoder()?;

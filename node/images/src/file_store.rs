@@ -53,7 +53,8 @@ impl FileStore {
 
     /// Reads a file, or returns `None` if it is missing. A corrupt file is removed and reported as missing.
     pub fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
-        let (path, asked) = (self.path.join(name), SystemTime::now());
+        let path = self.path.join(name);
+        let asked = SystemTime::now();
         let Some(stored) = none_if_not_found(fs::read(&path))? else { return Ok(None) };
         let content = self.decrypt_or_verify(name, stored);
         if content.is_none() {
@@ -101,7 +102,8 @@ impl FileStore {
 
     /// Removes a file unless it was written or touched after `since`.
     pub fn remove_untouched(&self, name: &str, since: SystemTime) -> io::Result<()> {
-        let (path, _naming) = (self.path.join(name), self.naming.lock());
+        let path = self.path.join(name);
+        let _naming = self.naming.lock();
         match none_if_not_found(fs::metadata(&path))? {
             Some(about) if about.modified()? <= since => fs::remove_file(path),
             Some(_) | None => Ok(()),
@@ -129,7 +131,8 @@ impl FileStore {
 
     fn encrypt_or_checksum(&self, name: &str, content: &[u8]) -> io::Result<Vec<u8>> {
         let Some(key) = &self.key else { return Ok([content, checksum(name, content).as_bytes()].concat()) };
-        let (nonce, mut stored) = (random_bytes::<NONCE_LEN>()?, content.to_vec());
+        let nonce = random_bytes::<NONCE_LEN>()?;
+        let mut stored = content.to_vec();
         key.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(name), &mut stored)
             .map_err(|_unspecified| io::Error::other("failed to encrypt the file"))?;
         stored.extend(nonce);
@@ -179,7 +182,8 @@ mod tests {
     fn files_are_encrypted_and_reencrypted_once() {
         let folder = tempfile::tempdir().unwrap();
         let open = |key| FileStore::new(folder.path().to_owned(), key);
-        let (plain, encrypted) = (open(None), open(Some(&[7; 32])));
+        let plain = open(None);
+        let encrypted = open(Some(&[7; 32]));
         plain.write("old", b"poster").unwrap();
         encrypted.write("new", b"photo").unwrap();
         encrypted.encrypt_plain_files().unwrap();

@@ -131,7 +131,8 @@ pub fn jpeg_to_png(jpeg: &[u8], (width, height): (u32, u32)) -> Result<Vec<u8>, 
         pixels::fitted_size(decoded.dimensions(), (width, height)).unwrap_or(decoded.dimensions());
     let scaled = pixels::resize_image(decoded, inner_width, inner_height);
     let mut canvas = RgbImage::from_pixel(width, height, Rgb([0xff; 3]));
-    let (left, top) = (i64::from(width - inner_width) / 2, i64::from(height - inner_height) / 2);
+    let left = i64::from(width - inner_width) / 2;
+    let top = i64::from(height - inner_height) / 2;
     imageops::replace(&mut canvas, &scaled, left, top);
     let mut file = Vec::new();
     canvas.write_with_encoder(PngEncoder::new(&mut file))?;

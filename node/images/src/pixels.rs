@@ -25,7 +25,8 @@ impl Pixels {
     /// come from an untrusted box office node.
     pub(crate) fn decode_master(master: &[u8]) -> Option<Self> {
         let header = webp::BitstreamFeatures::new(master)?;
-        let (width, height) = (header.width(), header.height());
+        let width = header.width();
+        let height = header.height();
         if width > MASTER_SIZE_MAX.0 || height > MASTER_SIZE_MAX.1 {
             return None;
         }

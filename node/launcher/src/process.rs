@@ -41,7 +41,8 @@ impl Process {
         let spawned = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
         let mut child =
             spawned.map_err(|error| io::Error::other(format!("{name} cannot be run: {error}")))?;
-        let (stdout, (lines, output)) = (child.stdout.take().expect("the output is piped"), mpsc::channel());
+        let stdout = child.stdout.take().expect("the output is piped");
+        let (lines, output) = mpsc::channel();
         std::thread::spawn(move || {
             for line in BufReader::new(stdout).split(b'\n').map_while(Result::ok) {
                 let line = format!("{}\n", String::from_utf8_lossy(&line));
@@ -50,7 +51,8 @@ impl Process {
                 _ = lines.send(line);
             }
         });
-        let (name, log) = (name.to_owned(), log.map(Path::to_owned));
+        let name = name.to_owned();
+        let log = log.map(Path::to_owned);
         Ok(Self { name, child, has_exited: false, output: Mutex::new(output), log })
     }
 

@@ -113,8 +113,10 @@ pub(crate) async fn add_endpoint(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let form = &posted.form;
-    let (context, id) = (organizer.context(), EndpointId(posted.derive_token().0));
-    let (url, kinds) = (form.get("url"), form.get_all("kinds"));
+    let context = organizer.context();
+    let id = EndpointId(posted.derive_token().0);
+    let url = form.get("url");
+    let kinds = form.get_all("kinds");
     match use_cases::create(&context, organizer.grant.organization, id, &url, Some(&kinds)).await {
         Ok(endpoint) => show_secret(&organizer, &endpoint),
         Err(problem) if problem.status().is_server_error() => Err(problem),
@@ -159,7 +161,9 @@ async fn run_endpoint_action(
     id: EndpointId,
     posted: &PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let (context, organization, form) = (organizer.context(), organizer.grant.organization, &posted.form);
+    let context = organizer.context();
+    let organization = organizer.grant.organization;
+    let form = &posted.form;
     if form.contains("secret") {
         let secret = Secret(posted.derive_secret());
         return show_secret(organizer, &use_cases::rotate_secret(&context, organization, id, secret).await?);
@@ -177,7 +181,9 @@ async fn run_endpoint_action(
         let since_ms = context.now_ms().saturating_sub(hours.saturating_mul(HOUR_MS));
         use_cases::replay_since(&context, organization, id, since_ms).await?;
     } else {
-        let (url, kinds, is_on) = (form.get("url"), form.get_all("kinds"), form.contains("enabled"));
+        let url = form.get("url");
+        let kinds = form.get_all("kinds");
+        let is_on = form.contains("enabled");
         use_cases::update(&context, organization, id, Some(&url), Some(&kinds), Some(is_on)).await?;
         return Ok(redirect_to(&format!("/organizer/webhooks/{id}?done=saved")));
     }
@@ -215,7 +221,8 @@ fn build_endpoint_page(
     attributed: &AttributedEndpoint,
     query: &EndpointPageQuery,
 ) -> Result<EndpointPage, Problem> {
-    let (endpoint, before) = (&attributed.0, parse_delivery_cursor(&query.before));
+    let endpoint = &attributed.0;
+    let before = parse_delivery_cursor(&query.before);
     let (deliveries, next) = use_cases::deliveries(
         &organizer.context(),
         organizer.grant.organization,

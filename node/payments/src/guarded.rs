@@ -227,7 +227,8 @@ impl GuardedGateway {
     }
 
     fn record_outcome(&self, outcome: CallOutcome) {
-        let (now, mut failures) = (Instant::now(), self.shared.failures.lock());
+        let now = Instant::now();
+        let mut failures = self.shared.failures.lock();
         let (count, first) = (*failures).map_or((0, now), |streak| (streak.count, streak.first));
         let streak = FailureStreak { count: count.saturating_add(1), first, last: now };
         *failures = (outcome == CallOutcome::Failed).then_some(streak);
@@ -680,7 +681,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn call_beyond_queue_limit_is_rejected_as_busy() {
         let (guarded, answers) = guarded_gateway();
-        let (mut first, mut second) = (get_intent(&guarded), get_intent(&guarded));
+        let mut first = get_intent(&guarded);
+        let mut second = get_intent(&guarded);
         assert!((&mut first).now_or_never().is_none());
         assert!((&mut second).now_or_never().is_none());
         assert_eq!(get_intent(&guarded).await, Err(GatewayError::Busy { retry_after: None }));

@@ -89,7 +89,8 @@ impl AdaptiveRateLimiter {
         self.peer_demand = peers.iter().map(|peer| f64::from(peer.calls)).sum();
         // A busier node has tested the limit more often, so its estimate weighs more.
         let own = Demand { calls: self.own_demand, limit: self.per_second };
-        let (mut sum, mut weight) = (0.0_f64, 0.0_f64);
+        let mut sum = 0.0_f64;
+        let mut weight = 0.0_f64;
         for demand in peers.iter().chain([&own]) {
             if let Some(limit) = demand.limit {
                 sum += limit * f64::from(demand.calls);
@@ -133,13 +134,16 @@ mod tests {
     fn simulate_minute(allowed: u32) -> (u32, u32) {
         let begin = Instant::now();
         let mut pace = AdaptiveRateLimiter::new(begin);
-        let (mut taken, mut refused) = (0, 0);
-        let (mut second, mut in_second) = (0, 0);
+        let mut taken = 0;
+        let mut refused = 0;
+        let mut second = 0;
+        let mut in_second = 0;
         let mut now = begin;
         while now < begin + Duration::from_secs(60) {
             now = pace.reserve_slot(now).unwrap() + Duration::from_micros(500);
             if (now - begin).as_secs() != second {
-                (second, in_second) = ((now - begin).as_secs(), 0);
+                second = (now - begin).as_secs();
+                in_second = 0;
             }
             in_second += 1;
             if in_second > allowed {
@@ -189,10 +193,12 @@ mod tests {
     #[test]
     fn outdated_estimate_of_a_quiet_node_slows_nobody() {
         let start = Instant::now();
-        let (mut quiet, mut busy) = (AdaptiveRateLimiter::new(start), AdaptiveRateLimiter::new(start));
+        let mut quiet = AdaptiveRateLimiter::new(start);
+        let mut busy = AdaptiveRateLimiter::new(start);
         quiet.record_rejection(start, None);
         let now = start + Duration::from_secs(3_600);
-        (quiet.calls, busy.calls) = (1, 500);
+        quiet.calls = 1;
+        busy.calls = 500;
         let outdated = quiet.exchange_demand(now, &[]);
         let unlimited = busy.exchange_demand(now, &[outdated]);
         quiet.exchange_demand(now, &[unlimited]);

@@ -176,7 +176,9 @@ impl<'t> Column<'t> {
     fn lay_out_fields(&self, facts: &[(String, String)], size: f32) -> (Vec<PositionedField>, f32) {
         let value = TextStyle::new(FontWeight::Bold, size, TEXT_COLOR);
         let mut placed = Vec::with_capacity(facts.len());
-        let (mut x, mut y, mut line_height) = (0.0, 0.0, 0.0_f32);
+        let mut x = 0.0;
+        let mut y = 0.0;
+        let mut line_height = 0.0_f32;
         for (word, text) in facts {
             let words = LABEL_STYLE.weight.wrap_text(LABEL_STYLE.size, word, self.width, 1);
             let values = value.weight.wrap_text(size, text, self.width, 2);
@@ -184,7 +186,9 @@ impl<'t> Column<'t> {
             let widths = widths.chain(values.iter().map(|line| value.weight.text_width(size, line)));
             let wide = widths.fold(0.0, f32::max);
             if x > 0.0 && x + wide > self.width {
-                (x, y, line_height) = (0.0, y + line_height + 4.0 * LABEL_VALUE_GAP, 0.0);
+                x = 0.0;
+                y = y + line_height + 4.0 * LABEL_VALUE_GAP;
+                line_height = 0.0;
             }
             let height = words.len() as f32 * LABEL_STYLE.line_height()
                 + LABEL_VALUE_GAP

@@ -51,7 +51,8 @@ pub fn render_joined_pdf(title: &str, printouts: &[ReceiptPrintout]) -> Result<V
 
 fn paginate(printout: &ReceiptPrintout) -> Vec<Column<'_>> {
     let mut pages = Vec::new();
-    let (mut column, mut length) = (Column::new(CONTENT_WIDTH), 0.0);
+    let mut column = Column::new(CONTENT_WIDTH);
+    let mut length = 0.0;
     for (block, gap) in printout.lines.iter().map(line_to_block) {
         let height = column.block_height(&block) + 2.0 * gap + LINE_GAP;
         if length + height > CONTENT_HEIGHT {

@@ -100,7 +100,8 @@ impl PagePainter<'_, '_> {
         }
         let count = runs.len();
         for (nth, run) in runs.into_iter().enumerate() {
-            let (start, glyphs) = (Point::from_xy(x, y), run.typeface.pdf_glyphs(run.text, run.is_rtl));
+            let start = Point::from_xy(x, y);
+            let glyphs = run.typeface.pdf_glyphs(run.text, run.is_rtl);
             self.surface.draw_glyphs(
                 start,
                 &glyphs[..],
@@ -141,7 +142,8 @@ impl PagePainter<'_, '_> {
 
     /// Draws a decorative image as large as fits a box, centered at its top edge.
     pub(super) fn draw_image(&mut self, image: &Image, (x, y): (f32, f32), bounds: (f32, f32)) {
-        let (width, height) = (image.size().0 as f32, image.size().1 as f32);
+        let width = image.size().0 as f32;
+        let height = image.size().1 as f32;
         let scale = (bounds.0 / width).min(bounds.1 / height);
         let Some(size) = Size::from_wh(width * scale, height * scale) else { return };
         self.surface.start_tagged(ContentTag::Artifact(Artifact::with_kind(ArtifactType::Layout)));
@@ -200,7 +202,8 @@ impl PagePainter<'_, '_> {
 }
 
 fn rounded_rectangle((x, y): (f32, f32), (width, height): (f32, f32), radius: f32) -> PathBuilder {
-    let (right, bottom) = (x + width, y + height);
+    let right = x + width;
+    let bottom = y + height;
     // Distance from the corner to the Bézier control point, for a quarter circle.
     let handle = radius * 0.448;
     let mut path = PathBuilder::new();

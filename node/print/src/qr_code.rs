@@ -199,15 +199,18 @@ impl QrMatrix {
         }
         // Each row and column has an even number of vertices. An edge joins the first and second, the third and
         // fourth, and so on.
-        let (mut horizontal, mut vertical) = (vec![0_u16; side * side], vec![0_u16; side * side]);
-        let (mut open_in_row, mut open_in_columns) = (None, vec![None; side]);
+        let mut horizontal = vec![0_u16; side * side];
+        let mut vertical = vec![0_u16; side * side];
+        let mut open_in_row = None;
+        let mut open_in_columns = vec![None; side];
         for point in (0..side * side).filter(|point| is_vertex[*point]) {
             pair_vertex(point, &mut open_in_row, &mut horizontal);
             pair_vertex(point, &mut open_in_columns[point % side], &mut vertical);
         }
         let mut outlines = Vec::new();
         for start in 0..side * side {
-            let (mut outline, mut point) = (Vec::new(), start);
+            let mut outline = Vec::new();
+            let mut point = start;
             while is_vertex[point] {
                 let across = usize::from(horizontal[point]);
                 for vertex in [point, across] {

@@ -82,7 +82,8 @@ pub fn render_roll_pdf(
 
 fn paginate(slip: &ReceiptPrintout) -> Vec<Column<'_>> {
     let mut columns = Vec::new();
-    let (mut column, mut length) = (Column::new(ROLL_CONTENT_WIDTH), 0.0);
+    let mut column = Column::new(ROLL_CONTENT_WIDTH);
+    let mut length = 0.0;
     for (block, gap) in slip.lines.iter().map(line_to_block) {
         let height = column.block_height(&block) + 2.0 * gap;
         if length + height > PAGE_LENGTH_MAX {

@@ -283,7 +283,8 @@ fn draw_foldable_ticket(
     ticket: &PrintableTicket,
 ) -> Result<(), PrintError> {
     let (width, height) = seller.page_size();
-    let (middle, half) = (width / 2.0, height / 2.0);
+    let middle = width / 2.0;
+    let half = height / 2.0;
     draw_ticket(
         pen,
         sheet,

@@ -314,7 +314,8 @@ impl StoppedNode {
     }
 
     fn directory(&self) -> Result<Arc<DirectoryView>, GoLiveError> {
-        let (state, views) = (self.store.snapshot()?, SharedDirectoryView::default());
+        let state = self.store.snapshot()?;
+        let views = SharedDirectoryView::default();
         views.apply_changes(
             &directory::Snapshot::new(&state, &DIRECTORY_GROUP.table_prefix()).all_as_changes()?,
         );

@@ -33,9 +33,10 @@ impl Secrets {
         revocations: &Arc<Revocations>,
         views: &Arc<SharedDirectoryView>,
     ) -> Result<Self, KeyError> {
-        let (lifetime, revocations) =
-            (settings.cluster.accounts.access_token_lifetime, Arc::clone(revocations));
-        let (request_secret, tickets) = (keys.secret("requests")?, TicketKeys::open(keys)?);
+        let lifetime = settings.cluster.accounts.access_token_lifetime;
+        let revocations = Arc::clone(revocations);
+        let request_secret = keys.secret("requests")?;
+        let tickets = TicketKeys::open(keys)?;
         Ok(match belonging.and_then(|member| Some((member.node(), member.cluster_keys()?))) {
             None => Self {
                 tokens: AccessTokens::open(keys, lifetime, revocations)?.with_directory(Arc::clone(views)),

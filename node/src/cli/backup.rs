@@ -157,7 +157,9 @@ pub(super) fn report_violations(found: &GroupAudits, problems: &[String]) -> boo
 /// Reports outdated and missing groups. Returns whether there are none.
 pub(super) fn report_coverage(stale: &BTreeMap<String, StaleCopy>, missing: &[String]) -> bool {
     for (group, StaleCopy { last_entry_at, age_seconds }) in stale {
-        let (hours, minutes, seconds) = (age_seconds / 3_600, age_seconds / 60 % 60, age_seconds % 60);
+        let hours = age_seconds / 3_600;
+        let minutes = age_seconds / 60 % 60;
+        let seconds = age_seconds % 60;
         output::notice(&format!(
             "The copy of {group} may be outdated: its leader did not confirm it. Its last change is from \
              {last_entry_at}, {hours}h {minutes}m {seconds}s before the backup."

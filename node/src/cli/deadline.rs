@@ -30,11 +30,15 @@ impl Deadline {
     /// Records one poll, whose result `state` describes. Only a new maximum of `progress` postpones the deadline, so
     /// work that keeps starting over also runs out of time.
     pub(super) fn check(&mut self, progress: u64, state: &str) -> Result<(), CliError> {
-        let (now, state) = (Instant::now(), state.trim_end_matches(['.', '\n']));
+        let now = Instant::now();
+        let state = state.trim_end_matches(['.', '\n']);
         if progress > self.progress {
-            (self.progress, self.progressed_at) = (progress, now);
+            self.progress = progress;
+            self.progressed_at = now;
         }
-        let (subject, seconds, advice) = (&self.subject, self.limit.as_secs(), self.advice);
+        let subject = &self.subject;
+        let seconds = self.limit.as_secs();
+        let advice = self.advice;
         if now >= self.progressed_at + self.limit {
             return Err(CliError::new(format!(
                 "{subject} has made no progress for {seconds} seconds ({state}). {advice}"
@@ -71,7 +75,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn only_new_progress_postpones_the_deadline() {
         let deadline = || Deadline::new("the copy", Duration::from_secs(5), "Check the disk");
-        let (work, start) = (|| tokio::time::sleep(Duration::from_secs(12)), Instant::now());
+        let work = || tokio::time::sleep(Duration::from_secs(12));
+        let start = Instant::now();
         deadline().run(work(), || (start.elapsed().as_secs(), String::new())).await.unwrap();
         let restarting = || (start.elapsed().as_secs() % 3, "no leader.\n".to_owned());
         assert_eq!(

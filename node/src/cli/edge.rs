@@ -55,7 +55,8 @@ pub(super) fn run(arguments: EdgeArgs) -> Result<ExitCode, CliError> {
         serve::stop_at_end_of_input(edge.stopping.clone());
     }
     build_runtime()?.block_on(async {
-        let (signal, stopping) = (signals::shutdown_signal()?, edge.stopping.clone());
+        let signal = signals::shutdown_signal()?;
+        let stopping = edge.stopping.clone();
         tokio::spawn(async move {
             signal.await;
             tracing::info!("stopping: waiting for in-flight requests to finish");

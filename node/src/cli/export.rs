@@ -213,14 +213,16 @@ fn write_performances(
     format: PerformancesFormat,
     front: &str,
 ) -> io::Result<()> {
-    let (app, new_calendar) = (node.app(), || calendar::new_calendar("Marquee"));
+    let app = node.app();
+    let new_calendar = || calendar::new_calendar("Marquee");
     let (header, footer) = match format {
         PerformancesFormat::Csv => (csv_table::format_header_row(), ""),
         PerformancesFormat::Ics => (new_calendar().to_string().replace(CALENDAR_FOOTER, ""), CALENDAR_FOOTER),
         PerformancesFormat::Jsonld => (GRAPH_HEADER.to_owned(), "\n  ]\n}\n"),
     };
     out.write_all(header.as_bytes())?;
-    let (now_ms, mut separator) = (app.replica.now_ms(), "");
+    let now_ms = app.replica.now_ms();
+    let mut separator = "";
     let left =
         |performance: &Performance| tickets_left(&app.replica.public_availability(performance, now_ms));
     for batch in performances.chunks(BATCH_SIZE) {

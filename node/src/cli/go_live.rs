@@ -98,7 +98,8 @@ async fn preview_and_confirm(
     // Planning has applied the rest of the log.
     let mode = node.mode()?;
     require_sandbox(mode)?;
-    let (data, orders) = (plan.data, plan.data.sales.orders());
+    let data = plan.data;
+    let orders = plan.data.sales.orders();
     if mode == PaymentMode::GoingLive {
         args.delete_orders.ok_or(GoLiveError::Interrupted)?;
     } else if args.keep_sales {

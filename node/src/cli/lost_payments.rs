@@ -70,9 +70,11 @@ impl RecoveryArgs {
         client: &mut OperatorClient,
         mut payments: Vec<LostPaymentBody>,
     ) -> Vec<Recovery> {
-        let (mut recoveries, mut action) = (Vec::new(), if self.rebook { "rebook" } else { "refund" });
+        let mut recoveries = Vec::new();
+        let mut action = if self.rebook { "rebook" } else { "refund" };
         while !payments.is_empty() {
-            let (count, mut rejected) = (payments.len(), Vec::new());
+            let count = payments.len();
+            let mut rejected = Vec::new();
             for payment in payments {
                 let result = submit(client, &payment, action).await.unwrap_or_else(|error| {
                     PaymentRecoveryBody { outcome: "failed".to_owned(), reason: Some(error.words) }

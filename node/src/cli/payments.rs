@@ -337,7 +337,8 @@ async fn retry_failed_refunds(client: &mut OperatorClient) -> Result<(usize, Vec
         skipped
             .push(format!("the failed refunds after the first {LISTED_PAYMENTS_MAX}: run the command again"));
     }
-    let (form, mut queued) = (json!({"action": "retry"}), 0);
+    let form = json!({"action": "retry"});
+    let mut queued = 0;
     for UnpaidRefundBody { order_id, refund_id, failure, .. } in pending.debts.into_iter().filter(is_failed) {
         let path = format!("/v1/bookings/{order_id}/refunds/{refund_id}/settlement");
         let obstacle = match failure {

@@ -119,7 +119,8 @@ async fn serve(
     if stop_with_input {
         stop_at_end_of_input(node.app().stopping.clone());
     }
-    let (context, stopping) = (Arc::downgrade(node.app().replica.context()), node.app().stopping.clone());
+    let context = Arc::downgrade(node.app().replica.context());
+    let stopping = node.app().stopping.clone();
     let report = Box::pin(async {
         if let Some(config) = config {
             stopping.run_until_cancelled(rollback_report::log_after_start(config, context)).await;

@@ -10,7 +10,8 @@ use tokio::signal::unix::{SignalKind, signal};
 /// # Errors
 /// If the handlers cannot be installed.
 pub(super) fn shutdown_signal() -> io::Result<impl Future<Output = ()> + Send + 'static> {
-    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
     Ok(async move {
         tokio::select! {
             _signal = interrupt.recv() => {}

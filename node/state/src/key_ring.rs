@@ -87,7 +87,8 @@ impl KeyRing {
     /// is, or else the oldest active key. A rotation therefore does not change an object's signature.
     #[must_use]
     pub fn signer(&self, created_ms: u64) -> Arc<NumberedKey> {
-        let (view, signers) = (self.views.current(), self.signers.load());
+        let view = self.views.current();
+        let signers = self.signers.load();
         let mut chosen = None;
         for signer in signers.iter().rev() {
             if let Some(since_ms) = self.active_since_ms(&view, signer) {
@@ -143,7 +144,8 @@ impl KeyRing {
     /// Returns the public keys whose signatures are accepted at `now_ms`, including pending ones.
     #[must_use]
     pub fn public_keys(&self, now_ms: u64) -> PublicKeys {
-        let (view, signers) = (self.views.current(), self.signers());
+        let view = self.views.current();
+        let signers = self.signers();
         let recorded = view.signing_keys(self.kind).map(|record| record.number);
         let numbers =
             recorded.chain(self.received.keys().copied()).chain(signers.iter().map(|signer| signer.0));
@@ -182,7 +184,8 @@ impl KeyRing {
         if let Some(secret) = installed.or_else(|| self.staged.lock().iter().find_map(secret_of)) {
             return Ok(Some(secret));
         }
-        let (name, files) = (staged_file_name(public_key), folder.export_secrets()?);
+        let name = staged_file_name(public_key);
+        let files = folder.export_secrets()?;
         let bytes = files.iter().find(|file| file.0 == name).and_then(|file| file.1.first_chunk::<32>());
         let Some(key) = bytes.map(SigningKey::from_bytes) else { return Ok(None) };
         let secret = secret_of(&key);
@@ -260,7 +263,8 @@ mod tests {
 
     #[test]
     fn key_verifies_once_recorded_and_signs_once_installed() {
-        let (dir, views) = (tempfile::tempdir().unwrap(), Arc::<SharedDirectoryView>::default());
+        let dir = tempfile::tempdir().unwrap();
+        let views = Arc::<SharedDirectoryView>::default();
         let folder = KeyFolder::open(dir.path()).unwrap();
         let open = || KeyRing::open(&folder, KIND).unwrap().with_directory(Arc::clone(&views));
         let secret = SecretKey::new([7; 32]);
@@ -309,10 +313,12 @@ mod tests {
 
     #[test]
     fn manual_key_with_the_same_number_is_neither_replaced_nor_used() {
-        let (dir, views) = (tempfile::tempdir().unwrap(), Arc::<SharedDirectoryView>::default());
+        let dir = tempfile::tempdir().unwrap();
+        let views = Arc::<SharedDirectoryView>::default();
         let folder = KeyFolder::open(dir.path()).unwrap();
         let ring = KeyRing::open(&folder, KIND).unwrap().with_directory(Arc::clone(&views));
-        let (manual, secret) = (folder.secret("ticket-2").unwrap(), SecretKey::new([7; 32]));
+        let manual = folder.secret("ticket-2").unwrap();
+        let secret = SecretKey::new([7; 32]);
         let active = SigningKeyRecord { activated_ms: Some(5), ..pending(2, ring.stage(&secret).unwrap()) };
         views.apply_changes(&[Change::SigningKey(active)]);
         ring.install(&active, &secret).unwrap();

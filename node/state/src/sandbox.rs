@@ -214,7 +214,8 @@ mod tests {
                        messages_notifications messages_short messages_short_waiting wallets_registrations \
                        wallets_devices webhooks_deliveries webhooks_waiting webhooks_log webhooks_ages";
         let kept = ["accounts_credentials", "messages_choices", "messages_timed", "webhooks_extensions"];
-        let (names, tables) = (removed.split(' ').chain(kept), changed_tables("g1"));
+        let names = removed.split(' ').chain(kept);
+        let tables = changed_tables("g1");
         let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         let mut machine =
             GroupStateMachine::new(DIRECTORY_GROUP, marquee_ledger::Options::default(), Subscribers::empty());
@@ -244,7 +245,8 @@ mod tests {
         }
         state.commit().unwrap();
         for name in names {
-            let (table, mut has_row) = (tables.table(name).unwrap(), false);
+            let table = tables.table(name).unwrap();
+            let mut has_row = false;
             let mut note_row = |_key: &[u8], _value: &[u8]| {
                 has_row = true;
                 false

@@ -342,7 +342,8 @@ mod tests {
     #[test]
     fn any_flipped_bit_is_repaired_and_more_damage_is_an_error() {
         let dir = tempfile::tempdir().unwrap();
-        let (path, files) = (dir.path().join("node.pem"), files_with_key(1));
+        let path = dir.path().join("node.pem");
+        let files = files_with_key(1);
         files.write(&path, b"secret").unwrap();
         let whole = fs::read(&path).unwrap();
         assert!(!whole.windows(6).any(|window| window == b"secret"));
@@ -388,7 +389,9 @@ mod tests {
     #[test]
     fn plain_files_and_files_of_the_previous_key_are_converted() {
         let dir = tempfile::tempdir().unwrap();
-        let (plain, old, new) = (SecretFiles::default(), files_with_key(1), files_with_key(2));
+        let plain = SecretFiles::default();
+        let old = files_with_key(1);
+        let new = files_with_key(2);
         let write = |name: &str, files: &SecretFiles| {
             let path = dir.path().join(name);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -401,7 +404,8 @@ mod tests {
             write("cluster/authority.pem", &new),
             write("acme/server/account.json", &old),
         ];
-        let (public, draft) = (write("cluster/cluster.json", &plain), write("cluster/node.draft", &plain));
+        let public = write("cluster/cluster.json", &plain);
+        let draft = write("cluster/node.draft", &plain);
 
         assert!(new.check_all(dir.path(), &plain).is_err());
         new.check_all(dir.path(), &old).unwrap();
@@ -417,7 +421,8 @@ mod tests {
     #[test]
     fn bit_that_flipped_before_the_conversion_is_repaired_in_the_encrypted_file() {
         let dir = tempfile::tempdir().unwrap();
-        let (path, files) = (dir.path().join("keys/requests.key"), files_with_key(1));
+        let path = dir.path().join("keys/requests.key");
+        let files = files_with_key(1);
         let folder = KeyFolder::open(dir.path()).unwrap();
         let secret = folder.secret("requests").unwrap();
         let whole = fs::read(&path).unwrap();

@@ -95,7 +95,8 @@ async fn only_the_holder_sees_a_transferred_tickets_code() {
     let grace = [("authorization", grace.as_str())];
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let support = show.bearer(STRANGER, &[Role::Support]);
-    let (organizer, support) = ([("authorization", &*organizer)], [("authorization", &*support)]);
+    let organizer = [("authorization", &*organizer)];
+    let support = [("authorization", &*support)];
     assert_eq!(
         gift.code_serial(&gift.get_ticket(&organizer).await),
         0,
@@ -166,9 +167,10 @@ async fn transfer_link_is_valid_until_used_replaced_or_cancelled() {
     let gift = TransferFixture::buy(&[0]).await;
     let show = &gift.show;
     let transfer = format!("{}/transfer", gift.path);
-    let (bob, eve) =
-        (show.sign_up("bob@example.com", "Bob").await, show.sign_up("eve@example.com", "Eve").await);
-    let (bob, eve) = ([("authorization", bob.as_str())], [("authorization", eve.as_str())]);
+    let bob = show.sign_up("bob@example.com", "Bob").await;
+    let eve = show.sign_up("eve@example.com", "Eve").await;
+    let bob = [("authorization", bob.as_str())];
+    let eve = [("authorization", eve.as_str())];
     show.send("DELETE", &transfer, &gift.buyer_headers(), &Value::Null)
         .await
         .assert_problem(404, "unknown-ticket");
@@ -263,9 +265,10 @@ async fn guest_recipient_gets_a_ticket_token() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn deleting_an_account_keeps_transferred_tickets_and_orders() {
     let show = SalesFixture::without_webhooks().await;
-    let (ada, bob) =
-        (show.sign_up("ada@example.com", "Ada").await, show.sign_up("bob@example.com", "Bob").await);
-    let (ada, bob) = ([("authorization", ada.as_str())], [("authorization", bob.as_str())]);
+    let ada = show.sign_up("ada@example.com", "Ada").await;
+    let bob = show.sign_up("bob@example.com", "Bob").await;
+    let ada = [("authorization", ada.as_str())];
+    let bob = [("authorization", bob.as_str())];
     let wish = json!({"best_available": {"quantity": 2}});
     let hold = show.post(&show.performance_path("holds"), &ada, &wish).await.json();
     let body = json!({"hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_ok"}});
@@ -465,7 +468,8 @@ async fn transfer_works_through_any_node_and_after_a_venue_move() {
     });
     let order = send_to_node(&trio, 2, ("POST", "/v1/bookings"), None, &body).await.json();
     let id = expect_str(&order["tickets"][0]["id"]);
-    let (path, token) = (format!("/v1/tickets/{id}"), expect_str(&order["token"]));
+    let path = format!("/v1/tickets/{id}");
+    let token = expect_str(&order["token"]);
     let to = json!({"email": "grace@example.com", "name": "Grace"});
     let transfer = format!("{path}/transfer");
     let offered =

@@ -57,7 +57,8 @@ pub(super) async fn confirm(show: &SalesFixture, catcher: &MailCatcher, email: &
     );
     let mut browser = Browser::new(&show.house);
     let page = browser.get(&link).await;
-    let (path, token) = (link.split('?').next().unwrap(), field_value(&page, "token"));
+    let path = link.split('?').next().unwrap();
+    let token = field_value(&page, "token");
     let joined = browser.submit(&page, path, &[("token", &token)]).await;
     let entry = browser.follow(&joined).await;
     assert_page(&entry, 200, "You are on the waiting list");
@@ -77,7 +78,8 @@ async fn party_of_four_buys_the_seats_that_another_party_declined() {
     let ann =
         Box::pin(join(&show, &catcher, "ann@example.com", json!({"quantity": 10, "may_sit_apart": true})))
             .await;
-    let (mut browser, page) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
+    let mut browser = Browser::new(&show.house);
+    let page = format!("/performances/{}", show.performance);
     browser.get("/session").await;
     let form = browser.get(&page).await;
     assert!(body_text(&form).contains("name=\"may_sit_apart\""), "{}", body_text(&form));
@@ -140,7 +142,8 @@ async fn erasing_a_customer_deletes_their_entry() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn erasure_and_opting_out_delete_entries() {
     let (show, catcher) = start_with_mail().await;
-    let (path, entry) = (show.performance_path("waitlist"), show.performance_path("waitlist/entry"));
+    let path = show.performance_path("waitlist");
+    let entry = show.performance_path("waitlist/entry");
     let party = json!({"quantity": 2, "email": "ann@example.com"});
     show.post(&path, &[], &party).await.assert_problem(409, "waitlist-closed");
     Box::pin(set_offers(&show, true)).await;
@@ -257,7 +260,8 @@ async fn page_and_api_ask_for_a_wheelchair_space() {
     let seats = Box::pin(sell_out(&show)).await;
 
     let ann = Box::pin(join(&show, &catcher, "ann@example.com", party)).await;
-    let (mut browser, page) = (Browser::new(&show.house), format!("/performances/{id}"));
+    let mut browser = Browser::new(&show.house);
+    let page = format!("/performances/{id}");
     browser.get("/session").await;
     let form = browser.get(&page).await;
     let fields = [("quantity", "1"), ("accessible", "yes"), ("email", "bob@example.com")];

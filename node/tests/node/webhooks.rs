@@ -149,7 +149,8 @@ async fn poll_delivery_log(
 async fn endpoint_gets_signed_events_for_its_organizers_sales() {
     let (show, organizer) = start_node().await;
     let stranger = show.bearer(STRANGER, &[Role::Organizer]);
-    let (mut own, mut other) = (MockEndpoint::start(Vec::new()).await, MockEndpoint::start(Vec::new()).await);
+    let mut own = MockEndpoint::start(Vec::new()).await;
+    let mut other = MockEndpoint::start(Vec::new()).await;
     let endpoint = add_endpoint(&show, &organizer, &own.url).await;
     let of_stranger = add_endpoint(&show, &stranger, &other.url).await;
     let booked = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
@@ -258,7 +259,8 @@ async fn new_leader_resends_an_interrupted_delivery() {
     let (replica, _store) = Replica::in_memory().await;
     let mut program = MockEndpoint::start(vec![ScriptedResponse::Nothing]).await;
     let webhooks = WebhookEndpoints::for_account(&replica, AccountId::from_parts(1, 5, 1));
-    let (id, secret) = (EndpointId(1), Secret([7; 32]));
+    let id = EndpointId(1);
+    let secret = Secret([7; 32]);
     webhooks.add(id, program.url.clone(), WebhookEventType::ALL.into_iter().collect(), secret).await.unwrap();
     let delivery = webhooks.send_test_event(id).await.unwrap();
     let sender = Arc::new(WebhookClient::new(DestinationPolicy::Any, STEP_TIMEOUT));
@@ -280,7 +282,8 @@ async fn new_leader_resends_an_interrupted_delivery() {
 #[tokio::test]
 async fn events_from_a_leaderless_period_are_queued_once() {
     let stage = ReplicaFixture::start_at("2026-06-01T12:00:00Z").await;
-    let (webhooks, id) = (WebhookEndpoints::for_account(&stage.replica, ORGANIZER), EndpointId(1));
+    let webhooks = WebhookEndpoints::for_account(&stage.replica, ORGANIZER);
+    let id = EndpointId(1);
     let url = "https://example.com/".to_owned();
     webhooks.add(id, url, WebhookEventType::ALL.into_iter().collect(), Secret([7; 32])).await.unwrap();
     let performance = stage.create_performance("2026-06-12T19:30:00-07:00").await;

@@ -180,7 +180,8 @@ fn to_zoned(at_ms: u64, zone: &TimeZone) -> ZonedDateTime {
 
 /// Converts a date and time to the formatters' types.
 fn to_icu_date_time(at: &ZonedDateTime) -> DateTime<Gregorian> {
-    let (month, day) = (at.month().unsigned_abs(), at.day().unsigned_abs());
+    let month = at.month().unsigned_abs();
+    let day = at.day().unsigned_abs();
     let date = Date::try_new_gregorian(at.year().into(), month, day);
     let time =
         Time::try_new(at.hour().unsigned_abs(), at.minute().unsigned_abs(), at.second().unsigned_abs(), 0);

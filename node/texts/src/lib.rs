@@ -159,7 +159,9 @@ impl Texts {
         second: (&str, B),
         third: (&str, C),
     ) -> String {
-        let ((first, a), (second, b), (third, c)) = (first, second, third);
+        let (first, a) = first;
+        let (second, b) = second;
+        let (third, c) = third;
         let mut arguments = MessageArguments::new();
         arguments.set(first.to_owned(), text_argument(a.to_string()));
         arguments.set(second.to_owned(), text_argument(b.to_string()));

@@ -171,7 +171,8 @@ mod tests {
 
     #[test]
     fn only_consecutive_failures_open_it() {
-        let (now, mut breaker) = (Instant::now(), Breaker::new(POLICY));
+        let now = Instant::now();
+        let mut breaker = Breaker::new(POLICY);
         for outcome in [Failed, Failed, Answered, Failed, Abandoned, Failed, Failed] {
             assert_eq!(breaker.state(), BreakerState::Closed);
             let permit = breaker.begin(now).unwrap();
@@ -187,7 +188,8 @@ mod tests {
         for (outcome, state) in
             [(Answered, BreakerState::Closed), (Failed, BreakerState::Open), (Abandoned, BreakerState::Open)]
         {
-            let (mut breaker, later) = (tripped_breaker(POLICY, now), now + OPEN_DURATION);
+            let mut breaker = tripped_breaker(POLICY, now);
+            let later = now + OPEN_DURATION;
             let probe = breaker.begin(later).unwrap();
             assert_eq!(
                 breaker.begin(later + 9 * OPEN_DURATION).unwrap_err(),
@@ -204,7 +206,8 @@ mod tests {
     fn calls_permitted_before_it_opened_are_ignored() {
         let now = Instant::now();
         let mut breaker = Breaker::new(BreakerPolicy { failures_to_open: 1, ..POLICY });
-        let (first, second) = (breaker.begin(now).unwrap(), breaker.begin(now).unwrap());
+        let first = breaker.begin(now).unwrap();
+        let second = breaker.begin(now).unwrap();
         breaker.end(first, Failed, now);
         breaker.end(second, Answered, now);
         assert_eq!(breaker.state(), BreakerState::Open);
@@ -217,7 +220,8 @@ mod tests {
 
     #[test]
     fn failed_probes_lengthen_the_delay_and_lost_probes_time_out() {
-        let (start, seconds) = (Instant::now(), Duration::from_secs);
+        let start = Instant::now();
+        let seconds = Duration::from_secs;
         let at = |after| start + seconds(after);
         let open_for = Backoff::exponential(seconds(30), seconds(100));
         let mut breaker =

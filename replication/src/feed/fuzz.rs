@@ -27,8 +27,10 @@ fn check<T: Serialize + DeserializeOwned>(input: &[u8]) -> bool {
 /// Returns valid payloads of each kind that [`check_feed_frame`] decodes.
 #[must_use]
 pub fn sample_feed_frames() -> Vec<Bytes> {
-    let (group, version) = (GroupId(1), FeedVersion { epoch: 1, index: 9 });
-    let (key, body) = (FeedKey { kind: 1, id: Bytes::from_static(b"id") }, Bytes::from_static(b"body"));
+    let group = GroupId(1);
+    let version = FeedVersion { epoch: 1, index: 9 };
+    let key = FeedKey { kind: 1, id: Bytes::from_static(b"id") };
+    let body = Bytes::from_static(b"body");
     let object = FeedObject { key: key.clone(), group, version, body: Some(body.clone()) };
     let ephemeral = EphemeralObject { group, key: key.clone(), seq: (1, 2), body: body.clone() };
     vec![

@@ -354,10 +354,13 @@ impl Feed {
 
 fn serve_pulls(switch: &Dispatcher, store: &FeedStore, counts: &Arc<FeedCounters>, stop: &CancellationToken) {
     let answers = Arc::new(Semaphore::new(pull::SERVED_PULLS_MAX));
-    let (store, counts, stop) = (store.clone(), Arc::clone(counts), stop.clone());
+    let store = store.clone();
+    let counts = Arc::clone(counts);
+    let stop = stop.clone();
     switch.on_stream(TrafficKind::FeedPull, move |from, stream| {
         let served = pull::serve_pull(stream, store.clone(), Arc::clone(&answers));
-        let (counts, stop) = (Arc::clone(&counts), stop.clone());
+        let counts = Arc::clone(&counts);
+        let stop = stop.clone();
         tokio::spawn(async move {
             tokio::select! {
                 biased;

@@ -587,7 +587,8 @@ impl FeedReader {
         bytes_max: usize,
         mut take: impl FnMut(&[FeedObject]),
     ) -> Result<(), FeedStoreError> {
-        let (mut piece, mut bytes) = (Vec::new(), 0);
+        let mut piece = Vec::new();
+        let mut bytes = 0;
         for row in self.read.open_table(OBJECTS_TABLE)?.iter()? {
             let (key, record) = row?;
             let Some(object) = self.decode_record(key.value(), record.value()) else { continue };
@@ -621,8 +622,8 @@ mod tests {
     use super::*;
 
     fn publish(store: &FeedStore, index: u64, body: &'static str) {
-        let (key, version) =
-            (FeedKey { kind: 1, id: Bytes::from_static(b"1") }, FeedVersion { epoch: 0, index });
+        let key = FeedKey { kind: 1, id: Bytes::from_static(b"1") };
+        let version = FeedVersion { epoch: 0, index };
         let objects = vec![FeedObject { key, group: GroupId(1), version, body: Some(body.into()) }];
         store.keeper.execute(StoreJob::Accept { objects, claim: None }).unwrap();
     }

@@ -256,7 +256,8 @@ impl<'t> FeedTables<'t> {
             let (_group, index, key) = row.value();
             rows.push((index, key.to_vec()));
         }
-        let (mut watermark, has_tombstones) = (0, !rows.is_empty());
+        let mut watermark = 0;
+        let has_tombstones = !rows.is_empty();
         for (index, key) in rows {
             let place = (group.0, index, key.as_slice());
             self.graves.remove(place)?;

@@ -249,7 +249,8 @@ impl FeedTask {
             return;
         }
         let objects: Vec<FeedObject> = publication.objects.values().cloned().collect();
-        let (from, to) = (self.store.group_head(group).head, publication.head);
+        let from = self.store.group_head(group).head;
+        let to = publication.head;
         let is_whole =
             self.whole.contains(&group) && (from.epoch == to.epoch || from == FeedVersion::default());
         let claim = is_whole.then_some(CompleteRange { group, from, to });

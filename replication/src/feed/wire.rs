@@ -116,7 +116,8 @@ pub(super) fn split_into_chunks<T>(
     bytes_max: usize,
 ) -> Vec<Vec<T>> {
     let mut pieces = Vec::new();
-    let (mut piece, mut length) = (Vec::new(), 0);
+    let mut piece = Vec::new();
+    let mut length = 0;
     for object in objects {
         length += bytes(&object) + 64;
         if length > bytes_max && !piece.is_empty() {

@@ -356,7 +356,8 @@ impl<M: Machine> RestoredGroup<'_, M> {
     pub fn apply(&mut self, commands: &[Bytes]) -> Result<Vec<M::Answer>, RestoreError> {
         let Self { of, group, machine, progress, applied, .. } = self;
         applied.index += 1;
-        (progress.applied, progress.arrived) = (Some(*applied), Some(*applied));
+        progress.applied = Some(*applied);
+        progress.arrived = Some(*applied);
         of.files.write_log_changes(&[(group.0, LogChange::Purge { upto: *applied })])?;
         let at = EntryPosition { index: applied.index, now_ms: progress.now_ms, level: progress.level };
         let mut answers = Vec::new();
@@ -394,16 +395,20 @@ impl<M: Machine> RestoredGroup<'_, M> {
         }
         let mut durability = Durability::None;
         if *unsynced >= UNSYNCED_COMMANDS_MAX {
-            (durability, *unsynced) = (Durability::Immediate, 0);
+            durability = Durability::Immediate;
+            *unsynced = 0;
         }
         let written = of.write_state(durability, |state| {
             for (index, stamp, commands) in batches {
-                let (now_ms, level) = (progress.now_ms.max(stamp.now_ms), progress.level.max(stamp.level));
+                let now_ms = progress.now_ms.max(stamp.now_ms);
+                let level = progress.level.max(stamp.level);
                 if !is_wanted(now_ms) {
                     return Ok(false);
                 }
                 machine.apply(state, EntryPosition { index, now_ms, level }, &commands, &mut Vec::new())?;
-                (applied.index, progress.now_ms, progress.level) = (index, now_ms, level);
+                applied.index = index;
+                progress.now_ms = now_ms;
+                progress.level = level;
             }
             Ok(true)
         });

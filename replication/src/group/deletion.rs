@@ -27,7 +27,8 @@ use crate::store::{ErasureMarks, Store};
 /// # Errors
 /// Fails if the store cannot be read.
 pub fn stored_groups(store: &Store) -> Result<BTreeMap<GroupId, u64>, MachineError> {
-    let (state, mut groups) = (store.snapshot()?, BTreeMap::new());
+    let state = store.snapshot()?;
+    let mut groups = BTreeMap::new();
     for table in state.list_tables()? {
         groups.extend(group_of_table(table.name()).map(|group| (group, 0)));
     }

@@ -19,7 +19,8 @@ impl DigestReader {
         let digest = (self.at)(&state, index);
         Ok(digest
             .inspect_err(|error| {
-                let (group, error) = (self.group, error.format_chain());
+                let group = self.group;
+                let error = error.format_chain();
                 tracing::error!(%group, index, error, "failed to read this replica's state digest; its state cannot be compared");
             })
             .ok())

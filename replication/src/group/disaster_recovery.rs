@@ -239,8 +239,10 @@ fn force_running_replica<'a>(
 ) -> BoxFuture<'a, Result<bool, GroupError>> {
     Box::pin(async move {
         let _changing = inner.changing.lock().await;
-        let (engine, lasting) = (inner.engine.load_full(), &inner.lasting);
-        let (group, node) = (engine.options.id, engine.options.node);
+        let engine = inner.engine.load_full();
+        let lasting = &inner.lasting;
+        let group = engine.options.id;
+        let node = engine.options.node;
         let store_error = |source| GroupError::Store { group, source };
         if lasting.home_sender.lock().is_none() {
             return Err(GroupError::Stopped { group, reason: "the group is closed".to_owned() });

@@ -87,7 +87,8 @@ pub(super) fn archive_tables(
     since: u64,
     progress: &ApplyProgress,
 ) -> Result<(), MachineError> {
-    let (applied, answered) = (progress.applied.map_or(0, |at| at.index), progress.answered);
+    let applied = progress.applied.map_or(0, |at| at.index);
+    let answered = progress.answered;
     let mut leftovers = state.open_table(DIVERGED_STATES_TABLE)?;
     let last = leftovers.range((group.0, 0)..=(group.0, u64::MAX))?.next_back().transpose()?;
     // Two diverged states may end at the same index.

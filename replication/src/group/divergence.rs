@@ -164,7 +164,8 @@ impl DivergenceTracker {
     pub(super) fn record_agreement(&self, upto: u64, elected: u64) {
         self.update(|found| {
             found.standing = DivergenceStatus::Agrees { upto };
-            (found.is_renewed, found.chosen) = (false, None);
+            found.is_renewed = false;
+            found.chosen = None;
             found.confirmed = found.confirmed.max(elected);
         });
     }
@@ -180,7 +181,8 @@ impl DivergenceTracker {
                 (DivergenceStatus::Parted { .. } | DivergenceStatus::NoMajority { .. }, _) => false,
             };
             if is_news {
-                (found.standing, found.is_renewed) = (standing, false);
+                found.standing = standing;
+                found.is_renewed = false;
             }
         })
     }

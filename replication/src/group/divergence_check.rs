@@ -118,7 +118,8 @@ async fn wait_until_due(
     found: &mut watch::Receiver<TrackerState>,
 ) -> Option<()> {
     loop {
-        let (index, found_before) = (*applied.borrow_and_update(), *found.borrow_and_update());
+        let index = *applied.borrow_and_update();
+        let found_before = *found.borrow_and_update();
         let is_due = match found_before.standing {
             DivergenceStatus::Agrees { upto } => index > upto || found_before.is_unconfirmed_leader(),
             DivergenceStatus::Parted { .. } | DivergenceStatus::NoMajority { .. } => true,
@@ -143,7 +144,8 @@ impl GroupInner {
         let index = *lasting.marks.applied.borrow();
         let is_alone = !members.contains(options.node) || members.voters.iter().eq([&options.node]);
         if is_alone || lasting.store.injected_bugs().uncompared {
-            let (own, answers) = (UNREADABLE_DIGEST, BTreeMap::new());
+            let own = UNREADABLE_DIGEST;
+            let answers = BTreeMap::new();
             return Some(DigestComparison { index, own, answers, verdict: DigestVerdict::Agrees });
         }
         let own = lasting.digests.digest_at(index).ok()?.unwrap_or(UNREADABLE_DIGEST);
@@ -182,7 +184,8 @@ impl GroupInner {
         let chosen = accord.authoritative_node();
         let verdict = &verdict.with_operator_choice(chosen, *own, answers);
         let engine = self.engine.load_full();
-        let (group, index) = (engine.options.id, *index);
+        let group = engine.options.id;
+        let index = *index;
         match verdict {
             DigestVerdict::Agrees if accord.is_frozen() => {
                 // This replica stopped applying entries when it appeared to have diverged, but the majority

@@ -49,7 +49,8 @@ impl<M: Machine> Group<M> {
     /// # Errors
     /// If Raft fails to restart. The group has then stopped.
     pub async fn back_off_elections(&self) -> Result<bool, GroupError> {
-        let (inner, view) = (&self.inner, self.leader_view());
+        let inner = &self.inner;
+        let view = self.leader_view();
         if !inner.lasting.marks.elections.lock().observe(view) {
             return Ok(false);
         }
@@ -67,7 +68,8 @@ impl<M: Machine> Group<M> {
     }
 
     fn is_starved_leader_without_lease(&self) -> bool {
-        let (engine, lasting) = (self.inner.engine.load_full(), &self.inner.lasting);
+        let engine = self.inner.engine.load_full();
+        let lasting = &self.inner.lasting;
         let is_leader = engine.raft.server_metrics().borrow_watched().state == ServerState::Leader;
         let acked = engine.raft.data_metrics().borrow_watched().last_quorum_acked;
         is_leader

@@ -19,7 +19,8 @@ impl<M: Machine> Group<M> {
     /// Fails if the log cannot be read, or if entries are purged during the call.
     pub fn last_entry_older_than(&self, age: Duration) -> Result<Option<u64>, StoreError> {
         let cutoff_ms = self.now_ms().saturating_sub(u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
-        let (first, mut last) = (self.metrics().first_index.max(1), None::<u64>);
+        let first = self.metrics().first_index.max(1);
+        let mut last = None::<u64>;
         loop {
             let next = last.map_or(first, |index| index + 1);
             let entries = self.read_committed(next, READ_BYTES)?.unwrap_or_default();
@@ -58,7 +59,8 @@ impl<M: Machine> Group<M> {
     /// # Errors
     /// Fails if the store is closed, or if the state cannot be read or written.
     pub fn rewrite_erased_tables(&self, pause: Pause<'_>) -> Result<(), StoreError> {
-        let (lasting, before) = (&self.inner.lasting, self.erasure_marks()?);
+        let lasting = &self.inner.lasting;
+        let before = self.erasure_marks()?;
         let is_marked = |name: &str| before.tables.keys().any(|prefix| name.starts_with(prefix.as_str()));
         if before.tables.is_empty()
             || unless_interrupted(pause, |pause| self.rewrite_tables(&is_marked, pause))?.is_none()

@@ -27,8 +27,8 @@ impl<M: Machine> Group<M> {
             self.wait_for_clock_check().await?;
             self.wait_for_clock_quorum().await?;
             // `self` owns the senders of both watches, so neither closes.
-            let (mut finished, mut applied) =
-                (counts.commands_finished.subscribe(), marks.applied.subscribe());
+            let mut finished = counts.commands_finished.subscribe();
+            let mut applied = marks.applied.subscribe();
             _ = finished.wait_for(|finished| *finished >= accepted).await;
             // A command that finished with an unknown outcome may still be in the log.
             let last_index = self.inner.engine.load().log.last_index();

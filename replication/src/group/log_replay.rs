@@ -41,7 +41,8 @@ impl<M: Machine> Group<M> {
         first: u64,
         bytes_max: usize,
     ) -> Result<Option<Vec<CommittedEntry>>, StoreError> {
-        let (lasting, engine) = (&self.inner.lasting, self.inner.engine.load_full());
+        let lasting = &self.inner.lasting;
+        let engine = self.inner.engine.load_full();
         let applied = *lasting.marks.applied.borrow();
         // Until they are purged, the entries that a snapshot replaced may include uncommitted ones.
         let replaced = lasting.durable.borrow().arrived;

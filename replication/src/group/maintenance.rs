@@ -19,10 +19,12 @@ impl<M: Machine> Group<M> {
     /// # Errors
     /// Fails if the store is closed or has failed.
     pub async fn maintain(&self) -> Result<bool, StoreError> {
-        let (lasting, engine) = (&self.inner.lasting, self.inner.engine.load_full());
+        let lasting = &self.inner.lasting;
+        let engine = self.inner.engine.load_full();
         let Ok(_write) = engine.gate.admit_write().await else { return Ok(false) };
         let (done, result) = oneshot::channel();
-        let (group, running) = (lasting.receiver.group, Arc::clone(&lasting.receiver.running));
+        let group = lasting.receiver.group;
+        let running = Arc::clone(&lasting.receiver.running);
         lasting.store.submit_state_job(Box::new(MaintenanceJob {
             group,
             running,

@@ -312,7 +312,8 @@ impl<M: Machine> Group<M> {
     /// machine hangs, or its clock is unverified. Heartbeats reveal none of these. Zero on other replicas.
     #[must_use]
     pub fn stalled_for(&self) -> Duration {
-        let (lasting, untimed) = (&self.inner.lasting, self.time_without_clock());
+        let lasting = &self.inner.lasting;
+        let untimed = self.time_without_clock();
         if !lasting.home.borrow().is_home {
             return Duration::ZERO;
         }
@@ -332,7 +333,8 @@ impl<M: Machine> Group<M> {
     /// Returns the timestamp that an entry would get now, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
-        let (marks, engine) = (&self.inner.lasting.marks, self.inner.engine.load());
+        let marks = &self.inner.lasting.marks;
+        let engine = self.inner.engine.load();
         marks.time.now_ms((engine.options.clock)(), marks.now_ms.load(Ordering::Acquire))
     }
 
@@ -418,7 +420,8 @@ impl<M: Machine> Group<M> {
     /// Returns whether this node is a leader that has lost contact with its quorum. Such a leader rejects new
     /// commands, which would only queue behind entries that it cannot commit.
     fn has_lost_quorum(&self) -> bool {
-        let (marks, engine) = (&self.inner.lasting.marks, self.inner.engine.load());
+        let marks = &self.inner.lasting.marks;
+        let engine = self.inner.engine.load();
         if !marks.has_replicas() || marks.is_sole_voter(engine.options.node) {
             return false;
         }
@@ -607,7 +610,8 @@ impl<M: Machine> Group<M> {
     pub async fn remove_diverged_state(&self, number: u64) -> Result<(), StoreError> {
         let GroupResources { store, receiver, .. } = &self.inner.lasting;
         let (done, removed) = oneshot::channel();
-        let (group, running) = (receiver.group, Arc::clone(&receiver.running));
+        let group = receiver.group;
+        let running = Arc::clone(&receiver.running);
         store.submit_state_job(Box::new(RemoveJob { group, number, running, done }))?;
         removed.await.map_err(|_dropped| store.stopped_error())
     }
@@ -615,7 +619,8 @@ impl<M: Machine> Group<M> {
     /// Returns the group's current metrics.
     #[must_use]
     pub fn metrics(&self) -> GroupMetrics {
-        let (lasting, engine) = (&self.inner.lasting, self.inner.engine.load());
+        let lasting = &self.inner.lasting;
+        let engine = self.inner.engine.load();
         let home = *lasting.home.borrow();
         let acked = engine.raft.data_metrics().borrow_watched().last_quorum_acked;
         // A sole voter is its own quorum, and gets no acknowledgements.

@@ -59,12 +59,16 @@ impl LogInspection {
     /// Fails if the log cannot be read or an entry is corrupt.
     pub fn read_group(&self, group: GroupId) -> Result<LogContents, StoreError> {
         let (first, records) = self.records(group.0)?;
-        let (mut now_ms, mut level, mut entries) = (0, Level::FIRST, Vec::new());
+        let mut now_ms = 0;
+        let mut level = Level::FIRST;
+        let mut entries = Vec::new();
         for record in records.into_iter().filter(|record| record.kind == COMMANDS_ENTRY_KIND) {
-            let (term, index) = (record.at.term, record.at.index);
+            let term = record.at.term;
+            let index = record.at.index;
             let batch = CommandBatch::from_bytes(record.body).decode();
             let (stamp, commands) = batch.map_err(|damage| self.corruption_error(group.0, index, damage))?;
-            (now_ms, level) = (stamp.now_ms.max(now_ms), stamp.level.max(level));
+            now_ms = stamp.now_ms.max(now_ms);
+            level = stamp.level.max(level);
             entries.push(LoggedEntry { term, at: EntryPosition { index, now_ms, level }, commands });
         }
         Ok(LogContents { first, entries })

@@ -98,7 +98,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn only_recurring_stalls_have_a_lasting_effect() {
-        let (tracker, second) = (StallTracker::default(), Duration::from_secs(1));
+        let tracker = StallTracker::default();
+        let second = Duration::from_secs(1);
         tracker.enable();
         for (during, afterward) in [(second, Duration::ZERO), (ALLOWANCE_MAX, second * 2)] {
             tracker.expect_wakeup(Instant::now());

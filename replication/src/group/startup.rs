@@ -240,7 +240,8 @@ fn spawn_tasks(
     // A group that is closing no longer publishes leadership changes.
     let home_sender = lasting.home_sender.lock().clone();
     if let Some(sender) = home_sender {
-        let (elsewhere, marks) = (Arc::clone(elsewhere), Arc::clone(marks));
+        let elsewhere = Arc::clone(elsewhere);
+        let marks = Arc::clone(marks);
         tokio::spawn(leader::track_leader(raft.clone(), options.node, sender, elsewhere, marks));
     }
     tokio::spawn(purge_log_on_sync(raft.clone(), durable.clone(), Arc::clone(&lasting.log_entries_max)));
@@ -276,7 +277,8 @@ pub(super) async fn restart_engine(
         // Install the replacement only if the applied index is unchanged. If it changed, Raft has already
         // installed the leader's snapshot and archived the diverged state.
         if *marks.applied.borrow() == own {
-            let (running, tables) = (&receiver.running, &receiver.tables);
+            let running = &receiver.running;
+            let tables = &receiver.tables;
             let place = SnapshotInstaller { store, group, node: options.node, running, tables, marks };
             let installed = place.install(progress, Some(since)).await;
             installed.map_err(|error| stopped_error(group, error.to_string()))?;
@@ -289,7 +291,8 @@ pub(super) async fn restart_engine(
 pub(super) async fn stop_engine(engine: &RaftEngine) -> Result<(), GroupError> {
     engine.close().await;
     // Wait for pending appends to be flushed, because Raft treats whatever it finds in the log as durable.
-    let (group, last) = (engine.options.id, engine.log.last_index());
+    let group = engine.options.id;
+    let last = engine.log.last_index();
     if last > 0 {
         engine.log.wait_until_flushed(last).await.map_err(|source| GroupError::Store { group, source })?;
     }

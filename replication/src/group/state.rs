@@ -357,7 +357,8 @@ impl RunningMachine {
                 let position = EntryPosition { index: at.index, now_ms, level };
                 let answers = self.machine.apply(state, position, &commands)?;
                 if answers.len() != commands.len() {
-                    let (answers, commands) = (answers.len(), commands.len());
+                    let answers = answers.len();
+                    let commands = commands.len();
                     return Err(ResponseCountMismatch { answers, commands, index: at.index }.into());
                 }
                 marks.commands.fetch_add(commands.len() as u64, Ordering::Relaxed);

@@ -48,7 +48,8 @@ impl GroupInner {
     pub(super) async fn replace_state(&self, from: NodeId, index: u64) -> Result<(), ReplacementError> {
         let GroupResources { store, network, receiver, digests, marks, .. } = &self.lasting;
         let options = self.engine.load().options.clone();
-        let (group, patience) = (options.id, options.response_timeout());
+        let group = options.id;
+        let patience = options.response_timeout();
         let state = store.snapshot().map_err(|closed| ReplacementError::Leftovers(closed.to_string()))?;
         let kept = diverged_states::list_states(&state, group);
         drop(state);
@@ -118,7 +119,8 @@ async fn first_difference(
     index: u64,
     patience: Duration,
 ) -> u64 {
-    let (mut same, mut differs) = (0, index);
+    let mut same = 0;
+    let mut differs = index;
     while differs - same > 1 {
         let middle = same + (differs - same) / 2;
         let Ok(own) = digests.digest_at(middle) else { break };

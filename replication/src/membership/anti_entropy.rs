@@ -79,7 +79,8 @@ mod tests {
 
     #[test]
     fn reply_contains_the_missing_member() {
-        let (here, there) = (sample_members(500), sample_members(499));
+        let here = sample_members(500);
+        let there = sample_members(499);
         let differing =
             summarize_members(here.iter()).diff_mask(&summarize_members(there.iter()).encode()).unwrap();
         assert_eq!(differing.count_ones(), 1);

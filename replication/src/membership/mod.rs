@@ -174,7 +174,8 @@ impl Membership {
         let own = BTreeMap::from([(node, identity.to_member(Liveness::Alive, false))]);
         let (sender, members) = watch::channel(Arc::new(own));
         switch.on_datagram(TrafficKind::Membership, {
-            let (inputs, counts) = (inputs.clone(), Arc::clone(&counts));
+            let inputs = inputs.clone();
+            let counts = Arc::clone(&counts);
             move |from: NodeId, payload: Bytes| {
                 if inputs.try_send(TaskInput::Datagram { from, payload }).is_err() {
                     counts.dropped.fetch_add(1, Ordering::Relaxed);

@@ -477,7 +477,8 @@ impl MembershipTask {
         if std::mem::replace(&mut self.wan, wan) == wan {
             return;
         }
-        let (identity, members) = (self.foca.identity().clone(), self.all_members());
+        let identity = self.foca.identity().clone();
+        let members = self.all_members();
         let random = Xoshiro256PlusPlus::seed_from_u64(self.random.random());
         self.foca = Foca::new(identity, foca_config(wan, self.set_for), random, PostcardCodec);
         self.outside.timers = TimerQueue::default();

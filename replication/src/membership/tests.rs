@@ -28,7 +28,8 @@ async fn member_suspected_by_a_third_party_is_notified_and_refutes() {
         let options = MembershipOptions { address: node_address(node), incarnation: 1, seed: 7, wan: false };
         (Membership::start(transport, &switch, options), switch)
     };
-    let ((first, _), (second, _)) = (start(1), start(2));
+    let (first, _) = start(1);
+    let (second, _) = start(2);
     second.announce(&[(NodeId(1), node_address(1))]);
     let mut members = first.members();
     wait_for_liveness(&mut members, Liveness::Alive).await;
@@ -52,7 +53,8 @@ async fn switch_to_wan_keeps_the_members_and_lengthens_suspicion() {
         let options = MembershipOptions { address: node_address(node), incarnation: 1, seed: 7, wan: false };
         (Membership::start(transport, &switch, options), switch)
     };
-    let ((first, _), (second, _)) = (start(1), start(2));
+    let (first, _) = start(1);
+    let (second, _) = start(2);
     second.announce(&[(NodeId(1), node_address(1))]);
     let mut members = first.members();
     wait_for_liveness(&mut members, Liveness::Alive).await;

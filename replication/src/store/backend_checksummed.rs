@@ -306,8 +306,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         let found = damaged.len();
         if found <= BIT_SEARCH_PAGES_MAX {
             damaged.retain(|number| {
-                let (page, logical) =
-                    (&mut pages[number * PAGE_BYTES..][..PAGE_BYTES], logical_page(group, *number as u64));
+                let page = &mut pages[number * PAGE_BYTES..][..PAGE_BYTES];
+                let logical = logical_page(group, *number as u64);
                 let sum = page_checksum(page, logical);
                 let fingerprint = sum.rotate_left(1) ^ sums[*number];
                 if self.searched.lock().contains(&fingerprint) {
@@ -484,7 +484,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
     /// Discards the checksums of pages beyond the new end when the file shrinks.
     fn truncate_checksums(&self, pages: u64) -> io::Result<()> {
         let grouped = pages.saturating_sub(IN_PLACE_PAGES);
-        let (last, left) = (grouped / PAGES_PER_GROUP, grouped % PAGES_PER_GROUP);
+        let last = grouped / PAGES_PER_GROUP;
+        let left = grouped % PAGES_PER_GROUP;
         if left > 0 {
             self.set_checksums(last, left, (left..PAGES_PER_GROUP).map(|_page| 0))?;
         }
@@ -615,7 +616,8 @@ fn split_into_runs(first: u64, bytes: usize) -> impl Iterator<Item = PageRun> {
             next += 1;
             return Some(PageRun::InPlace(next - 1));
         };
-        let (group, begin) = (grouped / PAGES_PER_GROUP, grouped % PAGES_PER_GROUP);
+        let group = grouped / PAGES_PER_GROUP;
+        let begin = grouped % PAGES_PER_GROUP;
         let count = (end - next).min(PAGES_PER_GROUP - begin);
         next += count;
         Some(PageRun::Grouped { group, pages: begin..begin + count })

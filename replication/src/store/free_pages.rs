@@ -89,7 +89,9 @@ impl<'f> DurableCommit<'f> {
     /// header, because read transactions do not protect the system tables.
     pub(super) fn read_system_tables(&self) -> Option<SystemTables> {
         let mut used = vec![false; usize::try_from(self.file.len().ok()?).ok()? / PAGE_BYTES];
-        let (mut allocator, mut pending, mut oldest_pending) = (Vec::new(), Vec::new(), u64::MAX);
+        let mut allocator = Vec::new();
+        let mut pending = Vec::new();
+        let mut oldest_pending = u64::MAX;
         for (name, root) in self.mark_tables(self.system_root?, &mut used)? {
             if name == ALLOCATOR_TABLE {
                 allocator = self.read_rows(root, Some(ALLOCATOR_KEY_BYTES))?;
@@ -180,7 +182,8 @@ impl<'f> DurableCommit<'f> {
 
     /// Reads a tree whose values have variable width.
     fn read_rows(&self, root: u64, key_width: Option<usize>) -> Option<Vec<Row>> {
-        let (mut rows, mut pending) = (Vec::new(), vec![(root, 0)]);
+        let mut rows = Vec::new();
+        let mut pending = vec![(root, 0)];
         while let Some((number, depth)) = pending.pop() {
             let page = self.read_page(number, depth)?;
             if page[0] == LEAF {
@@ -206,7 +209,8 @@ impl<'f> DurableCommit<'f> {
     /// the region in the next 20, and the order in the top 5.
     fn locate(&self, number: u64) -> Range<usize> {
         let order = number >> 59;
-        let (index, region) = (number & (0xF_FFFF >> order), (number >> 20) & 0xF_FFFF);
+        let index = number & (0xF_FFFF >> order);
+        let region = (number >> 20) & 0xF_FFFF;
         let first = self.first_page_of(region as usize) + ((index as usize) << order);
         first..first + (1 << order)
     }
@@ -229,7 +233,9 @@ fn leaf_rows(page: &[u8], count: usize, key_width: Option<usize>) -> Option<Vec<
         Some(width) => Some(keys + width * (row + 1)),
         None => u32_at(page, 4 + 4 * row),
     };
-    let (mut rows, mut key, mut value) = (Vec::new(), keys, key_end(count.checked_sub(1)?)?);
+    let mut rows = Vec::new();
+    let mut key = keys;
+    let mut value = key_end(count.checked_sub(1)?)?;
     for row in 0..count {
         let ends = (key_end(row)?, u32_at(page, value_ends + 4 * row)?);
         rows.push((page.get(key..ends.0)?.to_vec(), page.get(value..ends.1)?.to_vec()));

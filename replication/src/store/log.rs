@@ -301,7 +301,8 @@ pub(super) fn write_changes(
             LogChange::Delete => {
                 entries.retain_in((*group, 0)..=(*group, u64::MAX), |_, _| false)?;
                 transaction.open_table(PURGE_POINTS_TABLE)?.remove(group)?;
-                (head.end, head.committed) = (0, 0);
+                head.end = 0;
+                head.committed = 0;
             }
         }
     }

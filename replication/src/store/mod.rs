@@ -287,7 +287,8 @@ impl Store {
         options: StoreOptions,
         drive: PipelineExecutor,
     ) -> Result<Self, StoreError> {
-        let (log, state) = (Arc::new(log), Arc::new(state));
+        let log = Arc::new(log);
+        let state = Arc::new(state);
 
         let (log_jobs, log_receiver) = drive.job_channel();
         let (state_messages, state_receiver) = drive.job_channel();

@@ -261,11 +261,13 @@ impl FileOverwriter {
     }
 
     fn overwrite_page(&self, file: &dyn StorageBackend, page: u64) -> io::Result<()> {
-        let (written, offset) = (self.tracker.written.lock(), page * PAGE_BYTES as u64);
+        let written = self.tracker.written.lock();
+        let offset = page * PAGE_BYTES as u64;
         if written.as_ref().is_none_or(|pages| pages.contains(&page)) || offset >= file.len()? {
             return Ok(());
         }
-        let (mut contents, was_corrupt) = (BLANK_PAGE, self.corruption.is_set());
+        let mut contents = BLANK_PAGE;
+        let was_corrupt = self.corruption.is_set();
         match file.read(offset, &mut contents) {
             Ok(()) if contents == BLANK_PAGE => return Ok(()),
             Ok(()) => {}

@@ -82,7 +82,8 @@ impl ParityCoverage {
     pub(super) fn disable(&mut self, error: &io::Error) {
         tracing::warn!(%error, "failed to check state.redb for corruption or to update state.parity; both are disabled until \
          the next start");
-        (self.upto, self.is_stopped) = (0, true);
+        self.upto = 0;
+        self.is_stopped = true;
     }
 }
 

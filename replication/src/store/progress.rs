@@ -160,7 +160,8 @@ mod tests {
         for (applied, arrived, level, answered) in
             [(None, None, 0, 0), (point, None, 0, 40), (point, None, 1, 0), (point, point, 300, 39)]
         {
-            let (membership, level) = (Bytes::from_static(b"who"), Level(level));
+            let membership = Bytes::from_static(b"who");
+            let level = Level(level);
             let progress = ApplyProgress { applied, now_ms: 17, level, membership, arrived, answered };
             assert_eq!(ApplyProgress::decode(&progress.encode()), Ok(progress));
         }

@@ -77,7 +77,8 @@ mod tests {
     fn using_a_fork_does_not_affect_its_parent() {
         let mut one = SeededRng::new(1);
         let mut other = SeededRng::new(1);
-        let (mut fork, _unused) = (one.fork(7), other.fork(7));
+        let mut fork = one.fork(7);
+        let _unused = other.fork(7);
         fork.next_below(10);
         assert_eq!(one.next_below(1_000), other.next_below(1_000));
     }

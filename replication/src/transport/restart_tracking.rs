@@ -70,7 +70,8 @@ mod tests {
 
     #[test]
     fn only_the_latest_start_and_later_ones_are_accepted() {
-        let (node, start) = (NodeId(2), |number, nonce| Some(NodeStart { number, nonce }));
+        let node = NodeId(2);
+        let start = |number, nonce| Some(NodeStart { number, nonce });
         let starts = PeerStarts::new(BTreeMap::from([(node, NodeStart { number: 4, nonce: 40 })]));
         for (said, standing) in [
             (start(4, 40), StartComparison::Same),

@@ -45,7 +45,9 @@ impl NodeIdentity {
         }
         let at = |seconds| SystemTime::UNIX_EPOCH + Duration::from_secs(seconds);
         let validity = Validity { from: at(said.from_s), until: at(said.until_s) };
-        let (node, cluster, start) = (said.node, said.cluster, said.start);
+        let node = said.node;
+        let cluster = said.cluster;
+        let start = said.start;
         Ok(Self { node, cluster, validity, start, certificate, authority, key })
     }
 
@@ -61,7 +63,8 @@ impl NodeIdentity {
             Some(Err(error)) => Err(TrustError::Damaged { what, reason: error.to_string() }),
             None => Err(TrustError::Missing(what)),
         };
-        let (certificate, authority) = (next("node's certificate")?, next("authority's certificate")?);
+        let certificate = next("node's certificate")?;
+        let authority = next("authority's certificate")?;
         let key = PrivatePkcs8KeyDer::from_pem_slice(pem.as_bytes())
             .map_err(|_not_there| TrustError::Missing("node's private key"))?;
         let key = Zeroizing::new(key.secret_pkcs8_der().to_vec());
@@ -84,7 +87,8 @@ impl NodeIdentity {
     /// impersonate the node.**
     #[must_use]
     pub fn to_pem(&self) -> Zeroizing<String> {
-        let (certificate, authority) = (certificate_pem(&self.certificate), certificate_pem(&self.authority));
+        let certificate = certificate_pem(&self.certificate);
+        let authority = certificate_pem(&self.authority);
         Zeroizing::new(format!("{certificate}{authority}{}", *private_key_pem(&self.key)))
     }
 

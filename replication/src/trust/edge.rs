@@ -28,7 +28,8 @@ impl EdgeKey {
     /// Fails if the operating system provides no randomness.
     pub fn generate() -> Result<Self, TrustError> {
         let mut key = KeyPair::generate_for(&PKCS_ED25519).map_err(TrustError::Issue)?;
-        let (public, private) = (<[u8; 32]>::try_from(key.der_bytes()), Zeroizing::new(key.serialize_der()));
+        let public = <[u8; 32]>::try_from(key.der_bytes());
+        let private = Zeroizing::new(key.serialize_der());
         key.zeroize();
         Ok(Self { public: public.map_err(|_length| TrustError::Missing("edge node's public key"))?, private })
     }

@@ -41,7 +41,8 @@ impl IdentityStore {
     /// # Errors
     /// Fails if the key does not match the certificate.
     pub fn new(identity: NodeIdentity) -> Result<Arc<Self>, TrustError> {
-        let (node, authority) = (identity.node(), identity.fingerprint());
+        let node = identity.node();
+        let authority = identity.fingerprint();
         let current = ArcSwap::new(ActiveIdentity::new(identity)?);
         Ok(Arc::new(Self { node, authority, current }))
     }

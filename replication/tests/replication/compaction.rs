@@ -14,7 +14,8 @@ use crate::{ManualClock, group_options, store_options};
 /// Opens the store, appends a line and returns the line's number.
 async fn open_and_write(options: &StoreOptions) -> u64 {
     let store = Store::open(options.clone()).unwrap();
-    let (network, machine) = (GroupNetwork::standalone(), JournalMachine::new(GroupId(1)));
+    let network = GroupNetwork::standalone();
+    let machine = JournalMachine::new(GroupId(1));
     let group = Group::open_or_create(&store, &network, group_options(&ManualClock::default()), machine)
         .await
         .unwrap();

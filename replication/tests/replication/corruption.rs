@@ -24,7 +24,8 @@ impl NodeFiles {
     /// Writes the commands one by one and shuts down cleanly.
     async fn write_commands(self, commands: &[&'static str]) -> Self {
         let power = PowerSupply::default();
-        let (log, state) = (SimulatedDisk::new(self.log, &power), SimulatedDisk::new(self.state, &power));
+        let log = SimulatedDisk::new(self.log, &power);
+        let state = SimulatedDisk::new(self.state, &power);
         let (store, group) = open_node(&log, &state).await.unwrap();
         for command in commands {
             group.propose(Bytes::from_static(command.as_bytes())).await.unwrap();
@@ -121,9 +122,11 @@ async fn no_single_bit_flip_yields_a_different_state() {
         let pages = file.chunks(4_096).enumerate().filter(|(_, page)| page.iter().any(|byte| *byte != 0));
         pages.map(|(number, _page)| number * 4_096).collect()
     };
-    let (log_pages, state_pages) = (written(&log), written(&state));
+    let log_pages = written(&log);
+    let state_pages = written(&state);
     let mut dice = fastrand::Rng::with_seed(8);
-    let (mut opened, mut refused) = (0, 0);
+    let mut opened = 0;
+    let mut refused = 0;
     for flip in 0..FLIPS {
         let mut node = NodeFiles { log: log.clone(), state: state.clone() };
         let (file, pages) =
@@ -175,7 +178,8 @@ async fn idle_store_repairs_a_flipped_bit_by_itself() {
         let bytes = fs::read(&path).unwrap();
         (0..bytes.len()).filter(|offset| bytes[*offset..].starts_with(COMMAND)).collect()
     };
-    let (offsets, file) = (intact_offsets(), fs::File::options().write(true).open(&path).unwrap());
+    let offsets = intact_offsets();
+    let file = fs::File::options().write(true).open(&path).unwrap();
     assert!(!offsets.is_empty(), "the command is in the state");
     for offset in offsets {
         file.write_all_at(&[COMMAND[0] ^ 0x10], offset as u64).unwrap();

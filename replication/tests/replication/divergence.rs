@@ -225,7 +225,8 @@ async fn without_a_majority_no_state_is_sent_until_an_operator_chooses() {
     cluster.write("before").await;
     cluster.assert_converged().await;
     let wrong = cluster.wait_for_leader().await;
-    let (right, away) = (wrong % 3 + 1, (wrong + 1) % 3 + 1);
+    let right = wrong % 3 + 1;
+    let away = (wrong + 1) % 3 + 1;
     cluster.stop(away).await;
     write_until_purged(&cluster, "meanwhile").await;
     cluster.inject_divergence(wrong);

@@ -76,8 +76,8 @@ impl Machine for People {
 
 async fn open(folder: &Path, level_max: Level) -> (Store, Group<People>) {
     let store = Store::open(store_options(folder)).unwrap();
-    let (options, machine) =
-        (group_options(&ManualClock::default()), People { level_max, erased: Vec::new() });
+    let options = group_options(&ManualClock::default());
+    let machine = People { level_max, erased: Vec::new() };
     let group = Group::open_or_create(&store, &GroupNetwork::standalone(), options, machine).await.unwrap();
     (store, group)
 }

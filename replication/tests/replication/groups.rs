@@ -33,7 +33,8 @@ async fn three_nodes_have_the_same_state() {
 async fn an_idle_leader_keeps_its_lease_while_responses_take_longer_than_a_heartbeat_interval() {
     let cluster = Cluster::simulated(Duration::from_millis(1)).await;
     let leader = cluster.node(cluster.wait_for_leader().await);
-    let (timeouts, term) = (leader.group.timeouts(), leader.group.metrics().term);
+    let timeouts = leader.group.timeouts();
+    let term = leader.group.metrics().term;
     let round_trip = timeouts.heartbeat * 5 / 4;
     let slow = LinkConditions { delay: round_trip / 2, ..LinkConditions::default() };
     cluster.links.change_conditions(|conditions| conditions.set_all(slow));
@@ -360,7 +361,8 @@ async fn heartbeats_of_many_groups_share_frames() {
         }
     }
     let end = cluster.node(1).network.metrics();
-    let (beats, frames) = (end.beats - begin.beats, end.beat_frames - begin.beat_frames);
+    let beats = end.beats - begin.beats;
+    let frames = end.beat_frames - begin.beat_frames;
     assert!(beats >= 20 * GROUPS);
     // A busy machine splits some heartbeats that could share a frame.
     assert!(frames * 2 < beats, "{beats} heartbeats in {frames} frames");

@@ -103,7 +103,8 @@ fn snapshot_header(term: u64, index: u64) -> Bytes {
         membership: Bytes,
         tables: Vec<()>,
     }
-    let (vote, at) = (Vote { term, node: 1, committed: true }, LogId { term, index });
+    let vote = Vote { term, node: 1, committed: true };
+    let at = LogId { term, index };
     let header =
         Header { group: GROUP_ID.0, vote, at, now_ms: 0, membership: Bytes::new(), tables: Vec::new() };
     [vec![1], rmp_serde::to_vec_named(&header).unwrap()].concat().into()
@@ -198,7 +199,8 @@ async fn a_power_cut_while_a_snapshot_arrives_leaves_the_old_state_or_the_new_on
     let upto = cluster.node(1).group.metrics().last_index;
     let old = young.catch_up(&cluster, upto).await.unwrap();
     assert_eq!(old.len(), 1);
-    let (log, state) = (young.log.content(), young.state.content());
+    let log = young.log.content();
+    let state = young.state.content();
 
     write_until_purged(&cluster, "meanwhile").await;
     let new = cluster.node(1).journal_lines();
@@ -220,8 +222,8 @@ async fn a_power_cut_while_a_snapshot_arrives_leaves_the_old_state_or_the_new_on
         cluster.start_node(1).await;
         let fragile = CrashableNode::new(log.clone(), state.clone(), &PowerSupply::cut_at(cut));
         fragile.run(&cluster, upto, |_group| ()).await;
-        let (log, state) =
-            (fragile.log.content_after_crash(&mut dice), fragile.state.content_after_crash(&mut dice));
+        let log = fragile.log.content_after_crash(&mut dice);
+        let state = fragile.state.content_after_crash(&mut dice);
 
         // The surviving files must open on their own, with either the old or the new state.
         let survived = CrashableNode::new(log.clone(), state.clone(), &PowerSupply::default());

@@ -62,7 +62,8 @@ fn numbered_frame(number: u32) -> Bytes {
 #[tokio::test(start_paused = true)]
 async fn frames_are_delayed_and_stay_in_order() {
     let network = MemoryNetwork::with_conditions(lossy_conditions());
-    let (one, mut two) = (join_node(&network, NODE_ONE), join_node(&network, NODE_TWO));
+    let one = join_node(&network, NODE_ONE);
+    let mut two = join_node(&network, NODE_TWO);
     let (mut here, mut there) = open_stream_pair(&one, &mut two).await;
     let began = Instant::now();
     let sending = async {
@@ -85,7 +86,8 @@ async fn frames_are_delayed_and_stay_in_order() {
 #[tokio::test(start_paused = true)]
 async fn datagrams_are_lost_duplicated_and_reordered() {
     let network = MemoryNetwork::with_conditions(lossy_conditions());
-    let (one, mut two) = (join_node(&network, NODE_ONE), join_node(&network, NODE_TWO));
+    let one = join_node(&network, NODE_ONE);
+    let mut two = join_node(&network, NODE_TWO);
     for number in 0..200 {
         one.transport.send_datagram(NODE_TWO, TrafficKind::Membership, numbered_frame(number));
     }
@@ -104,7 +106,8 @@ async fn datagrams_are_lost_duplicated_and_reordered() {
 async fn short_partition_delays_frames_and_long_one_breaks_streams() {
     for weather in [None, Some(lossy_conditions())] {
         let network = weather.map_or_else(MemoryNetwork::new, MemoryNetwork::with_conditions);
-        let (one, mut two) = (join_node(&network, NODE_ONE), join_node(&network, NODE_TWO));
+        let one = join_node(&network, NODE_ONE);
+        let mut two = join_node(&network, NODE_TWO);
         let (mut here, mut there) = open_stream_pair(&one, &mut two).await;
 
         network.cut_link(NODE_ONE, NODE_TWO);
@@ -138,7 +141,8 @@ async fn short_partition_delays_frames_and_long_one_breaks_streams() {
 #[tokio::test(start_paused = true)]
 async fn a_node_that_crashes_is_silent_until_it_is_back() {
     let network = MemoryNetwork::with_conditions(lossy_conditions());
-    let (one, mut two) = (join_node(&network, NODE_ONE), join_node(&network, NODE_TWO));
+    let one = join_node(&network, NODE_ONE);
+    let mut two = join_node(&network, NODE_TWO);
     let (mut here, there) = open_stream_pair(&one, &mut two).await;
     network.leave(NODE_TWO);
     drop((there, two));
@@ -151,7 +155,8 @@ async fn a_node_that_crashes_is_silent_until_it_is_back() {
 #[tokio::test(start_paused = true)]
 async fn dropping_a_stream_or_closing_a_node_breaks_the_peers_stream() {
     let network = MemoryNetwork::with_conditions(lossy_conditions());
-    let (one, mut two) = (join_node(&network, NODE_ONE), join_node(&network, NODE_TWO));
+    let one = join_node(&network, NODE_ONE);
+    let mut two = join_node(&network, NODE_TWO);
     let (mut here, there) = open_stream_pair(&one, &mut two).await;
     drop(there);
     timeout(SHORT_TIMEOUT, here.receiver.receive()).await.unwrap().unwrap_err();
@@ -167,7 +172,8 @@ async fn outdated_copy_of_a_node_is_rejected_and_notified() {
         let network = weather.map_or_else(MemoryNetwork::new, MemoryNetwork::with_conditions);
         let began = Instant::now();
         let join = |node: NodeId, number, nonce| {
-            let (start, starts) = (NodeStart { number, nonce }, PeerStarts::new(BTreeMap::new()));
+            let start = NodeStart { number, nonce };
+            let starts = PeerStarts::new(BTreeMap::new());
             join_node_with(|switch| network.join_with_starts(node, switch, began.elapsed(), start, starts))
         };
         let mut two = join(NODE_TWO, 1, 20);

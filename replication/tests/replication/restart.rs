@@ -63,7 +63,8 @@ async fn group_can_be_reopened_on_the_same_store() {
 
 #[tokio::test]
 async fn files_id_is_stable_and_differs_between_folders() {
-    let (folder, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let folder = tempfile::tempdir().unwrap();
+    let other = tempfile::tempdir().unwrap();
     for fresh in [7, 8, 9] {
         let store = Store::open(store_options(folder.path())).unwrap();
         assert_eq!(store.files_id(fresh).unwrap(), 7);

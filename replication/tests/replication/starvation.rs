@@ -43,7 +43,8 @@ async fn stalls_cause_no_election() {
 async fn starved_followers_wait_for_a_silent_leader_but_not_for_a_dead_one() {
     for is_known_dead in [false, true] {
         let (mut cluster, _terms) = starved_cluster(true).await;
-        let (term, killed_at) = (cluster.node(1).group.leader_view().term, Instant::now());
+        let term = cluster.node(1).group.leader_view().term;
+        let killed_at = Instant::now();
         cluster.kill(1).await;
         sleep(LINK_DELAY * 2).await;
         for node in cluster.running_nodes() {

@@ -35,10 +35,8 @@ async fn eventually(what: &str, is_so: impl Fn() -> bool) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn simultaneous_dials_leave_one_connection() {
     let network = QuicTestNetwork::default();
-    let (one, two) = (
-        network.start_node(1, echo_dispatcher(TRAFFIC_KIND)),
-        network.start_node(2, echo_dispatcher(TRAFFIC_KIND)),
-    );
+    let one = network.start_node(1, echo_dispatcher(TRAFFIC_KIND));
+    let two = network.start_node(2, echo_dispatcher(TRAFFIC_KIND));
     for _ in 0..20 {
         tokio::join!(assert_echo(&one, 2), assert_echo(&two, 1));
     }
@@ -54,10 +52,8 @@ async fn simultaneous_dials_leave_one_connection() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn callers_share_a_dial() {
     let network = QuicTestNetwork::default();
-    let (one, _two) = (
-        network.start_node(1, echo_dispatcher(TRAFFIC_KIND)),
-        network.start_node(2, echo_dispatcher(TRAFFIC_KIND)),
-    );
+    let one = network.start_node(1, echo_dispatcher(TRAFFIC_KIND));
+    let _two = network.start_node(2, echo_dispatcher(TRAFFIC_KIND));
     let calls: Vec<_> = (0..100)
         .map(|_| {
             let one = Arc::clone(&one);
@@ -81,8 +77,8 @@ async fn unused_connection_closes_and_reopens_on_demand() {
         ..quic_options()
     };
     let server = network.start_node_with(options, 1, echo_dispatcher(TRAFFIC_KIND));
-    let (streaming, idle) =
-        (network.start_node(2, Dispatcher::new()), network.start_node(3, Dispatcher::new()));
+    let streaming = network.start_node(2, Dispatcher::new());
+    let idle = network.start_node(3, Dispatcher::new());
     let _stream = streaming.open(NodeId(1), TRAFFIC_KIND, TEST_TIMEOUT).await.unwrap();
     assert_echo(&idle, 1).await;
 

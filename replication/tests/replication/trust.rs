@@ -41,8 +41,10 @@ fn identity_round_trips_through_pem() {
 
 #[test]
 fn incomplete_or_mismatched_pem_is_rejected() {
-    let (one, other) = (test_authority(), test_authority());
-    let (certificate, key) = (one.certificate_pem(), other.to_pem());
+    let one = test_authority();
+    let other = test_authority();
+    let certificate = one.certificate_pem();
+    let key = other.to_pem();
     let key = key.split_once("-----BEGIN PRIVATE").unwrap().1;
     let mixed = format!("{certificate}-----BEGIN PRIVATE{key}");
     assert!(ClusterAuthority::from_pem(&mixed).is_err(), "a key of another authority");
@@ -52,7 +54,8 @@ fn incomplete_or_mismatched_pem_is_rejected() {
     let identity = one.issue(NodeId(7), default_validity()).unwrap().to_pem();
     let foreign = other.issue(NodeId(7), default_validity()).unwrap().to_pem();
     let parts = |text: &str| text.split_inclusive("-----\n").map(str::to_owned).collect::<Vec<_>>();
-    let (identity, foreign) = (parts(&identity), parts(&foreign));
+    let identity = parts(&identity);
+    let foreign = parts(&foreign);
     let own_leaf = [&identity[..2], &foreign[2..]].concat().concat();
     assert!(NodeIdentity::from_pem(&own_leaf).is_err(), "a certificate under another authority");
     let own_key = [&foreign[..4], &identity[4..]].concat().concat();
@@ -103,7 +106,8 @@ async fn a_certificate_is_renewed_in_time_and_after_failures() {
     let first_end = store.expires_at();
     let asked = Arc::new(Mutex::new(Vec::new()));
     let issue = {
-        let (authority, asked) = (Arc::clone(&authority), Arc::clone(&asked));
+        let authority = Arc::clone(&authority);
+        let asked = Arc::clone(&asked);
         move |validity: Validity| {
             asked.lock().push(clock().duration_since(start.0).unwrap());
             if asked.lock().len() <= 2 {
@@ -172,7 +176,8 @@ fn token_is_valid_until_it_is_used_or_expires() {
 
 #[tokio::test(start_paused = true)]
 async fn certificate_issued_by_a_fast_clock_is_reissued() {
-    let (authority, now) = (test_authority(), SystemTime::now());
+    let authority = test_authority();
+    let now = SystemTime::now();
     let early = authority.issue(NodeId(7), Validity::starting_at(now + 60 * DAY, 30 * DAY)).unwrap();
     let store = IdentityStore::new(early).unwrap();
     let options = RenewalOptions { lifetime: 30 * DAY, ..RenewalOptions::default() };

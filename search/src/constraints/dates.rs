@@ -303,7 +303,8 @@ impl<'a> DateParser<'a> {
             let more = if year.is_some() { more + of_year } else { 0 };
             return Some((2 + of + more, self.resolve_date(year, month, day)?));
         }
-        let (month, day) = (month_from_word(typed.word(at))?, parse_day_of_month(typed.word(at + 1))?);
+        let month = month_from_word(typed.word(at))?;
+        let day = parse_day_of_month(typed.word(at + 1))?;
         let (more, year) = self.parse_year(typed.word(at + 2));
         Some((2 + more, self.resolve_date(year, month, day)?))
     }

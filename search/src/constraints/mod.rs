@@ -150,7 +150,9 @@ pub(crate) fn parse_constraints(
     let typed = ChunkedInput { chunks, words: &words };
     let tokens = Tokens::new(chunks);
     let mut readings: Vec<ConstraintSpan> = Vec::new();
-    let (mut has_place, mut has_days, mut has_price) = (false, false, false);
+    let mut has_place = false;
+    let mut has_days = false;
+    let mut has_price = false;
     let mut at = 0;
     while at < chunks.len() {
         let days = (!has_days).then(|| dates::parse_dates(&typed, at, habits)).flatten();

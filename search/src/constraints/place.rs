@@ -152,7 +152,8 @@ fn parse_region(typed: &ChunkedInput<'_>, at: usize, has_comma: bool) -> Option<
             .map(str::to_ascii_lowercase)
             .or_else(|| Country::from_name(name).map(|_| name.to_owned()))
     };
-    let (first, second) = (typed.word(at), typed.word(at + 1));
+    let first = typed.word(at);
+    let second = typed.word(at + 1);
     // In "in English in Chicago", the second "in" is not Indiana.
     if typed.raw(at) == "in" && !has_comma && !second.is_empty() {
         return None;

@@ -69,13 +69,15 @@ const DOLLAR_SIGN_CURRENCIES: &[&str] =
 #[must_use]
 pub fn parse_amount(text: &str, currency: Currency) -> Option<Money> {
     let text = text.trim().trim_end_matches([',', ';', '!', '?', '.', '-']);
-    let (first, last) = (text.find(|c: char| c.is_ascii_digit())?, text.rfind(|c: char| c.is_ascii_digit())?);
+    let first = text.find(|c: char| c.is_ascii_digit())?;
+    let last = text.rfind(|c: char| c.is_ascii_digit())?;
     let currency = match (text[..first].trim(), text[last + 1..].trim()) {
         ("", "") => currency,
         (sign, "") | ("", sign) => parse_currency(sign, currency)?,
         (_, _) => return None,
     };
-    let (number, digits) = (&text[first..=last], currency.minor_digits());
+    let number = &text[first..=last];
+    let digits = currency.minor_digits();
     // A separator before three digits is a thousands separator, unless the currency has three decimal places.
     let decimal = number.rsplit_once(['.', ',']).filter(|(_, part)| part.len() != 3 || digits == 3);
     let (whole, part) = decimal.unwrap_or((number, ""));
@@ -111,7 +113,8 @@ pub(super) fn parse_max_price(
         return Some((1 + length, QueryConstraint::PriceMax(parse_amount(amount, currency)?)));
     }
     let lead = typed.match_phrase(at, MAX_PRICE_PHRASES)?;
-    let (amount, behind) = (typed.raw(at + lead), typed.raw(at + lead + 1));
+    let amount = typed.raw(at + lead);
+    let behind = typed.raw(at + lead + 1);
     // "hasta 4 de junio" and "bis 4." are dates.
     if dates::is_end_date(typed, at, habits) || typed.word(at) == "bis" && amount.ends_with('.') {
         return None;
@@ -131,7 +134,8 @@ pub(super) fn is_currency_word(word: &str) -> bool {
 /// Parses a currency symbol, name or code. Uncommon codes must be uppercase, because "all" and "try" are also
 /// words.
 fn parse_currency(text: &str, usual: Currency) -> Option<Currency> {
-    let (word, is_dollar_signed) = (fold(text), DOLLAR_SIGN_CURRENCIES.contains(&usual.code()));
+    let word = fold(text);
+    let is_dollar_signed = DOLLAR_SIGN_CURRENCIES.contains(&usual.code());
     if text == "$" || word == "pesos" && is_dollar_signed {
         return Some(if is_dollar_signed { usual } else { Currency::USD });
     }

@@ -134,7 +134,8 @@ impl Address<'_> {
     /// one country.
     fn parse_postal_code(&self) -> Option<(PostalCode, BTreeSet<Country>)> {
         let prefixed = postal_codes::split_country_prefix(self.zip).and_then(|(country, code)| {
-            let (country, code) = (Country::new(country)?, PostalCode::new(code)?);
+            let country = Country::new(country)?;
+            let code = PostalCode::new(code)?;
             code.candidate_countries().contains(&country).then(|| (code, BTreeSet::from([country])))
         });
         prefixed.or_else(|| {
@@ -147,7 +148,8 @@ impl Address<'_> {
     /// Returns the candidate localities, most likely first.
     #[must_use]
     pub fn candidate_localities(&self) -> Vec<Locality> {
-        let (country, region) = (Country::new(self.country), fold(self.region));
+        let country = Country::new(self.country);
+        let region = fold(self.region);
         let is_possible = |other: Country| country.is_none_or(|country| country == other);
         let (_, mut cities) = cities::CityName::parse_with_matches(self.city);
         cities.retain(|city| is_possible(city.country));

@@ -75,7 +75,8 @@ impl CityName {
     /// Parses a name, with any region after a comma, and also returns the matching cities, largest first.
     pub(super) fn parse_with_matches(text: &str) -> (Self, Vec<Locality>) {
         let mut parts = text.split(',').map(fold);
-        let (name, region) = (parts.next().unwrap_or_default(), parts.find(|part| !part.is_empty()));
+        let name = parts.next().unwrap_or_default();
+        let region = parts.find(|part| !part.is_empty());
         let mut cities = find_by_name(&name);
         cities.retain(|city| region.as_ref().is_none_or(|said| city.is_in_region_or_country(said)));
         let known_as = cities.first().map(|city| (fold(&city.city), city.country));
@@ -135,7 +136,8 @@ pub(super) fn has_conflicting_time_zones(place: &Locality) -> bool {
     if place.country != Country::US {
         return false;
     }
-    let (name, own) = (fold(&place.city), clocks(place));
+    let name = fold(&place.city);
+    let own = clocks(place);
     let towns =
         table::all_tables().flat_map(|table| table.rows_for_key(&name)).chain(us::city_localities(&name));
     let same = towns.filter(|town| town.region == place.region && town.is_near(place));

@@ -53,7 +53,8 @@ pub fn import(files: &[PathBuf], folder: &Path) -> Result<ImportCounts, PlacesFi
     }
     let TableBuilder { mut lines, shapes, counts } = rows;
     lines.extend(shapes);
-    let (path, beside) = (folder.join(TABLE_FILE_NAME), folder.join("places.next"));
+    let path = folder.join(TABLE_FILE_NAME);
+    let beside = folder.join("places.next");
     let written = PlaceTable::pack(lines).and_then(|bytes| {
         let mut file = File::create(&beside)?;
         file.write_all(&bytes)?;
@@ -194,7 +195,8 @@ impl TableBuilder {
 
 /// Formats the table columns from name to longitude.
 fn format_place_columns(name: &str, region: &str, country: &str, lat: &str, lon: &str) -> Option<String> {
-    let (country, point) = (Country::new(country)?, Point::new(lat.parse().ok()?, lon.parse().ok()?)?);
+    let country = Country::new(country)?;
+    let point = Point::new(lat.parse().ok()?, lon.parse().ok()?)?;
     // Outside the US, regions are numeric codes that street addresses do not use.
     let region = if country == Country::US { region } else { "" };
     (!name.is_empty())

@@ -75,7 +75,8 @@ impl Point {
     /// because the Earth is not a sphere.
     #[must_use]
     pub fn distance_km(self, other: Self) -> f64 {
-        let (lat_a, lat_b) = (self.lat_deg.to_radians(), other.lat_deg.to_radians());
+        let lat_a = self.lat_deg.to_radians();
+        let lat_b = other.lat_deg.to_radians();
         let half_lat = (lat_b - lat_a) / 2.0;
         let half_lon = (other.lon_deg - self.lon_deg).to_radians() / 2.0;
         let h = half_lat.sin().powi(2) + lat_a.cos() * lat_b.cos() * half_lon.sin().powi(2);
@@ -128,7 +129,9 @@ pub enum LocalitySource {
 
 impl Locality {
     fn new(city: &str, region: &str, country: Country, point: Option<Point>) -> Self {
-        let (code, city, region) = (String::new(), city.to_owned(), region.to_owned());
+        let code = String::new();
+        let city = city.to_owned();
+        let region = region.to_owned();
         Self {
             code,
             city,
@@ -178,7 +181,8 @@ mod tests {
     #[test]
     fn distances_are_great_circle_distances() {
         let point = |lat, lon| Point::new(lat, lon).unwrap();
-        let (new_york, los_angeles) = (point(40.7128, -74.0060), point(34.0522, -118.2437));
+        let new_york = point(40.7128, -74.0060);
+        let los_angeles = point(34.0522, -118.2437);
         assert!((new_york.distance_km(los_angeles) - 3_935.7).abs() < 1.0);
         assert!((point(0.0, 179.5).distance_km(point(0.0, -179.5)) - 111.19).abs() < 0.1);
         assert!((point(90.0, 0.0).distance_km(point(-90.0, 0.0)) - 20_015.1).abs() < 0.1);

@@ -83,7 +83,9 @@ impl PlaceTable {
     pub(super) fn pack(mut lines: Vec<String>) -> io::Result<Vec<u8>> {
         lines.sort_unstable();
         lines.dedup();
-        let (mut index, mut packed, mut block) = (Vec::new(), Vec::new(), String::new());
+        let mut index = Vec::new();
+        let mut packed = Vec::new();
+        let mut block = String::new();
         let mut keys = lines.chunk_by(|a, b| line_key(a) == line_key(b)).peekable();
         while let Some(lines) = keys.next() {
             block.extend(lines.iter().flat_map(|line| [line.as_str(), "\n"]));

@@ -237,7 +237,11 @@ impl ZipTable {
             .map(|line| {
                 let mut fields = line.split('\t');
                 let mut next = || fields.next();
-                let (folded, name, state, lat, lon) = (next()?, next()?, next()?, next()?, next()?);
+                let folded = next()?;
+                let name = next()?;
+                let state = next()?;
+                let lat = next()?;
+                let lon = next()?;
                 let zips = next()?.parse().ok()?;
                 Some(CityRow {
                     folded,
@@ -252,7 +256,10 @@ impl ZipTable {
             .map(|line| {
                 let mut fields = line.split('\t');
                 let mut next = || fields.next();
-                let (zip, city, lat, lon) = (next()?.parse().ok()?, next()?.parse().ok()?, next()?, next()?);
+                let zip = next()?.parse().ok()?;
+                let city = next()?.parse().ok()?;
+                let lat = next()?;
+                let lon = next()?;
                 (city < cities.len()).then_some(ZipRow { zip, city, point: point(lat, lon) })
             })
             .collect();

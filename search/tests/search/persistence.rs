@@ -209,7 +209,8 @@ fn an_index_serves_while_it_is_rebuilt() {
 
     // Every search sees either the complete old generation or the complete new one.
     let stop = Arc::new(AtomicBool::new(false));
-    let (index_of_reader, stop_of_reader) = (index.clone(), Arc::clone(&stop));
+    let index_of_reader = index.clone();
+    let stop_of_reader = Arc::clone(&stop);
     let searches = Arc::new(AtomicU64::new(0));
     let searches_of_reader = Arc::clone(&searches);
     let reader = std::thread::spawn(move || {

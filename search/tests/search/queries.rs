@@ -275,7 +275,8 @@ fn sold_out_performances_are_excluded() {
     let (catalog, index) = &*CATALOG;
     let venue_of =
         |name: &str| catalog.documents.iter().find(|d| catalog.name_for_key(d.key) == name).unwrap().key.id;
-    let (rodgers, evening) = (venue_of("v:rodgers"), "2026-12-04T01:00:00Z".parse::<Timestamp>().unwrap());
+    let rodgers = venue_of("v:rodgers");
+    let evening = "2026-12-04T01:00:00Z".parse::<Timestamp>().unwrap();
     // New York is sold out, and so is one evening in San Francisco.
     let is_available =
         |key: DocumentKey, start: Timestamp| key.at != rodgers && start != evening + 24.hours();

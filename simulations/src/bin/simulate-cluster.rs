@@ -300,7 +300,8 @@ fn run_in_process(seed: u64, options: &Options) -> anyhow::Result<bool> {
     let bug = options.sabotage.and_then(InjectedBug::to_recovery_bug);
     let recovery = (options.recovery || bug.is_some())
         .then_some(recovery::Scenario { has_box_office: options.box_office, bug });
-    let (commerce, is_told) = (options.commerce, options.trace);
+    let commerce = options.commerce;
+    let is_told = options.trace;
     anyhow::ensure!(
         !commerce || office.is_none() || recovery.is_some(),
         "--commerce combines with a box office only in --recovery"
@@ -499,13 +500,15 @@ fn run_seeds(
 
 /// Runs the requested seeds and returns whether all passed.
 fn run_all(options: &Options) -> anyhow::Result<bool> {
-    let (begin, limit) = (real_time_seconds(), options.time_limit);
-    let (ran, wrong) = (AtomicU64::new(0), Mutex::new(Vec::new()));
+    let begin = real_time_seconds();
+    let limit = options.time_limit;
+    let ran = AtomicU64::new(0);
+    let wrong = Mutex::new(Vec::new());
     let reached = parking_lot::Mutex::new(BTreeMap::<String, u64>::new());
     let take = |seed: u64, output: &Output| {
         ran.fetch_add(1, Ordering::Relaxed);
-        let (text, prefix) =
-            (String::from_utf8_lossy(&output.stdout), format!("seed {seed}: {SELF_REPAIR_PREFIX}"));
+        let text = String::from_utf8_lossy(&output.stdout);
+        let prefix = format!("seed {seed}: {SELF_REPAIR_PREFIX}");
         let names = text.lines().find_map(|line| line.strip_prefix(prefix.as_str())).unwrap_or_default();
         for name in names.split_terminator(", ") {
             *reached.lock().entry(name.to_owned()).or_default() += 1;
@@ -524,7 +527,8 @@ fn run_all(options: &Options) -> anyhow::Result<bool> {
     run_seeds(options, options.sabotage, options.seed_range(), &is_enough, &take)?;
     let mut wrong = wrong.into_inner().unwrap_or_default();
     wrong.sort_unstable();
-    let (ran, took) = (ran.into_inner(), real_time_seconds() - begin);
+    let ran = ran.into_inner();
+    let took = real_time_seconds() - begin;
     if ran > 1 {
         for (name, seeds) in reached.into_inner() {
             writeln!(std::io::stdout(), "{seeds:>6} seeds reached {name}")?;
@@ -577,11 +581,13 @@ fn seed_catches_bug(seed: u64, options: &Options, mistake: InjectedBug) -> bool 
 
 /// Runs the script of each bug with that bug. Returns whether all of them reported the expected violation.
 fn prove_bugs_caught(options: &Options) -> anyhow::Result<bool> {
-    let (seed, mut is_proven) = (options.first_seed, true);
+    let seed = options.first_seed;
+    let mut is_proven = true;
     for bug in
         InjectedBug::value_variants().iter().filter(|bug| options.sabotage.is_none_or(|only| only == **bug))
     {
-        let (name, (script, violation)) = (bug.name(), bug.proof());
+        let name = bug.name();
+        let (script, violation) = bug.proof();
         let script = (!script.is_empty()).then(|| script.to_owned());
         let options = Options { script, sabotage: Some(*bug), nodes: None, calm: false, ..options.clone() };
         let output = child_command(seed, &options, options.sabotage)?

@@ -90,7 +90,8 @@ impl Generator {
     async fn ring(&self, operations: Vec<(usize, Operation)>) -> anyhow::Result<Vec<u64>> {
         let mut commands = Vec::new();
         for (venue, operation) in operations {
-            let (till, clerk) = (self.truth.venues[venue].till, "Clerk".to_owned());
+            let till = self.truth.venues[venue].till;
+            let clerk = "Clerk".to_owned();
             let ring = TillCommand::Ring {
                 clerk,
                 operation,

@@ -95,7 +95,8 @@ pub async fn generate(data: &Path, options: ChainOptions) -> anyhow::Result<Trut
     options.validate()?;
     ensure!(!data.exists() || data.read_dir()?.next().is_none(), "{} is not empty", data.display());
     let password = PasswordHasher::new(&PasswordCost::default(), 1)?.hash(Password::new(PASSWORD)).await?;
-    let (present_ms, first_day) = (system_clock()(), -7 * i64::from(options.weeks));
+    let present_ms = system_clock()();
+    let first_day = -7 * i64::from(options.weeks);
     let clock_ms = Arc::new(AtomicU64::new(present_ms - (first_day.unsigned_abs() + 1) * DAY_MS));
     let shared_ms = Arc::clone(&clock_ms);
     let clock: Clock = Arc::new(move || shared_ms.load(Ordering::Relaxed));
@@ -198,7 +199,8 @@ impl Generator {
             if pending.is_empty() {
                 return Ok(());
             }
-            let (mut tasks, mut links) = (Vec::new(), Vec::new());
+            let mut tasks = Vec::new();
+            let mut links = Vec::new();
             for (number, task) in pending {
                 tasks.push(number);
                 if let OutboxTask::IndexOrder { account, order } = task {

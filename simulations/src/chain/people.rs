@@ -33,7 +33,8 @@ pub(super) fn customer(number: u64) -> Buyer {
     let hash = blake3::hash(&number.to_le_bytes());
     let [given, common, first, second, third, style, ..] = *hash.as_bytes();
     let rare = [pick(SYLLABLES[0], first), pick(SYLLABLES[1], second), pick(SYLLABLES[2], third)].concat();
-    let (given, common) = (pick(GIVEN_NAMES, given), pick(COMMON_SURNAMES, common));
+    let given = pick(GIVEN_NAMES, given);
+    let common = pick(COMMON_SURNAMES, common);
     let name = if number.is_multiple_of(HYPHENATED_EVERY) {
         format!("{given} {rare}-{common}")
     } else if style < 80 {

@@ -91,7 +91,8 @@ impl Generator {
 
     /// Creates a week's films and performances. Week 0 starts today.
     pub(super) async fn schedule_week(&mut self, week: i64) -> anyhow::Result<()> {
-        let (guest_film, mut films) = (i64::from(self.options.halls), Vec::new());
+        let guest_film = i64::from(self.options.halls);
+        let mut films = Vec::new();
         for film in 0..=guest_film {
             let details = film_details(week * (guest_film + 1) + film);
             let title = details.title.clone();

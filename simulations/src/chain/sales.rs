@@ -68,7 +68,8 @@ pub(super) struct PlacedOrder {
 
 impl Generator {
     pub(super) fn plan_orders(&mut self, day: DayOffset) -> anyhow::Result<Vec<OrderPlan>> {
-        let (age, guest_screen) = (day.unsigned_abs(), self.screens.len() - 1);
+        let age = day.unsigned_abs();
+        let guest_screen = self.screens.len() - 1;
         let mut random = StdRng::seed_from_u64(self.options.seed.rotate_left(32) ^ age);
         let count = guest_screen as u64 * u64::from(self.options.orders_per_performance);
         let new_customers = count.div_ceil(ORDERS_PER_CUSTOMER);
@@ -98,7 +99,8 @@ impl Generator {
             let mut screen = if is_guest { guest_screen } else { random.random_range(0..guest_screen) };
             let mut tickets: u32 = random.random_range(1..=3);
             if is_last_sample {
-                (screen, tickets) = (0, 2);
+                screen = 0;
+                tickets = 2;
                 buyer.email.clone_from(&self.truth.customer.email);
                 people::SAMPLE_CUSTOMER_NAME.clone_into(&mut buyer.name);
                 self.accounts.insert(buyer.email.clone(), self.truth.customer.account);
@@ -130,12 +132,15 @@ impl Generator {
             .submit(plans.iter().map(OrderPlan::purchase).collect())
             .await
             .context("failed to place an order")?;
-        let (mut orders, mut payments, mut after_sales) = (Vec::new(), Vec::new(), Vec::new());
+        let mut orders = Vec::new();
+        let mut payments = Vec::new();
+        let mut after_sales = Vec::new();
         for (plan, outcome) in plans.into_iter().zip(outcomes) {
             let Outcome::Ordered { order: id, total, .. } = outcome else {
                 bail!("a purchase returned {outcome:?}")
             };
-            let (kind, organization) = (plan.kind, self.truth.seller(plan.screening.is_guest).organization);
+            let kind = plan.kind;
+            let organization = self.truth.seller(plan.screening.is_guest).organization;
             let order = PlacedOrder { plan, id, total: total.amount };
             if !matches!(kind, OrderKind::Free | OrderKind::BankTransfer) {
                 let result = PaymentResult::Captured { intent: order.intent(), amount: order.total };
@@ -160,7 +165,8 @@ impl Generator {
 
     /// Adds an order to the truth, and schedules its scans or its follow-up.
     pub(super) fn record_sale(&mut self, day: DayOffset, order: PlacedOrder) -> anyhow::Result<()> {
-        let (date, kind) = (self.date(day)?, order.plan.kind);
+        let date = self.date(day)?;
+        let kind = order.plan.kind;
         if !matches!(kind, OrderKind::Till | OrderKind::BankTransfer) {
             self.record_customer(&order);
         }
@@ -203,7 +209,9 @@ impl Generator {
 
     /// Books the day's bank transfers, dispute decisions and refunds. The guest has none.
     pub(super) async fn follow_up(&mut self, day: DayOffset) -> anyhow::Result<()> {
-        let (by, mut canceled, mut settlements) = (self.truth.chain.owner.account, Vec::new(), Vec::new());
+        let by = self.truth.chain.owner.account;
+        let mut canceled = Vec::new();
+        let mut settlements = Vec::new();
         for order in self.follow_ups.remove(&day).unwrap_or_default() {
             if order.plan.kind == OrderKind::BankTransfer {
                 let payment =

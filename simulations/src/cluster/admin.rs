@@ -399,7 +399,8 @@ impl AdminClient {
     }
 
     pub(super) async fn open_with_terms(&mut self, show: &PerformanceSpec, terms: Terms) -> Option<()> {
-        let (hall, version) = (terms.hall, terms.layout_version);
+        let hall = terms.hall;
+        let version = terms.layout_version;
         let define = LedgerCommand::DefineLayout { hall, version, layout: hall_layout(show) };
         let open = LedgerCommand::OpenPerformance { performance: show.performance, terms };
         for command in [define, open] {

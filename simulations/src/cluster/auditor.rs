@@ -368,7 +368,8 @@ impl Auditor {
     /// # Errors
     /// Fails if the replica's state cannot be read.
     pub(crate) fn check_replica(&self, node: NodeId, replica: &Replica, now_ms: u64) -> Result<(), Failure> {
-        let (group, applied) = (replica.id(), *replica.group().watch_applied_index().borrow());
+        let group = replica.id();
+        let applied = *replica.group().watch_applied_index().borrow();
         if self.books.lock().seen.insert((node, group), applied) == Some(applied) {
             return Ok(());
         }
@@ -481,7 +482,8 @@ impl Auditor {
         let with_tickets = orders.iter().filter(|order| order.valid_tickets().next().is_some());
         let with_tickets: BTreeSet<OrderId> = with_tickets.map(Order::purchase_id).collect();
         for order in orders {
-            let (id, due) = (order.id, order.total - order.replacement().map_or(0, |old| old.credit));
+            let id = order.id;
+            let due = order.total - order.replacement().map_or(0, |old| old.credit);
             let moved = moved.get(&id.to_string()).copied().unwrap_or_default();
             if (moved.captured != 0 && moved.captured != due) || moved.refunded > moved.captured {
                 self.record_violation(format!("{id} costs {due}, but the gateway has {moved:?}"));
@@ -552,7 +554,8 @@ impl AuditRecords {
                 }
             }
         }
-        let (mut held, mut booked) = (0, 0);
+        let mut held = 0;
+        let mut booked = 0;
         for seat in 0..show.seats {
             let owners = owned.get(&seat).map(Vec::as_slice).unwrap_or_default();
             if owners.len() > 1 {
@@ -597,7 +600,8 @@ impl AuditRecords {
         area: Option<&marquee_ledger::store::read::AreaCounts>,
         wrong: &mut Vec<String>,
     ) {
-        let (name, area) = (show.performance, area.copied().unwrap_or_default());
+        let name = show.performance;
+        let area = area.copied().unwrap_or_default();
         if area.free + area.held + area.booked != show.area {
             wrong.push(format!("the area of {name} has {area:?}, but a capacity of {}", show.area));
         }
@@ -725,7 +729,8 @@ mod tests {
 
     #[test]
     fn short_lived_leader_supersedes_its_predecessor() {
-        let (auditor, group) = (Auditor::new(Trace::new(false), None), GroupId(2));
+        let auditor = Auditor::new(Trace::new(false), None);
+        let group = GroupId(2);
         let hear = |home: Option<u64>, term| {
             auditor.record_leader(group, LeaderView { home: home.map(NodeId), term, is_home: false });
         };

@@ -181,7 +181,9 @@ fn describe_progress(world: &World) -> String {
         replicas.into_iter().map(move |(node, replica)| {
             let metrics = replica.group().metrics();
             let lags = replica.group().replica_lags();
-            let (applied, last, term) = (metrics.applied_index, metrics.last_index, metrics.term);
+            let applied = metrics.applied_index;
+            let last = metrics.last_index;
+            let term = metrics.term;
             format!("group {group} on node {node}: applied {applied} of {last}, term {term}, lags {lags:?}")
         })
     });
@@ -251,7 +253,8 @@ fn compare_states(world: &World) {
 }
 
 pub(super) fn audit_replica(world: &World, node: NodeId, replica: &Replica) {
-    let (group, namespace) = (replica.id(), replica.id().table_prefix());
+    let group = replica.id();
+    let namespace = replica.id().table_prefix();
     let report = replica
         .group()
         .snapshot()
@@ -273,7 +276,8 @@ fn run_final_audit(world: &mut World) {
     let mut orders: Vec<Order> = Vec::new();
     for at in world.leaders().values() {
         if let Err(failure) = world.auditor.check_leader(at.node, &at.replica, at.term) {
-            let (group, node) = (at.replica.id(), at.node);
+            let group = at.replica.id();
+            let node = at.node;
             world
                 .auditor
                 .record_violation(format!("group {group} cannot be checked on node {node}: {failure}"));
@@ -406,8 +410,10 @@ impl TableVisitor for RowCollector<'_> {
         };
         for row in table.iter()? {
             let (key, value) = row?;
-            let (key, value) = (key.value(), value.value());
-            let (key, value) = (K::as_bytes(&key).as_ref().to_vec(), V::as_bytes(&value).as_ref().to_vec());
+            let key = key.value();
+            let value = value.value();
+            let key = K::as_bytes(&key).as_ref().to_vec();
+            let value = V::as_bytes(&value).as_ref().to_vec();
             self.found.push((name.clone(), key, value));
         }
         Ok(())

@@ -317,7 +317,8 @@ impl Customer {
     async fn buy_single_seat(&mut self) -> Option<()> {
         let Some(show) = self.pick_performance(true) else { return Some(()) };
         let seat = self.visitor.dice.next_below(show.seats.into()) as SeatIndex;
-        let (place, claim) = ((show.performance, seat), self.visitor.dice.next_u128());
+        let place = (show.performance, seat);
+        let claim = self.visitor.dice.next_u128();
         let auditor = self.visitor.public.auditor.clone();
         auditor.record_request(claim, show.performance, 1, false);
         let hold = hold_request(&show, claim, Selection::Seats(vec![(seat, 0)]));

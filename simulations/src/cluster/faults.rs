@@ -52,7 +52,8 @@ impl World {
         let mut nodes: Vec<NodeId> =
             self.sites.iter().filter(|(_, site)| !site.is_given_up).map(|(node, _)| *node).collect();
         if place.is_multiple_of(2) {
-            let (homes, view) = (self.leaders(), self.directory_view());
+            let homes = self.leaders();
+            let view = self.directory_view();
             let sells = |group: GroupId| {
                 let mut placements = view.iter().flat_map(|view| view.placements().values());
                 placements.any(|placement| placement.group == group)
@@ -154,7 +155,8 @@ impl World {
     fn corrupt_disks(&mut self, node: u64, pages: u64, back_ms: u64) {
         let Some(node) = self.select_node(node).filter(|_node| self.can_lose_node()) else { return };
         if let Some(site) = self.sites.get_mut(&node) {
-            (site.is_rotten, site.rots) = (true, pages);
+            site.is_rotten = true;
+            site.rots = pages;
         }
         self.schedule_restart(node, back_ms);
         self.crash(node, "stopped to corrupt its files");
@@ -184,7 +186,8 @@ impl World {
         self.schedule_restart(node, back_ms);
         self.crash(node, "stopped to roll back its disks");
         if let Some(site) = self.sites.get_mut(&node) {
-            (site.is_outdated, site.content) = (true, disks);
+            site.is_outdated = true;
+            site.content = disks;
         }
     }
 
@@ -362,7 +365,8 @@ impl World {
         }
         let group = groups[group as usize % groups.len()];
         let mut dice = SeededRng::new(dice);
-        let (mut replicas, wanted) = (Vec::new(), group.replicas.len().min(active.len()));
+        let mut replicas = Vec::new();
+        let wanted = group.replicas.len().min(active.len());
         while replicas.len() < wanted {
             replicas.push(active.remove(dice.next_below(active.len() as u64) as usize));
         }

@@ -95,8 +95,10 @@ impl SimulatedGateway {
     /// Creates a gateway that loses `lost_per_mille` calls per thousand.
     #[must_use]
     pub(crate) fn new(dice: SeededRng, lost_per_mille: u64) -> Self {
-        let (intents, refunds) = (BTreeMap::new(), BTreeMap::new());
-        let (reused_keys, rules) = (BTreeSet::new(), RefundRules::default());
+        let intents = BTreeMap::new();
+        let refunds = BTreeMap::new();
+        let reused_keys = BTreeSet::new();
+        let rules = RefundRules::default();
         Self(Arc::new(Mutex::new(GatewayState {
             dice,
             lost_per_mille,

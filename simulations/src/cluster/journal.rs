@@ -30,7 +30,8 @@ pub(super) struct VenueJournal {
 impl VenueJournal {
     pub(super) fn read(ledger: &Reader<'_>, venue: u32) -> Result<Self, FatalError> {
         let mut journal = Self { rows: Vec::new(), by_order: BTreeMap::new() };
-        let (selection, mut next) = (JournalSelection::Numbers(1..=u64::MAX), Some(0));
+        let selection = JournalSelection::Numbers(1..=u64::MAX);
+        let mut next = Some(0);
         while let Some(after) = next {
             next = ledger.scan_journal_rows(venue, &selection, after, |number, row| {
                 journal

@@ -366,7 +366,8 @@ pub(super) struct GroupManager {
 impl NodeStartup {
     async fn run(self) -> Result<(), String> {
         let settings = &self.settings;
-        let (node, seed) = (settings.node, settings.seed);
+        let node = settings.node;
+        let seed = settings.seed;
         let switch = Dispatcher::new();
         let memory = self.join_network(&switch);
         let mut barred = memory.watch_ban();
@@ -375,7 +376,8 @@ impl NodeStartup {
         let keeper =
             Timekeeper::new(Arc::clone(&self.clock), self.compares_clocks() && !settings.peers.is_empty());
 
-        let (copy, views) = (Arc::<CatalogCache>::default(), Arc::<SharedDirectoryView>::default());
+        let copy = Arc::<CatalogCache>::default();
+        let views = Arc::<SharedDirectoryView>::default();
         let revocations = Arc::<Revocations>::default();
         let spread =
             PublicCache::new(Arc::clone(&copy), Arc::clone(&views), Arc::clone(&revocations), keeper.clock());
@@ -469,7 +471,8 @@ impl NodeStartup {
     /// Connects the node to the network and announces its restart counter.
     fn join_network(&self, switch: &Arc<Dispatcher>) -> Arc<MemoryTransport> {
         let Settings { node, seed, sabotage, .. } = self.settings;
-        let (network, switch) = (&self.surroundings.network, Arc::clone(switch));
+        let network = &self.surroundings.network;
+        let switch = Arc::clone(switch);
         let belonging = &self.disks.belonging;
         let start = belonging.record_start(seed);
         if sabotage.starts_uncompared {
@@ -569,7 +572,8 @@ impl GroupManager {
         group: GroupId,
         founds: bool,
     ) -> Result<(Replica, Outbox, GroupWorkers), String> {
-        let (door, dirty) = (Arc::<TaskChannel>::default(), Arc::<AvailabilityChanges>::default());
+        let door = Arc::<TaskChannel>::default();
+        let dirty = Arc::<AvailabilityChanges>::default();
         let mut options = GroupOptions::new(group, self.settings.node, self.keeper.clock());
         options.timing = self.keeper.watch_status();
         options.checked_clocks = self.compares_clocks.then(|| self.keeper.watch_checked_clocks());

@@ -146,8 +146,10 @@ pub(super) fn run_plan(
         world.auditor.record_violation(format!("a step of the scenario failed; {}", world.describe_stall()));
     }
     let (hash, lines) = world.trace.hash();
-    let (virtual_ms, counts) = (world.now_ms, world.auditor.counts());
-    let (nodes, crashes) = (world.sites.len() as u64, world.crashes);
+    let virtual_ms = world.now_ms;
+    let counts = world.auditor.counts();
+    let nodes = world.sites.len() as u64;
+    let crashes = world.crashes;
     Ok(Outcome {
         violations: world.auditor.violations(),
         hash,
@@ -450,7 +452,8 @@ impl World {
         } else if let Some(failure) = failure {
             self.handle_node_failure(node, &failure);
         } else {
-            let (auditor, replicas) = (self.auditor.clone(), life.seen.replicas());
+            let auditor = self.auditor.clone();
+            let replicas = life.seen.replicas();
             let now_ms = START_MS + self.now_ms;
             self.read_node_state(node, || {
                 replicas.iter().try_for_each(|replica| auditor.check_replica(node, replica, now_ms))
@@ -528,7 +531,8 @@ impl World {
 
     fn start_node(&mut self, node: NodeId) {
         let peers: Vec<NodeId> = self.sites.keys().copied().filter(|peer| *peer != node).collect();
-        let (seed, dice) = (self.dice.next_below(1 << 40), self.dice.fork(node.0));
+        let seed = self.dice.next_below(1 << 40);
+        let dice = self.dice.fork(node.0);
         let ledger = self.plan.ledger_options(node, SeededRng::new(seed));
         let mutant = self.plan.mutant.filter(|mutant| mutant.node == node);
         let Some(site) = self.sites.get_mut(&node) else { return };
@@ -583,7 +587,8 @@ impl World {
             belonging: IdentityFile::new(content.kept, &power),
         };
         let pace = PipelineFaults::new(dice, self.plan.step_ms_max);
-        let (world_ms, skew_ms) = (Arc::clone(&self.clock_ms), Arc::clone(&site.skew_ms));
+        let world_ms = Arc::clone(&self.clock_ms);
+        let skew_ms = Arc::clone(&site.skew_ms);
         let clock = Arc::new(move || {
             let time_ms = START_MS + world_ms.load(Ordering::Relaxed);
             time_ms.saturating_add_signed(skew_ms.load(Ordering::Relaxed))

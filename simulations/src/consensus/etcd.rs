@@ -57,7 +57,8 @@ impl EtcdCluster {
         let cluster = cluster.join(",");
         let mut members = Vec::new();
         for (nth, (peer, client)) in peers.iter().zip(clients).enumerate() {
-            let (peer, client) = (format!("http://{peer}"), format!("http://{client}"));
+            let peer = format!("http://{peer}");
+            let client = format!("http://{client}");
             let mut etcd = Command::new("etcd");
             etcd.args(["--name", &format!("m{nth}"), "--data-dir"])
                 .arg(folder.join(format!("m{nth}")))
@@ -95,7 +96,8 @@ impl EtcdCluster {
         let next = Arc::new(AtomicU64::new(0));
         let authority = self.leader.to_string();
         measure(callers, lasts, move |caller| {
-            let (mut client, authority) = (clients[caller % clients.len()].clone(), authority.clone());
+            let mut client = clients[caller % clients.len()].clone();
+            let authority = authority.clone();
             let next = Arc::clone(&next);
             async move {
                 let mut message = BytesMut::with_capacity(COMMAND_BYTES + 8);

@@ -36,7 +36,8 @@ pub async fn measure(
     rounds: u32,
     buyers: usize,
 ) -> anyhow::Result<ArchiveCost> {
-    let (archive, key) = (data.join("archive"), data.join("archive.key"));
+    let archive = data.join("archive");
+    let key = data.join("archive.key");
     std::fs::write(&key, "5a".repeat(32))?;
     let settings = format!("\n[cluster.archive]\nlocation = {archive:?}\nkey_file = {key:?}\n");
     let mut fleet = Fleet::start(program, 1, data).await?;
@@ -53,7 +54,8 @@ pub async fn measure(
         fleet.restart(1).await?;
         let crowd = Buyers::start(&[fleet.address(1)], buyers, performance, performance);
         tokio::time::sleep(WARM_UP).await;
-        let (before, began) = (crowd.purchase_count(), Instant::now());
+        let before = crowd.purchase_count();
+        let began = Instant::now();
         tokio::time::sleep(MEASUREMENT).await;
         let rate = (crowd.purchase_count() - before) as f64 / began.elapsed().as_secs_f64();
         let refused = crowd.stop().await.refused;

@@ -48,7 +48,8 @@ impl Checkout {
 
     /// Submits the form, and fails unless that leads to the page of a paid booking.
     pub(super) async fn submit(mut self) -> anyhow::Result<AcquiredSeats> {
-        let (mut page, began) = (self.browser.navigate(&self.path, Some(&self.form)).await?, Instant::now());
+        let mut page = self.browser.navigate(&self.path, Some(&self.form)).await?;
+        let began = Instant::now();
         while page.html.contains("data-testid=\"payment-pending\"") && began.elapsed() < WAIT_TIMEOUT {
             sleep(RELOAD_DELAY).await;
             page = self.browser.navigate(&page.path, None).await?;

@@ -57,7 +57,8 @@ impl Buyers {
     /// idempotency keys unique.
     #[must_use]
     pub(crate) fn start(nodes: &[SocketAddr], each: usize, performance: &str, run: &str) -> Self {
-        let (book, stop) = (Arc::<Mutex<PurchaseLog>>::default(), CancellationToken::new());
+        let book = Arc::<Mutex<PurchaseLog>>::default();
+        let stop = CancellationToken::new();
         let mut tasks = JoinSet::new();
         for buyer in 0..nodes.len() * each {
             let buyer = Buyer {
@@ -159,7 +160,8 @@ impl Buyer {
         };
         let ordered = self.send_with_retries(&request, 201).await?;
         let order: Order<'_> = serde_json::from_slice(&ordered).map_err(|error| error.to_string())?;
-        let (id, token) = (order.id.to_owned(), order.token.unwrap_or_default().to_owned());
+        let id = order.id.to_owned();
+        let token = order.token.unwrap_or_default().to_owned();
         self.await_payment(&id, &token, &order).await?;
         let possession = AcquiredSeats { performance: 0, id, seats };
         Ok(CompletedPurchase { possession, asked_at, held_at, booked_at: Instant::now() })

@@ -207,7 +207,8 @@ impl FailoverRun {
             checkout.submit_and_lose_response().await?;
             unanswered.push(checkout);
         }
-        let (performance, stop) = (self.performance.clone(), CancellationToken::new());
+        let performance = self.performance.clone();
+        let stop = CancellationToken::new();
         let browse = |nth| buy_in_browsers(&nodes, &performance, format!("{run}-browser-{nth}"), &stop);
         let browsing = try_join_all((0..self.options.browsers).map(browse));
         let injecting = async {

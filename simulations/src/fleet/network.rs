@@ -119,7 +119,8 @@ impl FleetNetwork {
     pub(super) fn connect(&self, member: u8, pid: u32) -> anyhow::Result<()> {
         let Self::Namespaces { subnet } = self else { return Ok(()) };
         wait_for_namespace(pid)?;
-        let (bridge, link) = (bridge_name(*subnet), format!("mq{subnet}v{member}"));
+        let bridge = bridge_name(*subnet);
+        let link = format!("mq{subnet}v{member}");
         // Use a stable MAC address, so that the other members' ARP entries stay valid across restarts.
         let hardware = format!("02:4d:51:{subnet:02x}:00:{member:02x}");
         // A namespace can outlive its process by minutes while a connection has unacknowledged data, for

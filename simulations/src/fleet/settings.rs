@@ -44,8 +44,9 @@ pub(super) fn write(
     is_box_office: bool,
     selling: &str,
 ) -> anyhow::Result<String> {
-    let (http, monitor, quic) =
-        (http_address(ground, member), monitor_address(ground, member), quic_address(ground, member));
+    let http = http_address(ground, member);
+    let monitor = monitor_address(ground, member);
+    let quic = quic_address(ground, member);
     let data = member_data_dir(folder, member).display().to_string();
     // As behind a venue's router, no peer can connect to a box office: nothing listens on the UDP port of its HTTP address.
     let advertised = if is_box_office { http } else { quic };

@@ -67,7 +67,8 @@ pub async fn run_moves(
     let performance = performances.first().context("no performance was created")?.clone();
     let book = PurchaseLog::default();
     let mut tour = MoveRun { fleet, venue, owner, performance, buyers, rounds: 0, book };
-    let (mut frozen_ms, mut outages_ms) = (Vec::new(), Vec::new());
+    let mut frozen_ms = Vec::new();
+    let mut outages_ms = Vec::new();
     for _move in 0..calm {
         let frozen = tour.move_undisturbed().await?;
         tell(format!("moved: sales were frozen for {frozen} ms"));

@@ -96,7 +96,8 @@ async fn read_orders(
     findings: &mut Findings,
     progress: &mut impl FnMut(u64),
 ) -> anyhow::Result<Vec<(SeatName, usize)>> {
-    let (next, done) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicU64::new(0)));
+    let next = Arc::new(AtomicUsize::new(0));
+    let done = Arc::new(AtomicU64::new(0));
     let mut readers = JoinSet::new();
     for _reader in 0..CONCURRENT_READERS.min(possessions.len()) {
         let reader = session.open_another().await?;
@@ -123,7 +124,8 @@ async fn run_order_reader(
     next: Arc<AtomicUsize>,
     done: Arc<AtomicU64>,
 ) -> anyhow::Result<(Vec<(SeatName, usize)>, Findings)> {
-    let (mut claims, mut findings) = (Vec::new(), Findings::default());
+    let mut claims = Vec::new();
+    let mut findings = Findings::default();
     loop {
         let nth = next.fetch_add(1, Ordering::Relaxed);
         let Some(possession) = possessions.get(nth) else { return Ok((claims, findings)) };
@@ -167,7 +169,8 @@ fn compare_orders(
             let seat = (section.as_str(), row.as_str(), number.as_str());
             if let Some(other) = owners.insert(seat, *nth) {
                 findings.double_booked += 1;
-                let (one, two) = (&possessions[other].id, &possessions[*nth].id);
+                let one = &possessions[other].id;
+                let two = &possessions[*nth].id;
                 findings.add_example(|| format!("{seat:?} is in both {one} and {two}"));
             }
         }

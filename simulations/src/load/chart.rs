@@ -106,7 +106,8 @@ impl Panel {
         let step = tick_interval(self.seconds);
         let mut at = 0.0;
         while at <= self.seconds {
-            let (x, bottom) = (self.x(at), self.top + Self::height());
+            let x = self.x(at);
+            let bottom = self.top + Self::height();
             draw_grid_line(svg, x, self.top, x, bottom);
             draw_text(svg, x, bottom + 18.0, "", "middle", &format!("{} s", (at * 100.0).round() / 100.0));
             at += step;

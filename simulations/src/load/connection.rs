@@ -144,7 +144,8 @@ impl Connection {
 
     /// Concatenates the chunks of a chunked body in place and returns the end offset.
     async fn join_chunks(&mut self, body_from: usize) -> Result<usize, ExchangeError> {
-        let (mut joined, mut at) = (body_from, body_from);
+        let mut joined = body_from;
+        let mut at = body_from;
         loop {
             let line = loop {
                 match find_bytes(&self.input[at..], b"\r\n") {
@@ -201,7 +202,8 @@ impl ResponseHead {
         let mut keep_alive = true;
         for line in lines.filter(|line| !line.is_empty()) {
             let colon = line.iter().position(|byte| *byte == b':').unwrap_or(line.len() - 1);
-            let (name, value) = (&line[..colon], line[colon + 1..].trim_ascii());
+            let name = &line[..colon];
+            let value = line[colon + 1..].trim_ascii();
             if name.eq_ignore_ascii_case(b"content-length") {
                 let length = parse_number(value, 10)
                     .ok_or(ExchangeError::Garbled("the content length is not a number"))?;

@@ -120,7 +120,8 @@ impl<'a> Customer<'a> {
         overwrite(&mut self.path, format_args!("/v1/performances/{}/holds", performances[performance]));
         overwrite(&mut self.key, format_args!("{run}-{nth}-hold"));
         overwrite(&mut self.body, format_args!("{{\"best_available\":{{\"quantity\":{tickets}}}}}"));
-        let (mut pass, deadline) = (None::<String>, Instant::now() + QUEUE_TIMEOUT);
+        let mut pass = None::<String>;
+        let deadline = Instant::now() + QUEUE_TIMEOUT;
         let answer = loop {
             let request = Request {
                 method: "POST",
@@ -206,7 +207,8 @@ impl<'a> Customer<'a> {
                 Err(CustomerResult::Refused { status: 201, code: format!("order-{}", order.status) })
             }
             OrderProgress::Awaited => {
-                let (id, token) = (order.id.to_owned(), order.token.unwrap_or_default().to_owned());
+                let id = order.id.to_owned();
+                let token = order.token.unwrap_or_default().to_owned();
                 self.await_payment(id, &token).await
             }
         }

@@ -84,7 +84,8 @@ impl LoadGenerator {
         let crowd = std::sync::Arc::new(self);
         let mut lanes = JoinSet::new();
         for connection in connections {
-            let (crowd, gate) = (crowd.clone(), gate.clone());
+            let crowd = crowd.clone();
+            let gate = gate.clone();
             lanes.spawn(async move { crowd.run_customers(connection, &gate).await });
         }
         let mut ticker = tokio::time::interval(Duration::from_millis(100));

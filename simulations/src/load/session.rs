@@ -67,7 +67,8 @@ impl Session {
 
     /// Posts an entity, and retries under the same idempotency key while the node returns 503, as it does during an election.
     pub(crate) async fn create(&mut self, path: &str, entity: &Value) -> anyhow::Result<Value> {
-        let (key, body) = (format!("{:032x}", KeySource::new()?.next().id), entity.to_string());
+        let key = format!("{:032x}", KeySource::new()?.next().id);
+        let body = entity.to_string();
         for _retry in 0..RETRIES_MAX {
             match self.send("POST", path, Some(&key), body.as_bytes()).await? {
                 (503, _problem) => tokio::time::sleep(RETRY_DELAY).await,

@@ -149,7 +149,8 @@ async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Resu
         .into_iter()
         .map(|(kind, bytes)| (kind, per_node(bytes, IDLE_DURATION)))
         .collect();
-    let (costs, open) = (network.take_connection_costs(), network.connection_counts());
+    let costs = network.take_connection_costs();
+    let open = network.connection_counts();
     let connections = IdleConnections {
         mean: open.values().sum::<u64>() as f64 / count as f64,
         max: open.values().copied().max().unwrap_or_default(),
@@ -272,7 +273,9 @@ async fn measure_changes(
         FeedState { head: FeedVersion { epoch: 0, index: 1 }, ..FeedState::default() },
         true,
     );
-    let (mut halves, mut mosts, mut alls) = (Vec::new(), Vec::new(), Vec::new());
+    let mut halves = Vec::new();
+    let mut mosts = Vec::new();
+    let mut alls = Vec::new();
     for change in 0..CHANGE_COUNT {
         let version = FeedVersion { epoch: 0, index: change + 2 };
         let key = FeedKey { kind: 1, id: Bytes::from(change.to_be_bytes().to_vec()) };

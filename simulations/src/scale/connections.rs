@@ -119,8 +119,9 @@ mod tests {
 
     #[test]
     fn acceptor_closes_surplus_connections_and_reopening_costs_a_round_trip() {
-        let (mut connections, start, round_trip) =
-            (Connections::new(), Instant::now(), Duration::from_millis(80));
+        let mut connections = Connections::new();
+        let start = Instant::now();
+        let round_trip = Duration::from_millis(80);
         for peer in 2..=100 {
             connections.record_use(NodeId(peer), NodeId(1), round_trip, start);
         }

@@ -71,7 +71,8 @@ fn node_city(node: u64) -> &'static City {
 
 /// Computes the distance between two cities with the haversine formula.
 fn great_circle_km(from: &City, to: &City) -> f64 {
-    let (from_lat, to_lat) = (from.1.to_radians(), to.1.to_radians());
+    let from_lat = from.1.to_radians();
+    let to_lat = to.1.to_radians();
     let lat = (to_lat - from_lat) / 2.0;
     let lon = (to.2 - from.2).to_radians() / 2.0;
     let chord = lat.sin().powi(2) + from_lat.cos() * to_lat.cos() * lon.sin().powi(2);

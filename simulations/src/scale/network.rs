@@ -259,7 +259,8 @@ impl Transport for WorldTransport {
             let sender = WorldSender { network: self.network.clone(), from, to, kind, frames };
             (Box::new(sender), Box::new(WorldReceiver { from, frames: receiver }))
         };
-        let ((to_there, from_here), (to_here, from_there)) = (half(self.node, to), half(to, self.node));
+        let (to_there, from_here) = half(self.node, to);
+        let (to_here, from_there) = half(to, self.node);
         let due = self.network.schedule_arrival(self.node, to, kind, 1);
         let stream = DuplexStream { sender: to_here, receiver: from_here };
         self.network.send(due, InFlightMessage::Stream { from: self.node, to, kind, stream });

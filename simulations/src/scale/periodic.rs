@@ -64,7 +64,8 @@ pub(super) async fn send_heartbeats(network: WorldNetwork, leader: NodeId, count
 
 /// Serves a node's time and compares its clock, in a cluster of `count` live nodes. Never returns.
 pub(super) async fn compare_clocks(transport: Arc<dyn Transport>, switch: Arc<Dispatcher>, count: u64) {
-    let (node, start) = (transport.node(), Instant::now());
+    let node = transport.node();
+    let start = Instant::now();
     let clock: Clock = Arc::new(move || start.elapsed().as_millis() as u64);
     serve_time(&switch, Arc::clone(&clock));
     // The node leads one group and follows in the groups of the two nodes before it.

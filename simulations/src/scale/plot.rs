@@ -78,10 +78,8 @@ fn draw_panel(svg: &mut String, top: f64, title: &str, measured: &[ScaleMeasurem
     let step = tick_interval(values().fold(0.0, f64::max));
     let highest = (values().fold(0.0, f64::max) / step).ceil().max(1.0) * step;
     let digits = |nodes: u64| (nodes.max(1) as f64).log10();
-    let (first, last) = (
-        measured.first().map_or(0.0, |at| digits(at.nodes)),
-        measured.last().map_or(1.0, |at| digits(at.nodes)),
-    );
+    let first = measured.first().map_or(0.0, |at| digits(at.nodes));
+    let last = measured.last().map_or(1.0, |at| digits(at.nodes));
     let x = |nodes: u64| {
         MARGIN_LEFT + (digits(nodes) - first) / (last - first).max(0.1) * (WIDTH - MARGIN_LEFT - MARGIN_RIGHT)
     };

@@ -388,7 +388,8 @@ fn random_kind(dice: &mut StdRng) -> Kind {
 
 fn random_title(dice: &mut StdRng, kind: Kind, people: &[String]) -> String {
     let adjective = pick(dice, &ADJECTIVES);
-    let (noun, other) = (pick(dice, &NOUNS), pick(dice, &NOUNS));
+    let noun = pick(dice, &NOUNS);
+    let other = pick(dice, &NOUNS);
     let city = |dice: &mut StdRng| pick(dice, &LAST_NAMES);
     match (kind, people.first(), dice.random_range(0..4)) {
         (Kind::Concert | Kind::Comedy, Some(person), 0) => person.clone(),
@@ -407,8 +408,10 @@ fn random_title(dice: &mut StdRng, kind: Kind, people: &[String]) -> String {
 fn random_description(dice: &mut StdRng, genres: &[&str]) -> String {
     let mut text = String::new();
     for nth in 0..dice.random_range(2..5) {
-        let (beginning, end) = (pick(dice, &SENTENCE_BEGINNINGS), pick(dice, &SENTENCE_ENDS));
-        let (adjective, noun) = (pick(dice, &ADJECTIVES).to_lowercase(), pick(dice, &NOUNS).to_lowercase());
+        let beginning = pick(dice, &SENTENCE_BEGINNINGS);
+        let end = pick(dice, &SENTENCE_ENDS);
+        let adjective = pick(dice, &ADJECTIVES).to_lowercase();
+        let noun = pick(dice, &NOUNS).to_lowercase();
         let genre = if nth == 0 { format!("{} and ", genres[0]) } else { String::new() };
         text.push_str(&format!("{beginning} {genre}the {adjective} {noun}, {end}. "));
     }
@@ -450,7 +453,8 @@ fn fit_performance_scale(events: u32, performances: u32) -> (f64, u32) {
     let sum = |scale: f64| -> u64 {
         (0..events).map(|rank| ((scale / f64::from(rank + 1).sqrt()) as u64).max(1)).sum()
     };
-    let (mut low, mut high) = (0.0, f64::from(performances));
+    let mut low = 0.0;
+    let mut high = f64::from(performances);
     for _ in 0..50 {
         let middle = (low + high) / 2.0;
         if sum(middle) <= u64::from(performances) { low = middle } else { high = middle }

@@ -96,7 +96,8 @@ pub fn build_index(catalog: &Catalog, folder: &Path) -> anyhow::Result<(Index, I
     }
     let mut writer = rebuild.finish(b"")?;
     let time = began.elapsed();
-    let (bytes, memory_bytes) = (index.size_bytes()?, peak_memory_bytes()?);
+    let bytes = index.size_bytes()?;
+    let memory_bytes = peak_memory_bytes()?;
     let changed: Vec<Event> = catalog.events().take(UPDATED_EVENT_COUNT).collect();
     let following = Latencies::measure(&changed, |event| {
         for document in event.clone().documents(catalog.venues()) {

@@ -160,13 +160,16 @@ impl SearchNode {
         count: usize,
     ) -> anyhow::Result<RequestStats> {
         let paths: Arc<Vec<String>> = Arc::new(questions.iter().map(|question| way.path(question)).collect());
-        let (next, begun) = (Arc::new(AtomicUsize::new(0)), Instant::now() + Duration::from_millis(100));
+        let next = Arc::new(AtomicUsize::new(0));
+        let begun = Instant::now() + Duration::from_millis(100);
         let mut callers = JoinSet::new();
         for _caller in 0..CONNECTIONS {
             let mut connection = Connection::open(self.address).await?;
-            let (paths, next) = (Arc::clone(&paths), Arc::clone(&next));
+            let paths = Arc::clone(&paths);
+            let next = Arc::clone(&next);
             callers.spawn(async move {
-                let (mut took_us, mut wrong) = (Histogram::<u64>::new(3)?, 0);
+                let mut took_us = Histogram::<u64>::new(3)?;
+                let mut wrong = 0;
                 loop {
                     let nth = next.fetch_add(1, Ordering::Relaxed);
                     if nth >= count {
@@ -209,7 +212,8 @@ impl SearchNode {
 /// Injects the whole catalog into the node.
 fn inject_catalog(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
     let spread = Arc::clone(&node.app().replica.context().spread);
-    let (mut stamp, mut changes) = (0, Vec::new());
+    let mut stamp = 0;
+    let mut changes = Vec::new();
     let mut say = |change: Change, is_last: bool| {
         stamp += 1;
         changes.push((stamp, PublicChange::Catalog(change)));

@@ -134,7 +134,8 @@ fn filters_only_sql(question: &SearchQuery) -> String {
 }
 
 fn location_date_condition(question: &SearchQuery) -> String {
-    let (lat, lon) = (question.point.lat_deg(), question.point.lon_deg());
+    let lat = question.point.lat_deg();
+    let lon = question.point.lon_deg();
     let lat_apart = RADIUS_KM / 110.5;
     let lon_apart = lat_apart / lat.to_radians().cos();
     format!(
@@ -177,7 +178,8 @@ fn misspelling_sql(question: &SearchQuery) -> String {
 
 fn suggestion_sql(question: &SearchQuery) -> String {
     let beginning = question.beginning.replace(['%', '_', '\\'], "");
-    let (first, inner) = (quote_literal(&format!("{beginning}%")), quote_literal(&format!("% {beginning}%")));
+    let first = quote_literal(&format!("{beginning}%"));
+    let inner = quote_literal(&format!("% {beginning}%"));
     format!(
         "SELECT name FROM names WHERE name ILIKE {first} OR name ILIKE {inner} ORDER BY popularity DESC LIMIT 10"
     )

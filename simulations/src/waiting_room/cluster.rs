@@ -188,7 +188,8 @@ impl Cluster {
 
     /// Applies the planted bugs of the leader to a planned threshold.
     fn distort_threshold(&mut self, threshold: u64) -> Option<u64> {
-        let (bug, current) = (self.scenario.bug, self.room.admissions.threshold);
+        let bug = self.scenario.bug;
+        let current = self.room.admissions.threshold;
         if bug == Some(PlantedBug::NoHeartbeats) && threshold == 0 && self.room.is_drawn {
             return None;
         }
@@ -248,7 +249,8 @@ fn plan_faults(rng: &mut StdRng) -> Vec<(Range<u64>, Fault)> {
         (Fault::NoQuorum, NO_QUORUM_SECONDS),
     ];
     kinds.rotate_left(rng.random_range(0..4_usize));
-    let (mut faults, mut end_ms) = (Vec::new(), OPENS_MS + 3_000);
+    let mut faults = Vec::new();
+    let mut end_ms = OPENS_MS + 3_000;
     for (fault, seconds) in kinds {
         let start_ms = end_ms + rng.random_range(5_000..8_000_u64);
         end_ms = start_ms + seconds * 1_000;

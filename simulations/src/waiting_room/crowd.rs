@@ -56,8 +56,10 @@ pub(super) struct Crowd {
 impl Crowd {
     /// Plans the arrivals, and gives the auditor the places that the published rules prescribe for them.
     pub(super) fn new(scenario: Scenario, cluster: &mut Cluster) -> Self {
-        let (key, room) = (QueueKey::derive(&[1; 32]), cluster.room.id);
-        let (late, count) = (scenario.visitors as u64 / 10, scenario.visitors as u64);
+        let key = QueueKey::derive(&[1; 32]);
+        let room = cluster.room.id;
+        let late = scenario.visitors as u64 / 10;
+        let count = scenario.visitors as u64;
         let early = count - late;
         let plan = |visitor: u64| {
             let id = key.token(room, PERFORMANCE, CustomerKey(visitor.into()), 0).visitor;
@@ -126,7 +128,8 @@ impl Crowd {
         signed: Option<&str>,
         now_ms: u64,
     ) -> anyhow::Result<()> {
-        let (node, place) = (self.rng.random_range(0..cluster.boards.len()), self.visitors[visitor].1);
+        let node = self.rng.random_range(0..cluster.boards.len());
+        let place = self.visitors[visitor].1;
         let status = self.status_at(cluster, node)?;
         let token = match signed {
             Some(text) => self.key.verify_token(text).context("a node rejected a genuine token")?,

@@ -40,7 +40,8 @@ impl Venue {
         let state = Database::builder().create_with_backend(InMemoryBackend::new())?;
         let mut venue = Self { state, ledger: Ledger::new(NAMESPACE, Options::default()), index: 0 };
         venue.reopen()?;
-        let (mut layout, terms) = (stadium_layout(), Terms { on_sale_from_ms: OPENS_MS, ..sale_terms()? });
+        let mut layout = stadium_layout();
+        let terms = Terms { on_sale_from_ms: OPENS_MS, ..sale_terms()? };
         layout.rows.truncate(admissions_per_minute as usize / 10 + 1);
         venue.commit(Command::DefineLayout { hall: terms.hall, version: 1, layout }, START_MS)?;
         venue.commit(Command::OpenPerformance { performance: PERFORMANCE, terms }, START_MS)?;

@@ -56,7 +56,8 @@ pub(crate) fn run(input: &[u8]) -> bool {
     let Ok(input) = ImportInput::from_bytes("input", bytes, Some(format), None) else { return false };
     _ = ImportFormat::detect(&input.sources[0]);
 
-    let (replica, selling) = (&CATALOG.replica, &SalesDefaults::default());
+    let replica = &CATALOG.replica;
+    let selling = &SalesDefaults::default();
     let context = ImportContext { replica, owner: OWNER, now_ms: NOW_MS, selling };
     let params = ImportParams {
         venue: Some("fox".to_owned()),

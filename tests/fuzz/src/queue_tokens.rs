@@ -18,7 +18,8 @@ pub(crate) fn run(input: &[u8]) -> bool {
 
     let text = String::from_utf8_lossy(input);
     let unverified = Token::parse_unverified(&text);
-    let (token, pass) = (key.verify_token(&text), key.verify_pass(&text));
+    let token = key.verify_token(&text);
+    let pass = key.verify_pass(&text);
     if let Some(token) = &token {
         assert_eq!(unverified, Some(*token));
         assert_eq!(key.sign_token(token), text);

@@ -5,7 +5,8 @@ use marquee_replication::testing::{
 };
 
 pub(crate) fn run(input: &[u8]) -> bool {
-    let (is_group_frame, is_feed_frame) = (check_group_frame(input), check_feed_frame(input));
+    let is_group_frame = check_group_frame(input);
+    let is_feed_frame = check_feed_frame(input);
     is_group_frame || is_feed_frame
 }
 

@@ -33,7 +33,8 @@ struct ArchiveFixture {
 impl ArchiveFixture {
     /// `archive` has the lines of `[cluster.archive]`, except the key.
     fn new(folder: &Path, archive: &str) -> Self {
-        let (http, monitor) = (reserve_address(), reserve_address());
+        let http = reserve_address();
+        let monitor = reserve_address();
         let (_gateway, gateway) = start_gateway(folder);
         let key = folder.join("archive.key");
         fs::write(&key, "a1".repeat(32)).unwrap();
@@ -58,7 +59,8 @@ impl ArchiveFixture {
 
     /// Writes the settings of the node whose data directory is `node`, and returns their path.
     fn config(&self, node: &str) -> PathBuf {
-        let (data, file) = (self.folder.join(node), self.folder.join(format!("{node}.toml")));
+        let data = self.folder.join(node);
+        let file = self.folder.join(format!("{node}.toml"));
         fs::write(&file, format!("[storage]\ndata_dir = {data:?}\n{}", self.settings)).unwrap();
         file
     }
@@ -212,7 +214,8 @@ async fn sales_continue_while_the_archive_is_unreachable_and_the_gap_is_recorded
     let node = fixture.start("node").await;
     fixture.wait_until_archived(0, &[]).await;
     node.kill();
-    let (archive, away) = (folder.path().join("archive"), folder.path().join("away"));
+    let archive = folder.path().join("archive");
+    let away = folder.path().join("away");
     fs::rename(&archive, &away).unwrap();
     fs::write(&archive, "not a directory").unwrap();
 
@@ -244,7 +247,8 @@ async fn expired_snapshots_and_segments_are_deleted() {
     let folder = create_temp_dir();
     let fixture =
         ArchiveFixture::with_directory(folder.path(), "snapshot_interval = \"1s\"\nretention = \"1s\"");
-    let (venue, archive) = (fixture.create("node").await, folder.path().join("archive"));
+    let venue = fixture.create("node").await;
+    let archive = folder.path().join("archive");
     let node = fixture.start("node").await;
     let first =
         async |kind: &str| poll_until(kind, async || objects(&archive, kind).into_iter().next()).await;
@@ -264,12 +268,15 @@ async fn people_erased_after_the_restore_point_stay_erased_and_leave_the_files()
     let mut fixture = ArchiveFixture::with_directory(folder.path(), "");
     let venue = fixture.create("first").await;
     let node = fixture.start("first").await;
-    let (guest, email, password) = (Client::new(&fixture.url), "leaving@example.org", "correct horse");
+    let guest = Client::new(&fixture.url);
+    let email = "leaving@example.org";
+    let password = "correct horse";
     let account = json!({"email": email, "password": password, "name": NAME});
     guest.post("/v1/accounts", &account).await.expect_status(201);
     let buyer = guest.sign_in(email, password).await;
     let mut order = order_body(&venue.hold(&buyer, 2).await, "card_ok");
-    (order["email"], order["name"]) = (email.into(), NAME.into());
+    order["email"] = email.into();
+    order["name"] = NAME.into();
     buyer.post("/v1/bookings", &order).await.expect_status(201);
     let order = order_body(&venue.hold(&guest, 1).await, "card_ok");
     let order = crate::venue::resource_id(&guest.post("/v1/bookings", &order).await.expect_status(201));
@@ -371,7 +378,8 @@ async fn assert_booked(fleet: &Fleet, member: u8, orders: &[String]) {
 #[tokio::test]
 async fn archive_of_a_cluster_survives_a_venue_move_a_leader_change_and_total_loss() {
     let folder = create_temp_dir();
-    let (location, key) = (folder.path().join("archive"), folder.path().join("archive.key"));
+    let location = folder.path().join("archive");
+    let key = folder.path().join("archive.key");
     fs::write(&key, "a1".repeat(32)).unwrap();
     let archive = format!("\n[cluster.archive]\nlocation = {location:?}\nkey_file = {key:?}\n");
     let (mut fleet, performance) = start_cluster(folder.path()).await;
@@ -401,7 +409,8 @@ async fn archive_of_a_cluster_survives_a_venue_move_a_leader_change_and_total_lo
     }
     // The margins absorb the corrections that the nodes apply to their clocks.
     tokio::time::sleep(Duration::from_millis(500)).await;
-    let (before_move, sold_before_move) = (jiff::Timestamp::now().to_string(), orders.len());
+    let before_move = jiff::Timestamp::now().to_string();
+    let sold_before_move = orders.len();
     tokio::time::sleep(Duration::from_millis(500)).await;
     let image = read_when_available(&fleet, source, &image_path).await;
     assert_eq!(image.0, 200);

@@ -23,13 +23,15 @@ async fn buy(guest: &Client, stage: &TestVenue, quantity: u32) -> Value {
 }
 
 async fn get_order_status(guest: &Client, order: &Value) -> u16 {
-    let (id, token) = (order["id"].as_str().unwrap(), order["token"].as_str().unwrap());
+    let id = order["id"].as_str().unwrap();
+    let token = order["token"].as_str().unwrap();
     let path = format!("/v1/bookings/{id}");
     guest.send(Method::GET, &path, &[("x-order-token", token)], None).await.status
 }
 
 async fn restore(from: &Path, data: &Path, more: &[&str]) -> (bool, String) {
-    let (from, data) = (from.to_str().unwrap(), data.to_str().unwrap());
+    let from = from.to_str().unwrap();
+    let data = data.to_str().unwrap();
     let ran =
         run(&[&["restore", "--replace-cluster", "--from", from, "--data", data][..], more].concat()).await;
     (ran.status.success(), decode_utf8(&ran.stdout) + &decode_utf8(&ran.stderr))
@@ -59,7 +61,8 @@ async fn verify(from: &Path, temp_dir: &Path) -> (Option<i32>, Value) {
 #[tokio::test]
 async fn backup_of_a_running_node_can_be_restored() {
     let folder = create_temp_dir();
-    let (data, copy) = (folder.path().join("data"), folder.path().join("monday"));
+    let data = folder.path().join("data");
+    let copy = folder.path().join("monday");
     let demo = DemoProcess::start(&data).await;
     let stage = TestVenue::open(&demo.signed_in("organizer").await).await;
     let before = buy(&demo.guest(), &stage, 3).await;
@@ -105,7 +108,8 @@ async fn backup_of_a_running_node_can_be_restored() {
 
 /// Backs up a stopped node and returns the backup's path.
 async fn back_up_stopped(folder: &Path) -> PathBuf {
-    let (data, copy) = (folder.join("data"), folder.join("copy"));
+    let data = folder.join("data");
+    let copy = folder.join("copy");
     DemoProcess::start(&data).await.stop().await;
     let made = run(&["backup", "--data", data.to_str().unwrap(), "--to", copy.to_str().unwrap()]).await;
     assert!(made.status.success(), "{}", decode_utf8(&made.stderr));
@@ -116,7 +120,8 @@ async fn back_up_stopped(folder: &Path) -> PathBuf {
 async fn a_damaged_backup_restores_nothing() {
     let folder = create_temp_dir();
     let copy = back_up_stopped(folder.path()).await;
-    let (file, new) = (copy.join("state.sealed"), folder.path().join("new"));
+    let file = copy.join("state.sealed");
+    let new = folder.path().join("new");
     let whole = fs::read(&file).unwrap();
     let mut damaged = whole.clone();
     damaged[whole.len() / 2] ^= 1;
@@ -202,7 +207,8 @@ async fn reconciliation_recovers_lost_sales_and_refunds_and_leaves_sales_paused(
     let (mut fleet, performance) = start_cluster(folder.path()).await;
     let mut buyer = fleet.organizer(1).await.unwrap();
     let canceled = purchase(&mut buyer, &performance).await;
-    let (settings, copy) = (fleet.settings(1), folder.path().join("copy").display().to_string());
+    let settings = fleet.settings(1);
+    let copy = folder.path().join("copy").display().to_string();
     let (status, made) = run_json(&["backup", "--config", &settings, "--to", &copy]).await;
     assert_eq!(status, Some(0), "{made}");
     let read = async |buyer: &mut Session, id: &str| -> Option<Value> {
@@ -270,7 +276,8 @@ async fn last_of_three_nodes_is_recovered_and_the_lost_nodes_stay_out() {
     assert_eq!(status, Some(0), "{reopened}");
     let mut guest = fleet.organizer(1).await.unwrap();
     purchase(&mut guest, &performance).await;
-    let (lost, node) = (fleet.settings(2), format!("http://{}", fleet.address(1)));
+    let lost = fleet.settings(2);
+    let node = format!("http://{}", fleet.address(1));
     let missing = ["cluster", "missing", "--config", &lost, "--node", &node];
     let listed = format!("{:?}", fleet.run(2, &missing, "").await.unwrap_err());
     assert!(listed.contains(&alone) && !listed.contains(&known), "{listed}");
@@ -287,7 +294,8 @@ async fn last_of_three_nodes_is_recovered_and_the_lost_nodes_stay_out() {
 async fn backup_fetches_a_group_that_left_its_node_and_names_it_when_unreachable() {
     let folder = create_temp_dir();
     let (mut fleet, performance) = start_cluster(folder.path()).await;
-    let (node, settings) = (format!("http://{}", fleet.address(1)), fleet.settings(1));
+    let node = format!("http://{}", fleet.address(1));
+    let settings = fleet.settings(1);
     let cluster = async |words: &[&str]| {
         run_json(
             &[&["cluster"][..], words, &["--node", node.as_str(), "--config", settings.as_str()][..]]
@@ -340,7 +348,8 @@ fn copy_recursively(from: &Path, to: &Path) {
 async fn node_started_from_an_older_copy_is_rejected() {
     let folder = create_temp_dir();
     let (mut fleet, performance) = start_cluster(folder.path()).await;
-    let (data, backup) = (fleet.data_dir(2), folder.path().join("backup"));
+    let data = fleet.data_dir(2);
+    let backup = folder.path().join("backup");
     fleet.stop(2).await.unwrap();
     copy_recursively(&data, &backup);
     fleet.restart(2).await.unwrap();
@@ -487,7 +496,8 @@ async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
         assert!(made.status.success(), "{}", decode_utf8(&made.stderr));
     }
 
-    let (node, settings) = (format!("http://{}", fleet.address(1)), fleet.settings(1));
+    let node = format!("http://{}", fleet.address(1));
+    let settings = fleet.settings(1);
     wait_for_readiness(&fleet, 1, 200).await;
     fleet.kill(2).unwrap();
     fleet.kill(3).unwrap();

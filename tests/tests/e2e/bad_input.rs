@@ -87,7 +87,8 @@ async fn other_users_resources_cannot_be_read_or_changed() {
     let folder = create_temp_dir();
     let demo = DemoProcess::start(&folder.path().join("data")).await;
     let stage = TestVenue::open(&demo.signed_in("organizer").await).await;
-    let (guest, customer) = (demo.guest(), demo.signed_in("customer").await);
+    let guest = demo.guest();
+    let customer = demo.signed_in("customer").await;
     let hold = stage.hold(&guest, 2).await;
     let hold_path = format!("/v1/holds/{}", hold["id"].as_str().unwrap());
     // Another user's credentials get the same response as a wrong token.

@@ -23,7 +23,8 @@ async fn chaos_drill_restarts_the_leader_without_a_failed_request() {
     let printed = decode_utf8(&output.stdout);
     assert!(output.status.success(), "{printed}{}", decode_utf8(&output.stderr));
     let report: Value = serde_json::from_str(&printed).unwrap();
-    let (fault, audit) = (&report["faults"][0], &report["audit"]);
+    let fault = &report["faults"][0];
+    let audit = &report["audit"];
     assert!(fault["kind"] == "restart" && fault["leader"] == true && fault["buyer_errors"] == 0, "{report}");
     assert!(fault["reads"]["requests"].as_u64() > Some(0) && fault["holds"]["requests"].as_u64() > Some(0));
     assert!(report["elections"].as_u64() >= Some(2), "leadership moved away and back: {report}");

@@ -155,7 +155,8 @@ async fn api_documentation_is_served() {
 #[tokio::test]
 async fn node_does_not_start_with_invalid_settings_or_missing_keys() {
     let folder = create_temp_dir();
-    let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
+    let data = folder.path().join("data");
+    let file = folder.path().join("node.toml");
     DemoProcess::start(&data).await.stop().await;
     std::fs::remove_dir_all(data.join("keys")).unwrap();
     let whole = format!("http.listen = '127.0.0.1:0'\nstorage.data_dir = {data:?}");
@@ -175,10 +176,12 @@ async fn node_does_not_start_with_invalid_settings_or_missing_keys() {
 #[tokio::test]
 async fn operator_lists_and_reconciles_payments() {
     let folder = create_temp_dir();
-    let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
+    let data = folder.path().join("data");
+    let file = folder.path().join("node.toml");
     let demo = DemoProcess::start(&data).await;
     std::fs::write(&file, format!("storage.data_dir = {data:?}")).unwrap();
-    let (stage, guest) = (TestVenue::open(&demo.signed_in("organizer").await).await, demo.guest());
+    let stage = TestVenue::open(&demo.signed_in("organizer").await).await;
+    let guest = demo.guest();
     let paid = order_body(&stage.hold(&guest, 1).await, "card_ok");
     let paid = resource_id(
         &guest

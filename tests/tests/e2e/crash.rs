@@ -38,7 +38,8 @@ async fn no_acknowledged_sale_is_lost_across_repeated_kills() {
     let data = folder.path().join("data");
     let mut demo = DemoProcess::start(&data).await;
     let stage = Arc::new(TestVenue::open(&demo.signed_in("organizer").await).await);
-    let (mut acknowledged, mut asked) = (Vec::<AcknowledgedSale>::new(), Vec::<SavedRequest>::new());
+    let mut acknowledged = Vec::<AcknowledgedSale>::new();
+    let mut asked = Vec::<SavedRequest>::new();
     for round in 0..CRASH_ROUNDS {
         let crowd = BuyerPool::start(&demo, &stage, round);
         // Kill the node after a random number of sales, not after a fixed time.
@@ -106,11 +107,14 @@ struct BuyerPool {
 
 impl BuyerPool {
     fn start(demo: &DemoProcess, stage: &Arc<TestVenue>, round: usize) -> Self {
-        let (bought, another) = (Arc::new(AtomicUsize::new(0)), Arc::new(Notify::new()));
+        let bought = Arc::new(AtomicUsize::new(0));
+        let another = Arc::new(Notify::new());
         let mut buyers = JoinSet::new();
         for buyer in 0..BUYER_COUNT {
-            let (guest, stage) = (demo.guest(), stage.clone());
-            let (bought, another) = (bought.clone(), another.clone());
+            let guest = demo.guest();
+            let stage = stage.clone();
+            let bought = bought.clone();
+            let another = another.clone();
             let told = move || {
                 bought.fetch_add(1, Ordering::SeqCst);
                 another.notify_one();
@@ -127,7 +131,8 @@ impl BuyerPool {
     }
 
     async fn join(mut self) -> (Vec<AcknowledgedSale>, Vec<SavedRequest>) {
-        let (mut acknowledged, mut asked) = (Vec::new(), Vec::new());
+        let mut acknowledged = Vec::new();
+        let mut asked = Vec::new();
         while let Some(buyer) = self.buyers.join_next().await {
             let (bought, unanswered) = buyer.unwrap();
             acknowledged.extend(bought);

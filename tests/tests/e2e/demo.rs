@@ -59,7 +59,8 @@ fn every_first_start_of_the_demo_succeeds() {
 #[tokio::test]
 async fn a_given_port_that_is_taken_fails_before_any_data_is_written() {
     let folder = create_temp_dir();
-    let (data, taken) = (folder.path().join("data"), TcpListener::bind("127.0.0.1:0").unwrap());
+    let data = folder.path().join("data");
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap().to_string();
     for mode in ["--single", "--empty"] {
         let output = run(&["demo", mode, "--listen", &address, "--data", data.to_str().unwrap()]).await;

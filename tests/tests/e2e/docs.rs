@@ -93,7 +93,8 @@ async fn the_tutorial_prints_the_output_that_it_shows() {
         .unwrap();
     let _group = ProcessGroup(Pid::from_raw(shell.id().unwrap().try_into().unwrap()).unwrap());
     let status = tokio::time::timeout(2 * TEST_TIMEOUT, shell.wait()).await;
-    let (stdout, trace) = (read(file("stdout.log")), read(file("stderr.log")));
+    let stdout = read(file("stdout.log"));
+    let trace = read(file("stderr.log"));
     assert!(matches!(status, Ok(Ok(status)) if status.success()), "{status:?}\n{stdout}\n{trace}");
     assert_eq!(stdout, code_blocks(&page, "text"), "{trace}");
 }
@@ -101,7 +102,9 @@ async fn the_tutorial_prints_the_output_that_it_shows() {
 /// The tests of `marquee-config` check that the sample lists every setting and that its defaults are correct.
 #[test]
 fn the_configuration_reference_matches_the_sample() {
-    let (mut page, mut table, mut comment) = (String::new(), String::new(), String::new());
+    let mut page = String::new();
+    let mut table = String::new();
+    let mut comment = String::new();
     for line in read("config/node.toml").lines() {
         if let Some(words) = line.strip_prefix("# ") {
             comment = format!("{comment} {words}").trim().to_owned();
@@ -287,7 +290,8 @@ fn alerts_and_dashboards_use_only_documented_metrics() {
 
 #[test]
 fn every_alert_links_to_its_runbook_entry() {
-    let (rules, entries) = (read("docs/alerts.yml"), heading_anchors(&read("docs/runbook.md")));
+    let rules = read("docs/alerts.yml");
+    let entries = heading_anchors(&read("docs/runbook.md"));
     let alerts: Vec<_> = rules.split("- alert: ").skip(1).collect();
     assert!(!alerts.is_empty());
     for alert in alerts {

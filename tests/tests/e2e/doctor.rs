@@ -88,7 +88,8 @@ fn list_files(directory: &Path) -> BTreeMap<PathBuf, (u64, SystemTime)> {
 async fn doctor_passes_a_healthy_node_and_explains_a_broken_one() {
     let folder = create_temp_dir();
     let [data, config, key] = ["data", "node.toml", "storage.key"].map(|name| folder.path().join(name));
-    let ((_gateway, gateway), smtp) = (start_gateway(folder.path()), MockSmtpServer::start(10).await);
+    let (_gateway, gateway) = start_gateway(folder.path());
+    let smtp = MockSmtpServer::start(10).await;
     let address = reserve_address();
     let settings = format!(
         "http.listen = '{address}'\nstorage.data_dir = {data:?}\nstorage.encryption = {{ key_file = {key:?} }}\n\
@@ -192,7 +193,8 @@ async fn doctor_ends_when_the_node_the_gateway_and_a_mail_server_hang() {
     fs::create_dir_all(data.join("control")).unwrap();
     let _node = std::os::unix::net::UnixListener::bind(data.join("control/socket")).unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let (silent, smtp) = (listener.local_addr().unwrap(), MockSmtpServer::start(0).await);
+    let silent = listener.local_addr().unwrap();
+    let smtp = MockSmtpServer::start(0).await;
     let settings = format!(
         "http.listen = '127.0.0.1:0'\nstorage.data_dir = {data:?}\n[cluster.payments]\nurl = 'http://{silent}'\n\
          [cluster.mail]\nfrom = 'tickets@example.com'\nservers = [{{ url = 'smtp://{silent}' }}, {{ url = '{}' }}]",

@@ -27,7 +27,9 @@ fn mutate(input: &mut Vec<u8>, rng: &mut Rng) {
 #[test]
 fn parsers_accept_their_seeds_and_survive_mutations() {
     for target in &TARGETS {
-        let (name, run, seeds) = (target.name, target.run, (target.seeds)());
+        let name = target.name;
+        let run = target.run;
+        let seeds = (target.seeds)();
         // Each restore creates two databases, so this target gets only a sample.
         let (seeds_max, mutations) = if name == "backup-rows" { (2, 4) } else { (usize::MAX, 100) };
         for seed in seeds.iter().take(seeds_max) {

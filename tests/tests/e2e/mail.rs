@@ -25,7 +25,8 @@ fn message_ids_by_buyer(servers: &[MockSmtpServer]) -> BTreeMap<String, BTreeSet
 #[tokio::test]
 async fn every_buyer_gets_one_email_despite_a_server_failure_and_a_crash() {
     let folder = create_temp_dir();
-    let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
+    let data = folder.path().join("data");
+    let file = folder.path().join("node.toml");
     let demo = DemoProcess::start(&data).await;
     let stage = TestVenue::open_with_price(&demo.signed_in("organizer").await, 0).await;
     demo.stop().await;
@@ -33,13 +34,15 @@ async fn every_buyer_gets_one_email_despite_a_server_failure_and_a_crash() {
     // is killed.
     let servers = [MockSmtpServer::start(5).await, MockSmtpServer::start(5).await];
     let address = reserve_address();
-    let (url, [first, second]) = (format!("http://{address}"), [&servers[0].url, &servers[1].url]);
+    let url = format!("http://{address}");
+    let [first, second] = [&servers[0].url, &servers[1].url];
     let settings = format!(
         "http.listen = '{address}'\nstorage.data_dir = {data:?}\nlimits.loopback_exempt = true\n\
          [cluster.mail]\nfrom = 'tickets@example.com'\nservers = [{{ url = '{first}' }}, {{ url = '{second}' }}]"
     );
     std::fs::write(&file, settings).unwrap();
-    let (node, guest) = (serve(&file, &url).await, Client::new(&url));
+    let node = serve(&file, &url).await;
+    let guest = Client::new(&url);
     for buyer in 0..BUYER_COUNT {
         let mut order = order_body(&stage.hold(&guest, 1).await, "card_ok");
         order["email"] = format!("buyer-{buyer}@example.org").into();

@@ -23,7 +23,8 @@ async fn a_join_token_is_issued_behind_a_private_ca() {
     let key = KeyPair::generate().unwrap();
     let cert = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap().signed_by(&key, &authority).unwrap();
     let ca = write("ca.pem", &authority.pem());
-    let (cert, key) = (write("cert.pem", &cert.pem()), write("key.pem", &key.serialize_pem()));
+    let cert = write("cert.pem", &cert.pem());
+    let key = write("key.pem", &key.serialize_pem());
 
     let port = reserve_address().port();
     let quic = format!("127.0.0.1:{port}");

@@ -113,7 +113,8 @@ impl DemoProcess {
     pub(crate) async fn signed_in(&self, role: &str) -> Client {
         let accounts = self.told["accounts"].as_array().unwrap();
         let login = accounts.iter().find(|account| account["role"] == role).unwrap();
-        let (email, password) = (login["email"].as_str().unwrap(), login["password"].as_str().unwrap());
+        let email = login["email"].as_str().unwrap();
+        let password = login["password"].as_str().unwrap();
         self.guest().sign_in(email, password).await
     }
 

@@ -32,7 +32,8 @@ impl PurchaseFixture {
 
     /// Reads the order as its buyer.
     async fn get_order(&self, order: &Value) -> Value {
-        let (id, token) = (order["id"].as_str().unwrap(), order["token"].as_str().unwrap());
+        let id = order["id"].as_str().unwrap();
+        let token = order["token"].as_str().unwrap();
         let headers = [("x-order-token", token)];
         self.guest.send(Method::GET, &format!("/v1/bookings/{id}"), &headers, None).await.expect_status(200)
     }
@@ -68,7 +69,8 @@ async fn card_ok_books_immediately_and_tickets_can_be_shown_and_cancelled() {
     assert_paid(&order);
     assert_eq!(shop.stage.count_seats(&shop.guest, "booked").await, 2);
 
-    let (id, token) = (order["id"].as_str().unwrap(), order["token"].as_str().unwrap());
+    let id = order["id"].as_str().unwrap();
+    let token = order["token"].as_str().unwrap();
     let mine = [("x-order-token", token)];
     let ticket = order["tickets"][0]["id"].as_str().unwrap();
     let qr = shop.guest.send(Method::GET, &format!("/v1/tickets/{ticket}/qr.svg"), &mine, None).await;

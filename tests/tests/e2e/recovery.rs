@@ -54,8 +54,8 @@ impl Show {
         let form = json!({"name": format!("Counter {member}-{seat}"), "node": format!("node-{member}")});
         let branch: Value =
             operator.call("POST", &format!("/v1/venues/{}/branches", self.venue), Some(&form)).await.unwrap();
-        let (branch, path) =
-            (branch["id"].as_str().unwrap(), format!("/v1/performances/{}", self.performance));
+        let branch = branch["id"].as_str().unwrap();
+        let path = format!("/v1/performances/{}", self.performance);
         let seats = wait_for(&mut operator, &format!("{path}/seats"), |_any| true).await;
         let form = json!({"branch_id": branch, "seats": [seats["seats"][seat]["id"]]});
         operator.call::<Value>("POST", &format!("{path}/allotments"), Some(&form)).await.unwrap();
@@ -204,12 +204,15 @@ async fn box_office_stays_in_a_cluster_that_one_node_recovers() {
 async fn box_office_reenrolls_after_a_restore_and_only_clashes_wait_for_the_operator() {
     let folder = create_temp_dir();
     let mut fleet = start_with_box_office(folder.path(), 1).await;
-    let (kept, moved) = (Show::create(&fleet, "kept", 2).await, Show::create(&fleet, "moved", 2).await);
+    let kept = Show::create(&fleet, "kept", 2).await;
+    let moved = Show::create(&fleet, "moved", 2).await;
     assert_eq!(cluster(&fleet, &["edge-credential", "create", "edge"]).await.0, Some(0));
-    let (config, backup) = (fleet.settings(1), folder.path().join("backup").display().to_string());
+    let config = fleet.settings(1);
+    let backup = folder.path().join("backup").display().to_string();
     let (status, made) = run_json(&["backup", "--config", &config, "--to", &backup]).await;
     assert_eq!(status, Some(0), "{made}");
-    let (mut till, mut other_till) = (kept.open_till(&fleet, 2).await, moved.open_till(&fleet, 2).await);
+    let mut till = kept.open_till(&fleet, 2).await;
+    let mut other_till = moved.open_till(&fleet, 2).await;
     fleet.kill(1).unwrap();
     let mut orders = vec![till.sell(0).await, other_till.sell(0).await];
     fleet.stop(2).await.unwrap();
@@ -227,7 +230,8 @@ async fn box_office_reenrolls_after_a_restore_and_only_clashes_wait_for_the_oper
     let clash = restored_till.sell(0).await;
     orders.push(restored_till.sell(5).await);
 
-    let (office, url) = (fleet.settings(2), format!("http://{}", fleet.address(1)));
+    let office = fleet.settings(2);
+    let url = format!("http://{}", fleet.address(1));
     let login = ["--email", "operator@fleet.example", "--password", "correct horse battery"];
     let missing = ["cluster", "missing", "--config", &office, "--node", &url];
     let (status, listed) = run_json(&[&missing[..], &login[..]].concat()).await;
@@ -279,7 +283,8 @@ async fn a_box_office_with_an_allotment_is_removed_only_if_the_loss_is_accepted(
 async fn reenroll_with_confirmation(fleet: &Fleet, member: u8) -> (Option<i32>, Value) {
     let config = fleet.settings(member);
     let join = async |made: Value| {
-        let (address, token) = (made["address"].as_str().unwrap(), made["token"].as_str().unwrap());
+        let address = made["address"].as_str().unwrap();
+        let token = made["token"].as_str().unwrap();
         run_json(&["cluster", "join", address, "--token", token, "--config", &config]).await
     };
     let (status, error) = join(cluster(fleet, &["token", "--box-office"]).await.1).await;
@@ -294,10 +299,12 @@ async fn reenroll_with_confirmation(fleet: &Fleet, member: u8) -> (Option<i32>, 
 async fn box_offices_bring_the_sales_of_venues_and_branches_that_the_backup_does_not_give_them() {
     let folder = create_temp_dir();
     let mut fleet = start_with_box_office(folder.path(), 1).await;
-    let (moved, late) = (Show::create(&fleet, "moved", 1).await, Show::create(&fleet, "late", 1).await);
+    let moved = Show::create(&fleet, "moved", 1).await;
+    let late = Show::create(&fleet, "late", 1).await;
     let central = Show::create(&fleet, "central", 1).await;
     let old_branch = central.open_branch(&fleet, 2, 0).await;
-    let (config, backup) = (fleet.settings(1), folder.path().join("backup").display().to_string());
+    let config = fleet.settings(1);
+    let backup = folder.path().join("backup").display().to_string();
     let (status, made) = run_json(&["backup", "--config", &config, "--to", &backup]).await;
     assert_eq!(status, Some(0), "{made}");
 
@@ -351,7 +358,8 @@ async fn box_offices_bring_the_sales_of_venues_and_branches_that_the_backup_does
     }
 
     let old_files = fleet.data_dir(2).join(first["former_data"].as_str().unwrap()).display().to_string();
-    let (office, url) = (fleet.settings(2), format!("http://{}", fleet.address(1)));
+    let office = fleet.settings(2);
+    let url = format!("http://{}", fleet.address(1));
     let login = ["--email", "operator@fleet.example", "--password", "correct horse battery"];
     let export =
         ["cluster", "missing", "--all", "--config", &office, "--data-dir", &old_files, "--node", &url];

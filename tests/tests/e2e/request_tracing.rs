@@ -33,11 +33,14 @@ async fn find_line(logs: &[PathBuf], request_id: &str, message: &str) -> Value {
 
 #[tokio::test]
 async fn booking_at_a_non_leader_is_traced_through_both_nodes_and_its_background_work() {
-    let (folder, smtp) = (create_temp_dir(), MockSmtpServer::start(usize::MAX).await);
+    let folder = create_temp_dir();
+    let smtp = MockSmtpServer::start(usize::MAX).await;
     let (_gateway, gateway) = start_gateway(folder.path());
     let addresses = [reserve_address(), reserve_address()];
     let files = [0, 1].map(|nth| {
-        let (address, data, smtp) = (addresses[nth], folder.path().join(format!("data-{nth}")), &smtp.url);
+        let address = addresses[nth];
+        let data = folder.path().join(format!("data-{nth}"));
+        let smtp = &smtp.url;
         // A new leader has no traces, so a busy machine must not cause an election.
         let settings = format!(
             "node.name = 'node-{nth}'\nhttp.listen = '{address}'\nnetwork.listen = '{address}'\n\
@@ -68,7 +71,8 @@ async fn booking_at_a_non_leader_is_traced_through_both_nodes_and_its_background
     let endpoint = json!({"url": format!("{gateway}/receiver"), "kinds": ["booking.paid"]});
     staff.post("/v1/webhook-endpoints", &endpoint).await.expect_status(201);
     let token = staff.post("/v1/cluster/tokens", &json!({"lifetime_seconds": 600})).await.body;
-    let (seed, token) = (addresses[0].to_string(), token["token"].as_str().unwrap());
+    let seed = addresses[0].to_string();
+    let token = token["token"].as_str().unwrap();
     run_successfully(&["cluster", "join", &seed, "--token", token, "--config", second], "").await;
     let _second = serve(&files[1], &urls[1]).await;
 

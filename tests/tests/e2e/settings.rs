@@ -57,7 +57,8 @@ impl ClusterFixture {
 
     async fn post(&mut self, at: u8, path: &str, body: &Value) -> crate::client::TestResponse {
         self.attempts += 1;
-        let (guest, key) = (guest_client(&self.fleet, at), format!("buyer-{}", self.attempts));
+        let guest = guest_client(&self.fleet, at);
+        let key = format!("buyer-{}", self.attempts);
         poll_until("an answer", async || {
             // A payment that spans a change of leader can take longer than the default wait.
             let headers = [("idempotency-key", key.as_str()), ("prefer", "wait=30")];
@@ -72,7 +73,8 @@ impl ClusterFixture {
         let guest = guest_client(&self.fleet, at);
         let mut seats = BTreeSet::new();
         for order in &self.orders {
-            let (id, token) = (order["id"].as_str().unwrap(), order["token"].as_str().unwrap());
+            let id = order["id"].as_str().unwrap();
+            let token = order["token"].as_str().unwrap();
             let headers = [("x-order-token", token)];
             let seen = poll_until("a booking", async || {
                 let answer = guest.send(Method::GET, &format!("/v1/bookings/{id}"), &headers, None).await;

@@ -29,7 +29,8 @@ struct NewNode {
 
 impl NewNode {
     fn new(folder: &Path, name: &'static str) -> Self {
-        let (http, quic) = (reserve_address(), reserve_address());
+        let http = reserve_address();
+        let quic = reserve_address();
         Self {
             name,
             root: folder.join(name),
@@ -96,7 +97,8 @@ fn is_encrypted(data: &Path) -> bool {
 #[tokio::test]
 async fn second_node_joins_an_initialized_node_with_one_command() {
     let folder = create_temp_dir();
-    let (first, second) = (NewNode::new(folder.path(), "first"), NewNode::new(folder.path(), "second"));
+    let first = NewNode::new(folder.path(), "first");
+    let second = NewNode::new(folder.path(), "second");
     let init = ["init", "--operator", OPERATOR, "--region", "north"];
     // The cluster name is rejected after the key and the account were created.
     let failed = first.set_up(&[&init[..], &["--cluster-name", ""][..]].concat()).await;
@@ -167,7 +169,8 @@ async fn cluster_settings_survive_file_edits_key_changes_and_a_restore() {
     };
     let [data, archive, key, backup] =
         ["data", "archive", "archive.key", "backup"].map(|name| node.root.join(name));
-    let (backup, digits) = (backup.to_str().unwrap(), "5e".repeat(32));
+    let backup = backup.to_str().unwrap();
+    let digits = "5e".repeat(32);
     fs::write(&key, &digits).unwrap();
     fs::create_dir(&archive).unwrap();
     edit(3);
@@ -219,7 +222,9 @@ async fn cluster_settings_survive_file_edits_key_changes_and_a_restore() {
 async fn unencrypted_node_warns_and_can_be_converted() {
     let folder = create_temp_dir();
     let node = NewNode::new(folder.path(), "old");
-    let (data, key, config) = (node.root.join("data"), node.root.join("etc/storage.key"), node.config());
+    let data = node.root.join("data");
+    let key = node.root.join("etc/storage.key");
+    let config = node.config();
     fs::create_dir_all(node.root.join("etc")).unwrap();
     let demo = DemoProcess::start(&data).await;
     let account = demo.startup_info()["accounts"][0].clone();
@@ -242,7 +247,8 @@ async fn unencrypted_node_warns_and_can_be_converted() {
     assert!(is_encrypted(&data) && mode(&key) == 0o600);
     let _running = serve(&config, &node.url).await;
     assert_eq!(warnings(), 1, "the second start adds no warning");
-    let (email, password) = (account["email"].as_str().unwrap(), account["password"].as_str().unwrap());
+    let email = account["email"].as_str().unwrap();
+    let password = account["password"].as_str().unwrap();
     Client::new(&node.url).sign_in(email, password).await;
 }
 
@@ -308,7 +314,8 @@ async fn storage_key_is_rotated_after_an_interruption() {
     expect_success(&node.set_up(&["init", "--operator", OPERATOR]).await);
     let [data, key, new_key] =
         ["data", "etc/storage.key", "etc/storage.key.new"].map(|name| node.root.join(name));
-    let (old_text, rotate) = (fs::read(&key).unwrap(), ["keys", "rotate", "storage"]);
+    let old_text = fs::read(&key).unwrap();
+    let rotate = ["keys", "rotate", "storage"];
 
     // A file in place of the image cache stops the rotation after the log and the key files.
     fs::write(data.join("picture-cache"), "").unwrap();

@@ -14,7 +14,8 @@ fn resolve(values: &SharedSettings, node: &str) -> Result<Settings, InvalidSetti
 
 #[test]
 fn sample_is_self_contained_and_a_box_office_gets_no_secret() {
-    let (folder, secret) = (tempfile::tempdir().unwrap(), "5e".repeat(32));
+    let folder = tempfile::tempdir().unwrap();
+    let secret = "5e".repeat(32);
     let (_node, sample) = include_str!("../../../node.toml").split_once("\n[cluster.selling]").unwrap();
     let sample = format!("[cluster.selling]{}", sample.replace("\n##", "\n"));
     for name in sample.split("\"/etc/marquee/").skip(1).filter_map(|rest| rest.split('"').next()) {

@@ -48,7 +48,9 @@ pub(crate) fn charged_lines(
     if order.awaits_transfer() {
         return ordered;
     }
-    let (mut lines, mut retained, mut reduced) = (Vec::new(), Vec::new(), Vec::new());
+    let mut lines = Vec::new();
+    let mut retained = Vec::new();
+    let mut reduced = Vec::new();
     for (line, charged) in ordered.iter().zip(&account.lines) {
         let with_amount = |amount: Amount| DocumentLine { net: amount.net, tax: amount.tax, ..line.clone() };
         lines.extend(charged.is_sold.then(|| with_amount(charged.price)));

@@ -81,7 +81,8 @@ impl TaxDescription {
     #[must_use]
     pub fn split(&self, tax: i64) -> Vec<(&str, Percent, i64)> {
         let mut open_rate: i128 = self.components.iter().map(|(_name, rate)| i128::from(rate.0)).sum();
-        let (mut open_tax, mut parts) = (i128::from(tax).abs(), Vec::new());
+        let mut open_tax = i128::from(tax).abs();
+        let mut parts = Vec::new();
         for (name, rate) in &self.components {
             let share = (open_tax * i128::from(rate.0) + open_rate / 2) / open_rate.max(1);
             open_tax -= share;

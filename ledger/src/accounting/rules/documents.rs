@@ -37,7 +37,8 @@ impl LedgerEntry<'_> {
         match command {
             DocumentCommand::Issue(request) => self.issue_document(request),
             DocumentCommand::RestartSeries { venue, epoch } => {
-                let (rows, office) = (&mut self.tables.offices, OfficeId::for_venue(*venue).0);
+                let rows = &mut self.tables.offices;
+                let office = OfficeId::for_venue(*venue).0;
                 let mut series = rows.one::<DocumentSeries>(office, 0)?.unwrap_or_default();
                 series.restarted_epoch = series.restarted_epoch.max(*epoch);
                 rows.put_record(office, 0, &series)?;
@@ -316,8 +317,10 @@ impl LedgerEntry<'_> {
         details: Option<DocumentDetails>,
     ) -> Result<DocumentNumber, FatalError> {
         document.heading.utc_offset_s = self.steps.utc_offset_s(self, order, &document, self.at.now_ms)?;
-        let (venue, organization) = (document.order.partition(), document.heading.organization);
-        let (office, now_ms) = (OfficeId::for_venue(venue).0, self.at.now_ms);
+        let venue = document.order.partition();
+        let organization = document.heading.organization;
+        let office = OfficeId::for_venue(venue).0;
+        let now_ms = self.at.now_ms;
         let mut series = self.tables.offices.one::<DocumentSeries>(office, 0)?.unwrap_or_default();
         let seller = match series.seller_number(organization) {
             Some(seller) => seller,
@@ -357,7 +360,8 @@ impl LedgerEntry<'_> {
 
     /// Makes retention visit the order again if the cursor has passed it, because a document names a person.
     fn revisit_for_retention(&mut self, order: &Order) -> Result<(), FatalError> {
-        let (rows, scope) = (&mut self.tables.offices, order.performance.0);
+        let rows = &mut self.tables.offices;
+        let scope = order.performance.0;
         if rows.one::<RetentionCursor>(scope, 0)?.is_some_and(|cursor| cursor.0 >= order.id) {
             rows.put_record(scope, 0, &RetentionCursor(OrderId(order.id.0.saturating_sub(1))))?;
         }

@@ -156,7 +156,8 @@ impl LedgerEntry<'_> {
             document.recipient = recipient;
         }
         if !has_own_address && let Some(recipient) = self.inherited_recipient(order)? {
-            (document.kind, document.recipient) = (DocumentKind::Invoice, recipient);
+            document.kind = DocumentKind::Invoice;
+            document.recipient = recipient;
         }
         let missing = self.check_content(order, &document, request)?;
         if !missing.is_empty() {
@@ -170,7 +171,8 @@ impl LedgerEntry<'_> {
                 return Ok(Vec::new());
             }
             // The buyer has paid, and never gave a billing address.
-            (document.kind, document.recipient) = (DocumentKind::Receipt, String::new());
+            document.kind = DocumentKind::Receipt;
+            document.recipient = String::new();
         }
         self.store_first_document(
             order,
@@ -196,7 +198,8 @@ impl LedgerEntry<'_> {
             // A correction does not extend the payment period.
             document.payment.due_at_ms = current.payment.due_at_ms.or(document.payment.due_at_ms);
         }
-        let (details, is_reissue) = (request.details(order, self.level), request.mode == IssueMode::Reissue);
+        let details = request.details(order, self.level);
+        let is_reissue = request.mode == IssueMode::Reissue;
         let heading =
             DocumentHeading { utc_offset_s: current.heading.utc_offset_s, ..document.heading.clone() };
         let is_outdated = heading != current.heading

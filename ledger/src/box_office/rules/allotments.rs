@@ -224,7 +224,8 @@ impl LedgerEntry<'_> {
         max: usize,
     ) -> Result<Vec<SeatIndex>, ApplyError> {
         let terms = &self.scheduled_inventory(performance)?.offer.terms;
-        let (hall, version) = (terms.hall, terms.layout_version);
+        let hall = terms.hall;
+        let version = terms.layout_version;
         let layout = self.load_layout(hall, version)?;
         let seats = select_share_seats(self.inventory(performance)?, &layout, share, max);
         if seats.is_empty() {
@@ -253,8 +254,8 @@ impl LedgerEntry<'_> {
         )?;
         let plan = &inventory.plan;
         let lot = |seat: &SeatIndex| {
-            let (planned, row) =
-                (plan.seats[*seat as usize], plan.rows[plan.row_of[*seat as usize] as usize]);
+            let planned = plan.seats[*seat as usize];
+            let row = plan.rows[plan.row_of[*seat as usize] as usize];
             AllottedSeat {
                 seat: *seat,
                 section: row.section,
@@ -267,7 +268,8 @@ impl LedgerEntry<'_> {
         lots.sort_by_key(|lot| plan.row_of[lot.seat as usize]);
         self.tables.offices.put_record(performance.office().0, id.0, &AllottedSeatList(lots))?;
         self.tables.offices.put_record(performance.office().0, id.0, &OpenAllotment(performance))?;
-        let (count, status) = (seats.len() as u32, AllotmentStatus::Allotted);
+        let count = seats.len() as u32;
+        let status = AllotmentStatus::Allotted;
         self.save_kill(
             id.0,
             &KillRecord { performance, reason: known.name.clone(), at_ms: self.at.now_ms, seats },
@@ -354,7 +356,8 @@ impl LedgerEntry<'_> {
 
     /// Stores an allotment. If it is closed, puts its unsold seats back on sale.
     pub(super) fn save_allotment(&mut self, allotment: &Allotment) -> Result<(), FatalError> {
-        let (id, performance) = (allotment.id.0, allotment.performance);
+        let id = allotment.id.0;
+        let performance = allotment.performance;
         let office = performance.office().0;
         self.tables.offices.put_record(office, id, allotment)?;
         self.tables.offices.put_record(performance.0, id, &AllotmentIndexEntry)?;

@@ -67,7 +67,8 @@ impl LedgerEntry<'_> {
             }
         }
         // All checks passed; no rejection past this point.
-        let (office, unannounced) = (allotment.performance.office(), self.steps.voided_sales(self, entries)?);
+        let office = allotment.performance.office();
+        let unannounced = self.steps.voided_sales(self, entries)?;
         for order in &unannounced {
             self.tables.offices.put_record(office.0, order.0, &UnconfirmedSale)?;
         }
@@ -216,7 +217,9 @@ impl LedgerEntry<'_> {
             }
             return Ok(is_same);
         }
-        let (performance, now_ms, level) = (allotment.performance, self.at.now_ms, self.level);
+        let performance = allotment.performance;
+        let now_ms = self.at.now_ms;
+        let level = self.level;
         // A cancellation below returns the uses.
         self.consume_code(performance, sale.pricing.as_deref())?;
         let inventory = self.inventory_mut(performance)?;
@@ -242,7 +245,8 @@ impl LedgerEntry<'_> {
         let from = if allotment.is_open() { killed_by(allotment.id.0) } else { FREE_SEAT };
         let is_there = |place| matches!(place, SeatOrArea::Seat(seat) if inventory.status(seat).zip(inventory.owner(seat)) == Some(from));
         let gets_seats = !allotment.is_written_off && without_prices(&sale.places).all(is_there);
-        let (mut notice, mut is_clash) = (OrderNotice::Booked, !gets_seats);
+        let mut notice = OrderNotice::Booked;
+        let mut is_clash = !gets_seats;
         if gets_seats {
             inventory.transition_seats(without_prices(&sale.places), from, booked_by(order.id))?;
             allotment.sold += sale.places.len() as u32;
@@ -296,8 +300,8 @@ impl LedgerEntry<'_> {
         let is_unused =
             scanned.iter().all(|(ticket, scans)| TicketId(*ticket).order() != id || !scans.is_used());
         let is_owed = order.counter_refund_amount(-order.balance(PostingAccount::Sales)) == order.total;
-        let (valid, cause) =
-            (order.valid_ticket_indices(), Cause { reason: VOID_REASON, actor: actor.clone() });
+        let valid = order.valid_ticket_indices();
+        let cause = Cause { reason: VOID_REASON, actor: actor.clone() };
         self.refund_at_till(&mut order, &valid, false, 0, &cause)?;
         self.steps.book_branch_void(self, &mut order, &cause)?;
         Ok(is_unused && is_owed)

@@ -64,8 +64,8 @@ impl LedgerEntry<'_> {
             }
             BranchCommand::Relinquish(id) => self.stop_selling(branch, *id, true)?,
             BranchCommand::GiveBack(id) => {
-                let (held, tills) =
-                    (self.load_consignment(branch, *id)?, self.tables.offices.all::<Till>(branch.0)?);
+                let held = self.load_consignment(branch, *id)?;
+                let tills = self.tables.offices.all::<Till>(branch.0)?;
                 let is_paid = !tills.iter().any(|(_number, till)| held.has_unconfirmed_payment(till));
                 self.stop_selling(branch, *id, is_paid)?;
             }
@@ -136,7 +136,8 @@ impl LedgerEntry<'_> {
             return Err(OfficeRefusal::OtherOffice.into());
         };
         seat_selection::check_quantity(wanted, self.limits.max_seats_per_hold())?;
-        let (channel, mut picks) = (self.branch_name(branch)?, Vec::new());
+        let channel = self.branch_name(branch)?;
+        let mut picks = Vec::new();
         for (id, OpenAllotment(performance)) in self.tables.offices.all(branch.0)? {
             if performance == sale.performance
                 && let Some(AllottedSeatList(lots)) = self.tables.offices.one(branch.0, id)?
@@ -234,7 +235,9 @@ impl LedgerEntry<'_> {
         mut consignment: Consignment,
         sold: &BranchOrder,
     ) -> Result<(), FatalError> {
-        let (rows, id, order) = (&mut self.tables.offices, consignment.id, sold.sale.order);
+        let rows = &mut self.tables.offices;
+        let id = consignment.id;
+        let order = sold.sale.order;
         // Reread the length of the sales log, because in an exchange the return has already appended an entry
         // before the sale does.
         let number = rows.one::<Consignment>(branch.0, id.0)?.map_or(0, |stored| stored.entries);

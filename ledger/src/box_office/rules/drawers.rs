@@ -32,7 +32,8 @@ impl LedgerEntry<'_> {
             ReceiptEvent::Closed { session } => Some(session),
             ReceiptEvent::Traded { .. } | ReceiptEvent::HandedOut { .. } => return Ok(()),
         };
-        let (office, rows) = (till.office(), &mut self.tables.offices);
+        let office = till.office();
+        let rows = &mut self.tables.offices;
         let CashFromSafe(journaled) = rows.one::<CashFromSafe>(till.0, 0)?.unwrap_or_default();
         let (from_safe, surplus) = if let Some(session) = closed {
             rows.delete_record::<CashFromSafe>(till.0, 0)?;
@@ -46,8 +47,8 @@ impl LedgerEntry<'_> {
         // The drawer belongs to the venue's owner, whom the record of any event names.
         let record = rows.some::<Seller>(office.0, 0, 1)?.pop();
         let organization = record.and_then(|(_event, seller)| seller.host.or(seller.organization));
-        let (seller, by) =
-            (Seller { organization, host: None }, Initiator::Clerk(Some((till, receipt.number))));
+        let seller = Seller { organization, host: None };
+        let by = Initiator::Clerk(Some((till, receipt.number)));
         let blank = |cause| Transaction::new(receipt.at_ms, seller, cause, by, receipt.currency);
         if surplus != 0 {
             let count = with_surplus(blank(TransactionCause::DrawerCount), surplus);
@@ -100,7 +101,8 @@ impl LedgerEntry<'_> {
         let rows = &self.tables.offices;
         for (number, till) in rows.all::<Till>(office.0)? {
             // A binary search for the first later receipt. The numbers can have gaps.
-            let (mut low, mut high) = (0, u128::from(till.receipts) + 1);
+            let mut low = 0;
+            let mut high = u128::from(till.receipts) + 1;
             let mut was_open = till.session.is_some();
             while low < high {
                 let middle = low + (high - low) / 2;
@@ -123,7 +125,8 @@ impl LedgerEntry<'_> {
 
 /// A negative `surplus` is a shortage.
 fn with_surplus(mut transaction: Transaction, surplus: i64) -> Transaction {
-    let (kind, amount) = (ChargeKind::CashDifference, Amount::new(surplus, 0));
+    let kind = ChargeKind::CashDifference;
+    let amount = Amount::new(surplus, 0);
     transaction.charges.push(Charge { kind, line: None, rate: TaxClass::None, amount });
     transaction.movements.push(Movement::new(Tender::Cash, surplus));
     transaction

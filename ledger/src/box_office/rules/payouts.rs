@@ -93,7 +93,8 @@ impl LedgerEntry<'_> {
         }
         let mut released = TaxShares::released_by(transactions);
         for refund in refunds.iter().filter(|refund| refund.payout == Payout::BoxOffice) {
-            let (office, tax) = (OfficeId::for_venue(refund.order.partition()), released.take(refund.amount));
+            let office = OfficeId::for_venue(refund.order.partition());
+            let tax = released.take(refund.amount);
             // A refund that also returns earlier amounts gets the purchase's average tax when it is paid out.
             if self.steps.covers(&tax, refund.amount) {
                 let mut stored: RefundTax =

@@ -123,7 +123,8 @@ impl LedgerEntry<'_> {
     }
 
     fn reserve(&mut self, request: &HoldRequest, reservation: &Reservation) -> CommandResult {
-        let (now_ms, places_max) = (self.at.now_ms, self.limits.max_seats_per_hold());
+        let now_ms = self.at.now_ms;
+        let places_max = self.limits.max_seats_per_hold();
         let level = self.level();
         let inventory = self.scheduled_inventory(request.performance)?;
         let terms = &inventory.offer.terms;

@@ -40,7 +40,8 @@ impl LedgerEntry<'_> {
         performance: PerformanceId,
     ) -> Result<bool, ApplyError> {
         let event = self.inventory(performance)?.offer.terms.event;
-        let (old, new) = (self.seller_of(order)?, self.event_seller(performance.partition(), event)?);
+        let old = self.seller_of(order)?;
+        let new = self.event_seller(performance.partition(), event)?;
         Ok(old.organization.zip(new.organization).is_some_and(|(old, new)| old != new))
     }
 

@@ -113,11 +113,13 @@ impl LedgerEntry<'_> {
         if (terms.hall, terms.starts_at_ms) != (offer.terms.hall, offer.terms.starts_at_ms) {
             self.check_hall_overlap(performance, terms)?;
         }
-        let (hall, version) = (terms.hall, terms.layout_version);
+        let hall = terms.hall;
+        let version = terms.layout_version;
         let replan = (hall, version) != (offer.terms.hall, offer.terms.layout_version);
         let mut renumbered =
             check_append_only("concessions", &offer.terms.concessions, &terms.concessions).err();
-        let (mut plan, mut sold_kills) = (None, Vec::new());
+        let mut plan = None;
+        let mut sold_kills = Vec::new();
         if replan {
             let before = self.load_layout(offer.terms.hall, offer.terms.layout_version)?;
             let after = self.load_layout(hall, version)?;
@@ -195,7 +197,8 @@ impl LedgerEntry<'_> {
         if self.tables.turnovers.get(&id_key(performance.0))?.is_some() {
             self.tables.turnovers.remove(&id_key(performance.0))?;
         }
-        let (first, last) = (block_key(performance, 0), block_key(performance, u32::MAX));
+        let first = block_key(performance, 0);
+        let last = block_key(performance, u32::MAX);
         self.tables.seats.remove_range(&first, &last)?;
         let first = customer_key(performance, crate::holds::hold::CustomerKey(0));
         let last = customer_key(performance, crate::holds::hold::CustomerKey(u128::MAX));
@@ -276,7 +279,8 @@ impl LedgerEntry<'_> {
         seats: &[SeatIndex],
     ) -> CommandResult {
         let inventory = self.scheduled_inventory(performance)?;
-        let (mut taken, mut by_kill) = (Vec::new(), BTreeMap::<SeatOwner, Vec<SeatIndex>>::new());
+        let mut taken = Vec::new();
+        let mut by_kill = BTreeMap::<SeatOwner, Vec<SeatIndex>>::new();
         for seat in distinct_seats(inventory, seats)? {
             match (inventory.status(seat), inventory.owner(seat)) {
                 (Some(SeatStatus::Killed), Some(kill)) => by_kill.entry(kill).or_default().push(seat),
@@ -346,7 +350,8 @@ impl LedgerEntry<'_> {
     }
 
     pub(crate) fn has_orders(&self, performance: PerformanceId) -> Result<bool, FatalError> {
-        let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
+        let first = order_key(performance, OrderId(0));
+        let last = order_key(performance, OrderId(u128::MAX));
         let first_order = self.tables.performance_orders.range::<&PairKey>(&first..=&last)?.next();
         Ok(first_order.transpose()?.is_some())
     }
@@ -399,7 +404,8 @@ fn check_taken_seats_kept(
     after: &Layout,
     areas: &[AreaCount],
 ) -> Result<(), Refusal> {
-    let (names_before, names_after) = (seat_names(before), seat_names(after));
+    let names_before = seat_names(before);
+    let names_after = seat_names(after);
     let name_of = |names: &[_], seat: SeatIndex| names.get(seat as usize).copied();
     let lost: Vec<SeatIndex> = inventory
         .taken_seats()
@@ -415,7 +421,8 @@ fn check_taken_seats_kept(
     {
         let same = after.areas.get(index).filter(|area| area.name == before.areas[index].name);
         if same.is_none() || areas[index].capacity < count.taken() {
-            let (name, taken) = (&before.areas[index].name, count.taken());
+            let name = &before.areas[index].name;
+            let taken = count.taken();
             return Err(Refusal::Invalid(format!("{taken} places of the area {name:?} are in use")));
         }
     }
@@ -427,7 +434,8 @@ fn renumber_sold_kills(sold: &mut [(u128, SoldKilledSeats)], before: &Layout, af
     if sold.is_empty() {
         return;
     }
-    let (names_before, names_after) = (seat_names(before), seat_names(after));
+    let names_before = seat_names(before);
+    let names_after = seat_names(after);
     let renumber = |seat: &SeatIndex| {
         let name = names_before.get(*seat as usize)?;
         if names_after.get(*seat as usize) == Some(name) {

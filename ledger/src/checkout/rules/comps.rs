@@ -27,8 +27,9 @@ impl LedgerEntry<'_> {
     /// In an area, they take [withheld tickets](crate::catalog::capacity) before free ones.
     pub(super) fn book_free_tickets(&mut self, request: &CompRequest) -> CommandResult {
         let CompRequest { performance, selection, secret, recipient, reason, by } = request;
-        let (performance, now_ms, max_seats) =
-            (*performance, self.at.now_ms, self.limits.max_seats_per_hold());
+        let performance = *performance;
+        let now_ms = self.at.now_ms;
+        let max_seats = self.limits.max_seats_per_hold();
         self.check_sales_open(performance.partition())?;
         let inventory = self.scheduled_inventory(performance)?;
         if inventory.offer.terms.has_ended(now_ms) {
@@ -44,7 +45,8 @@ impl LedgerEntry<'_> {
                 self.inventory_mut(performance)?.area_mut(area).release_for_comp();
             }
         }
-        let (holder, selection) = (Holder::Account(*by), selection.clone());
+        let holder = Holder::Account(*by);
+        let selection = selection.clone();
         let hold = HoldRequest { performance, holder, selection, secret: *secret, options: None };
         let customers = Vec::new();
         let granted =

@@ -140,7 +140,8 @@ impl LedgerEntry<'_> {
         if hold.order.is_none() {
             return self.free_hold(id, &hold);
         }
-        let (rows, scope) = (&mut self.tables.offices, hold.performance.0);
+        let rows = &mut self.tables.offices;
+        let scope = hold.performance.0;
         if let Some(reservation) = rows.one::<Reservation>(scope, id.0)? {
             rows.put_record(scope, id.0, &Reservation { name: String::new(), ..reservation })?;
         }

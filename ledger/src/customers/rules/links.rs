@@ -86,7 +86,8 @@ impl LedgerEntry<'_> {
                 self.put_renewal(&Renewal { customer, contact: ContactDetails::default(), ..renewal })
             }
             CustomerRecord::Reservation(performance, id) => {
-                let (rows, scope) = (&mut self.tables.offices, performance.0);
+                let rows = &mut self.tables.offices;
+                let scope = performance.0;
                 if let Some(reservation) = rows.one::<Reservation>(scope, id.0)? {
                     rows.put_record(scope, id.0, &Reservation { phone: String::new(), ..reservation })?;
                 }

@@ -181,7 +181,9 @@ impl LedgerEntry<'_> {
         order: OrderId,
         imported: &ImportedOrder,
     ) -> Result<(), FatalError> {
-        let (record, buyer, contact) = (CustomerRecord::Order(order), &imported.buyer, &imported.contact);
+        let record = CustomerRecord::Order(order);
+        let buyer = &imported.buyer;
+        let contact = &imported.contact;
         let person = new_person(record, import.seller, buyer);
         let id = if buyer.email.is_empty() {
             let agrees = |known: &str, new: &Option<String>| {

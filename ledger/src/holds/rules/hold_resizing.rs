@@ -105,7 +105,8 @@ impl LedgerEntry<'_> {
     }
 
     fn check_may_add(&mut self, id: HoldId, hold: &Hold) -> Result<(), ApplyError> {
-        let (performance, now_ms) = (hold.performance, self.at.now_ms);
+        let performance = hold.performance;
+        let now_ms = self.at.now_ms;
         // An offer lasts for hours, and its party waited for exactly this number.
         if self.tables.offices.one::<OpenOffer>(performance.0, id.0)?.is_some() {
             return Err(Refusal::TooManyPlaces { max: hold.places.len() as u32 }.into());

@@ -53,7 +53,8 @@ impl LedgerEntry<'_> {
         &mut self,
         request: &HoldRequest,
     ) -> Result<ValidatedHold, ApplyError> {
-        let (now_ms, limits) = (self.at.now_ms, *self.limits);
+        let now_ms = self.at.now_ms;
+        let limits = *self.limits;
         self.check_may_hold(request)?;
         self.upgrade_counts(request.performance)?;
         let with_code = if request.options.is_some() { self.select_with_code(request)? } else { None };
@@ -69,7 +70,8 @@ impl LedgerEntry<'_> {
             expires_at_ms: now_ms.saturating_add(terms.hold_ms),
             pricing: None,
         };
-        let (performance, options) = (request.performance, request.options.as_deref());
+        let performance = request.performance;
+        let options = request.options.as_deref();
         let priced = PriceRequest { performance, kind: SaleKind::Online, options, previous: None };
         let hold = PricedHold { holder: request.holder, id: None };
         granted.pricing = self.price_seats_of(Some(hold), None, priced, &mut granted.places)?;
@@ -154,7 +156,8 @@ impl LedgerEntry<'_> {
         const TURN_MS: u64 = 2 * 60_000;
         const WAITED_MS_MAX: u64 = 30 * 60_000;
 
-        let (order, now_ms) = (self.load_order(id)?, self.at.now_ms);
+        let order = self.load_order(id)?;
+        let now_ms = self.at.now_ms;
         let hold = tables::read_hold(&*self.tables.holds, order.hold.0)?;
         let until_ms = now_ms.saturating_add(TURN_MS).min(order.placed_at_ms.saturating_add(WAITED_MS_MAX));
         let gains = |hold: &Hold| {

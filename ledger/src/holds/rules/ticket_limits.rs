@@ -153,7 +153,8 @@ impl LedgerEntry<'_> {
         tickets: usize,
     ) -> Result<Vec<CustomerKey>, ApplyError> {
         let terms = &self.inventory(performance)?.offer.terms;
-        let (limit, has_occupancy) = (terms.ticket_limit, terms.occupancy.is_some());
+        let limit = terms.ticket_limit;
+        let has_occupancy = terms.occupancy.is_some();
         if limit == 0 {
             return Ok(Vec::new());
         }
@@ -227,7 +228,8 @@ impl LedgerEntry<'_> {
         if self.tables.offices.one::<CountedByMailbox>(performance.0, 0)?.is_some() {
             return Ok(());
         }
-        let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
+        let first = order_key(performance, OrderId(0));
+        let last = order_key(performance, OrderId(u128::MAX));
         let mut ids = Vec::new();
         // Without a limit, the first party to join would read every order of a sold-out hall for nothing.
         let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;

@@ -78,7 +78,8 @@ impl LedgerEntry<'_> {
         self.book_sale(order, false)?;
         self.save_order(order)?;
 
-        let (cause, party) = (Cause::system(""), CancellingParty::Seller);
+        let cause = Cause::system("");
+        let party = CancellingParty::Seller;
         for (tickets, change) in [
             (&elsewhere, PurchaseChange::CancelElsewhere { tickets: &elsewhere }),
             (&owed, PurchaseChange::Cancel { tickets: &owed, party, refund: None }),
@@ -119,7 +120,8 @@ impl LedgerEntry<'_> {
     }
 
     fn recount_visitors(&mut self, order: &Order) -> Result<(), FatalError> {
-        let (rows, scope) = (&mut self.tables.offices, order.performance.0);
+        let rows = &mut self.tables.offices;
+        let scope = order.performance.0;
         for index in (0..=u8::MAX).take(order.tickets.len()) {
             let Some(scans) = rows.one::<TicketAttendance>(scope, order.id.ticket(index).0)? else {
                 continue;

@@ -68,7 +68,8 @@ use crate::store::tables::order_key;
 impl LedgerEntry<'_> {
     /// The sale period, a pause of sales, the waiting room, the waitlist and the ticket limit do not apply.
     pub(crate) fn import_orders(&mut self, batch: &ImportBatch) -> CommandResult {
-        let (key, scope) = (batch.import, seller_scope(batch.import.venue, batch.import.seller));
+        let key = batch.import;
+        let scope = seller_scope(batch.import.venue, batch.import.seller);
         if !batch.is_within_limits() {
             return Err(Refusal::Import(ImportRefusal::TooLarge).into());
         }
@@ -91,7 +92,8 @@ impl LedgerEntry<'_> {
             return Err(Refusal::Import(ImportRefusal::Undone).into());
         }
         // All checks passed; no rejection past this point.
-        let (mut verdicts, earlier_orders) = (Vec::with_capacity(batch.orders.len()), record.orders);
+        let mut verdicts = Vec::with_capacity(batch.orders.len());
+        let earlier_orders = record.orders;
         for order in &batch.orders {
             let decisions = self.decide_rows(order)?;
             let anonymous = self.without_erased_buyer(order)?;
@@ -107,7 +109,8 @@ impl LedgerEntry<'_> {
     }
 
     pub(crate) fn undo_import(&mut self, key: ImportKey, by: AccountId) -> CommandResult {
-        let (scope, orders) = (seller_scope(key.venue, key.seller), key.orders_scope());
+        let scope = seller_scope(key.venue, key.seller);
+        let orders = key.orders_scope();
         let Some(mut record) = self.tables.offices.one::<ImportRecord>(scope, key.id.0)? else {
             return Err(Refusal::Import(ImportRefusal::UnknownImport).into());
         };
@@ -139,7 +142,8 @@ impl LedgerEntry<'_> {
         order: &Order,
         origin: &OrderOrigin,
     ) -> Result<(), FatalError> {
-        let (rows, scope) = (&mut self.tables.offices, order.performance.0);
+        let rows = &mut self.tables.offices;
+        let scope = order.performance.0;
         let mut orders: ReferencedOrders = rows.one(scope, origin.reference)?.unwrap_or_default();
         if !orders.0.contains(&order.id) {
             orders.0.push(order.id);
@@ -161,7 +165,8 @@ impl LedgerEntry<'_> {
     /// Reverses [`store_origin`](Self::store_origin), so that the order's rows can be imported again.
     pub(crate) fn delete_origin(&mut self, order: &Order) -> Result<(), FatalError> {
         let origin = OrderOrigin::read(&*self.tables.offices, order)?;
-        let (rows, scope) = (&mut self.tables.offices, order.performance.0);
+        let rows = &mut self.tables.offices;
+        let scope = order.performance.0;
         let mut orders: ReferencedOrders = rows.one(scope, origin.reference)?.unwrap_or_default();
         orders.0.retain(|other| *other != order.id);
         if orders.0.is_empty() {
@@ -203,7 +208,8 @@ impl LedgerEntry<'_> {
     /// Packs the office rows of the latest `orders` orders. Rows that are appended in the middle of a table leave its
     /// pages half empty, and the database caches every page that it writes.
     fn pack_order_rows(&mut self, import: ImportKey, orders: usize) -> Result<(), FatalError> {
-        let (rows, office) = (&mut self.tables.offices, OfficeId::for_venue(import.venue).0);
+        let rows = &mut self.tables.offices;
+        let office = OfficeId::for_venue(import.venue).0;
         rows.pack_records::<Transaction>(office, orders)?;
         rows.pack_records::<money::Purchase>(office, orders)?;
         rows.pack_records::<OrderSales>(office, orders)?;
@@ -256,7 +262,8 @@ impl LedgerEntry<'_> {
         decisions: &[RowDecision],
         record: &mut ImportRecord,
     ) -> Result<(), FatalError> {
-        let (mut new, mut canceled) = (Vec::new(), BTreeMap::<OrderId, Vec<u8>>::new());
+        let mut new = Vec::new();
+        let mut canceled = BTreeMap::<OrderId, Vec<u8>>::new();
         for (row, decision) in imported.tickets.iter().zip(decisions) {
             match (decision.verdict, decision.ticket) {
                 (RowVerdict::Imported, _) => new.push(row),
@@ -296,7 +303,8 @@ impl LedgerEntry<'_> {
         imported: &ImportedOrder,
         rows: &[&ImportedTicket],
     ) -> Result<(), FatalError> {
-        let (performance, now_ms) = (imported.performance, self.at.now_ms);
+        let performance = imported.performance;
+        let now_ms = self.at.now_ms;
         let id = OrderId(self.next_id(performance));
         let inventory = self.inventory_mut(performance)?;
         let seats: Vec<PricedSeat> = rows.iter().map(|row| priced_seat(inventory, row)).collect();
@@ -344,7 +352,8 @@ impl LedgerEntry<'_> {
         row: &ImportedTicket,
     ) -> Result<(), FatalError> {
         let Some(at_ms) = row.checked_in_at_ms else { return Ok(()) };
-        let (rows, now_ms) = (&mut self.tables.offices, self.at.now_ms);
+        let rows = &mut self.tables.offices;
+        let now_ms = self.at.now_ms;
         let passage = GatePassage {
             key: CHECK_IN_KEY,
             at_ms: at_ms.min(now_ms),
@@ -384,7 +393,8 @@ impl LedgerEntry<'_> {
     }
 
     fn undo_order(&mut self, mut order: Order, by: AccountId) -> Result<(), FatalError> {
-        let (rows, scope) = (&mut self.tables.offices, order.performance.0);
+        let rows = &mut self.tables.offices;
+        let scope = order.performance.0;
         for index in rows.used_tickets(&order)? {
             let mut visitors: Visitors = rows.one(scope, 0)?.unwrap_or_default();
             visitors.admitted -= 1;

@@ -53,8 +53,8 @@ impl Draft<'_> {
         }
         let known = self.order(payer).gateway_entry(name);
         let before = known.map(|index| &self.order(payer).refunds[index]);
-        let (stored, is_legacy) =
-            (before.map_or(0, |entry| entry.amount), before.is_some_and(Refund::is_legacy_chargeback));
+        let stored = before.map_or(0, |entry| entry.amount);
+        let is_legacy = before.is_some_and(Refund::is_legacy_chargeback);
         let moved = match (before.and_then(|entry| entry.status.gateway_state()), state) {
             (None, Refunded) | (None | Some(Disputed), DisputeLost) => -amount,
             (Some(Refunded), RefundFailed) | (Some(DisputeLost), DisputeWon) => stored,
@@ -111,15 +111,17 @@ impl Draft<'_> {
         amount: i64,
         state: GatewayRefundState,
     ) -> RefundId {
-        let (status, now_ms) =
-            (RefundStatus::AtGateway { name: name.to_owned(), act: state }, self.context.now_ms);
+        let status = RefundStatus::AtGateway { name: name.to_owned(), act: state };
+        let now_ms = self.context.now_ms;
         let Some(index) = known else { return self.push_refund(payer, amount, status, "") };
         let entry = &mut self.order_mut(payer).refunds[index];
         if state == DisputeLost && entry.status != status {
             // Date the chargeback now, not when the dispute was opened.
             entry.requested_at_ms = now_ms;
         }
-        (entry.amount, entry.status, entry.actor) = (amount, status, Some(Actor::Gateway));
+        entry.amount = amount;
+        entry.status = status;
+        entry.actor = Some(Actor::Gateway);
         // The cast is safe: every entry got a `RefundId` when it was added.
         RefundId(index as u16)
     }
@@ -168,7 +170,8 @@ impl Draft<'_> {
     /// Selects unused tickets that the payment paid for, until they are worth `amount`. Transferred tickets come last,
     /// followed by cards, which may be spent.
     fn tickets_to_charge_back(&self, payer: usize, mut amount: i64) -> Vec<TicketIndex> {
-        let (paid_for, mut values) = (self.orders_paid_by(payer), BTreeMap::<TicketIndex, i64>::new());
+        let paid_for = self.orders_paid_by(payer);
+        let mut values = BTreeMap::<TicketIndex, i64>::new();
         for id in self.lines_where(|order, line| line.is_sold && paid_for.contains(&order)) {
             let is_unused = |ticket: &u8| {
                 let ticket = self.order(id.0).id.ticket(*ticket);
@@ -318,14 +321,16 @@ impl Draft<'_> {
                 }
                 let is_covered =
                     self.gateway_funds(payer) + self.context.steps.debts_covered_by_bank(self, payer) >= 0;
-                let (id, refund) = (RefundId(index as u16), &mut self.order_mut(payer).refunds[index]);
+                let id = RefundId(index as u16);
+                let refund = &mut self.order_mut(payer).refunds[index];
                 if is_covered {
                     refund.status = RefundStatus::Requested;
                     self.add_effect(payer, Effect::SendRefund(id));
                     self.notify(payer, OrderNotice::RefundSent { refund: id });
                 } else {
                     refund.status = RefundStatus::Retried;
-                    let (amount, reason) = (refund.amount, refund.reason.clone());
+                    let amount = refund.amount;
+                    let reason = refund.reason.clone();
                     self.refund_again(payer, amount, &reason);
                 }
             }

@@ -192,8 +192,10 @@ impl<'c> Draft<'c> {
         let Self { mut state, context, quote, refunds, card_refunds, changes, requeues_refund, effects } =
             self;
         let has_separate_invoices = state.has_separate_invoices();
-        let (at_ms, purchase) = (context.now_ms, &state.purchase);
-        let (mut transactions, mut changed) = (Vec::new(), Vec::new());
+        let at_ms = context.now_ms;
+        let purchase = &state.purchase;
+        let mut transactions = Vec::new();
+        let mut changed = Vec::new();
         for (index, (order, change)) in state.orders.iter_mut().zip(changes).enumerate() {
             let blank = |cause, actor: &Actor| Transaction {
                 order: Some(OrderReference::new(order, purchase)),
@@ -204,14 +206,16 @@ impl<'c> Draft<'c> {
                 transactions
                     .push(Transaction { charges, ..blank(TransactionCause::Correction, &Actor::System) });
             }
-            let (before, after) = (change.balances_before, balances(order, &purchase.accounts[index]));
+            let before = change.balances_before;
+            let after = balances(order, &purchase.accounts[index]);
             let balances = Balances {
                 receivable: after.receivable - before.receivable,
                 charged_back: after.charged_back - before.charged_back,
                 owed: after.owed - before.owed,
                 shared: 0,
             };
-            let (charges, movements) = (change.charges, change.movements);
+            let charges = change.charges;
+            let movements = change.movements;
             let mut transaction = Transaction { charges, movements, balances, ..blank(cause, context.actor) };
             transaction.balances.shared = transaction.charged() - transaction.moved() - balances.total();
             transaction.reverse_imported_tax(order, context.imported_rate);
@@ -294,8 +298,8 @@ use crate::money::currency::PostingAccount::Sales;
         let charges = transaction.charges.iter().filter(|charge| kinds.contains(&charge.kind));
         charges.map(|charge| charge.amount.gross()).sum()
     };
-    let (sales, fees) =
-        (charged(&[ChargeKind::Sale, ChargeKind::Reversal]), charged(&[ChargeKind::Retained]));
+    let sales = charged(&[ChargeKind::Sale, ChargeKind::Reversal]);
+    let fees = charged(&[ChargeKind::Retained]);
     let by_bank = transaction
         .movements
         .iter()

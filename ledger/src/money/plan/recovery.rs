@@ -44,7 +44,8 @@ impl Draft<'_> {
             history.map(|history| self.orders_missing_an_exchange(history)).unwrap_or_default();
         let is_unclear = !not_exchanged.is_empty() || paid.iter().any(|refund| refund.void_tickets.is_none());
         if is_unclear && self.state.purchase.payments.iter().all(|payment| payment.held <= 0) {
-            (tickets, fee) = (self.valid_tickets_where(|_ticket| true), 0);
+            tickets = self.valid_tickets_where(|_ticket| true);
+            fee = 0;
         } else if last.is_some() {
             // The buyer holds the codes of the exchange, and needs the old tickets again.
             not_exchanged.into_iter().for_each(|order| self.notify(order, OrderNotice::Reissued));
@@ -137,7 +138,9 @@ impl Draft<'_> {
             return amount;
         }
         for index in self.orders_from(payer) {
-            let (order, mut earlier, mut later) = (self.order(index), 0, 0);
+            let order = self.order(index);
+            let mut earlier = 0;
+            let mut later = 0;
             for (at_ms, remark) in order.remarks() {
                 if let OrderAction::RefundWrittenOff(id) = remark.deed {
                     let sum = if at_ms < self.context.epoch { &mut earlier } else { &mut later };
@@ -210,7 +213,8 @@ impl Draft<'_> {
         for order in self.orders_from(payer) {
             for index in 0..self.order(order).refunds.len() {
                 // The cast is safe: every entry got a `RefundId` when it was added.
-                let (id, refund) = (RefundId(index as u16), &self.order(order).refunds[index]);
+                let id = RefundId(index as u16);
+                let refund = &self.order(order).refunds[index];
                 let is_unsent = match order == payer {
                     true => listed.iter().all(|sent| sent.key != Some((id, refund.epoch))),
                     false => was_blocked && refund.epoch == self.context.epoch,
@@ -222,7 +226,8 @@ impl Draft<'_> {
                 {
                     continue;
                 }
-                let (mut rest, reason) = (refund.amount, refund.reason.clone());
+                let mut rest = refund.amount;
+                let reason = refund.reason.clone();
                 self.order_mut(order).refunds[index].status = RefundStatus::Dropped;
                 take(&mut amount, &mut rest);
                 if rest > 0 {
@@ -241,7 +246,8 @@ impl Draft<'_> {
         payer: usize,
         refunds: &'r [GatewayRefund],
     ) -> Result<(Vec<&'r GatewayRefund>, Option<RefundId>), Refusal> {
-        let (mut paid, mut last) = (Vec::new(), None);
+        let mut paid = Vec::new();
+        let mut last = None;
         for refund in refunds {
             let order = self.order(payer);
             if !order.lacks_refund(refund) {

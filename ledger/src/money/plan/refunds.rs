@@ -221,7 +221,8 @@ impl Draft<'_> {
             let status = &self.order(payer).refunds[index].status;
             if amount > 0 && (status.is_unsent() || (is_manual && status.is_owed())) {
                 let refund = &mut self.order_mut(payer).refunds[index];
-                let (mut rest, reason) = (refund.amount, refund.reason.clone());
+                let mut rest = refund.amount;
+                let reason = refund.reason.clone();
                 let status = std::mem::replace(&mut refund.status, RefundStatus::Dropped);
                 take(&mut amount, &mut rest);
                 if rest > 0 {
@@ -358,7 +359,8 @@ impl Draft<'_> {
         if has_room && !may_be_paid && self.order(payer).dispute_state() == DisputeState::Open {
             // Gateways reject refunds of a disputed payment. Its idempotency key is spent, so a new refund waits.
             let refund = &mut self.order_mut(payer).refunds[index];
-            let (amount, reason) = (refund.amount, refund.reason.clone());
+            let amount = refund.amount;
+            let reason = refund.reason.clone();
             refund.status = RefundStatus::Retried;
             self.push_refund(payer, amount, RefundStatus::Held, &reason);
         }
@@ -448,7 +450,8 @@ impl Draft<'_> {
         if self.order(payer).payout() != Payout::BoxOffice {
             return Err(Refusal::NoDebt);
         }
-        let (order, mut amount) = (self.order_mut(payer), 0);
+        let order = self.order_mut(payer);
+        let mut amount = 0;
         for (index, refund) in (0..).zip(&mut order.refunds) {
             if refund.status == RefundStatus::Requested && only.is_none_or(|id| id.0 == index) {
                 refund.status = RefundStatus::Settled;
@@ -470,7 +473,8 @@ impl Draft<'_> {
 
     pub(super) fn pay_out_rest(&mut self, payer: usize) {
         // A void that was adopted from another history has no clerk.
-        let (order, branch) = (self.order(payer), [self.context.actor.into(), Initiator::System]);
+        let order = self.order(payer);
+        let branch = [self.context.actor.into(), Initiator::System];
         let recorded = order.remarks().filter_map(|(_at_ms, remark)| {
             let OrderAction::PaidOut(amount) = remark.deed else { return None };
             branch.contains(&remark.actor.as_ref()?.into()).then_some(amount)
@@ -479,7 +483,8 @@ impl Draft<'_> {
         if rest <= 0 || order.payout() != Payout::BoxOffice || *self.context.actor == Actor::System {
             return;
         }
-        let (mut unlisted, tender) = (rest, order.tender());
+        let mut unlisted = rest;
+        let tender = order.tender();
         let mut payouts = order.till_payments().to_vec();
         payouts.retain(|payment| payment.amount > 0);
         // The branch reversed each payment. The latest payouts have booked a part of that.

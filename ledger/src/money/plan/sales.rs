@@ -79,7 +79,8 @@ impl Draft<'_> {
     /// Reverses the lines that the order `new` replaces. They pay its credit and the fee, and the rest is refunded.
     fn replace(&mut self, new: usize, replacement: &Replacement) -> Result<(), Refusal> {
         let old = self.state.orders.iter().position(|order| order.id == replacement.order);
-        let (old, tickets) = (old.ok_or(Refusal::UnknownOrder)?, replacement.indices());
+        let old = old.ok_or(Refusal::UnknownOrder)?;
+        let tickets = replacement.indices();
         let steps = self.context.steps;
         let mut lines = steps.exchanged_lines(&self.state, old, &tickets, self.order(new).performance);
         steps.leave_donation(&self.state, &mut lines, self.order(new).lines());
@@ -95,7 +96,8 @@ impl Draft<'_> {
         // An exchange that was priced below feature level 15 ignored reductions. They stay with the tickets.
         self.reduce_lines(&self.lines_where(|order, _line| order == new), -surplus);
 
-        let (first_order, order) = (self.order(0).id, self.order(new).id);
+        let first_order = self.order(0).id;
+        let order = self.order(new).id;
         let part = self.order_mut(old).purchase_part();
         part.first_order = first_order;
         let indices = replacement.tickets.iter().map(|ticket| ticket.index).collect();

@@ -123,7 +123,8 @@ impl<'t, const N: usize> TrackedTable<'t, N> {
 
     /// Removes the rows with keys in `first..=last`.
     pub(crate) fn remove_range(&mut self, first: &[u8; N], last: &[u8; N]) -> Result<(), FatalError> {
-        let (shelf, notebook) = (self.shelf, &self.notebook);
+        let shelf = self.shelf;
+        let notebook = &self.notebook;
         self.rows.retain_in::<&[u8; N], _>(first..=last, |key, record| {
             notebook.record_write(shelf, key, Some(record), None);
             false

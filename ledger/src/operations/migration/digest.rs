@@ -49,7 +49,8 @@ mod tests {
     #[test]
     fn digest_ignores_row_order_and_supports_removal() {
         let name = |n: u8| RowKey::new(TableKind::Hold, &[n; 16]);
-        let (mut one, mut other) = (Digest::default(), Digest::default());
+        let mut one = Digest::default();
+        let mut other = Digest::default();
         one.add(&name(1), b"a");
         one.add(&name(2), b"b");
         other.add(&name(2), b"b");

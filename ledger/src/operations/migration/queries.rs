@@ -187,7 +187,8 @@ impl Reader<'_> {
         visit: &mut impl FnMut(RowKey, Vec<u8>) -> Result<(), E>,
     ) -> Result<(), E> {
         let seats: RowTable<20> = self.open_row_table(self.names.seats())?;
-        let (first, last) = (block_key(performance, 0), block_key(performance, u32::MAX));
+        let first = block_key(performance, 0);
+        let last = block_key(performance, u32::MAX);
         for row in seats.range::<&SeatsKey>(&first..=&last).map_err(FatalError::from)? {
             let (key, bytes) = row.map_err(FatalError::from)?;
             visit(RowKey::new(TableKind::Seats, key.value()), bytes.value().to_vec())?;
@@ -202,7 +203,8 @@ impl Reader<'_> {
         let orders: RowTable<16> = self.open_row_table(self.names.orders())?;
         let calls = self.calls_table()?;
         let listed = self.state.open_table(self.names.performance_orders()).map_err(FatalError::from)?;
-        let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
+        let first = order_key(performance, OrderId(0));
+        let last = order_key(performance, OrderId(u128::MAX));
         for row in listed.range::<&PairKey>(&first..=&last).map_err(FatalError::from)? {
             let (key, ()) = row.map(|(key, _nothing)| (key, ())).map_err(FatalError::from)?;
             let id = tables::id_key(split_pair(key.value()).1);

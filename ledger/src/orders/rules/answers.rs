@@ -28,7 +28,8 @@ impl LedgerEntry<'_> {
         let current = &self.inventory(order.performance)?.offer.terms.rules().questions;
         let questions = order.correctable_questions(current);
         check_answer_keys(&questions, &correction.answers)?;
-        let (mut answers, mut changed) = (Vec::new(), Vec::new());
+        let mut answers = Vec::new();
+        let mut changed = Vec::new();
         for question in questions {
             let given = correction.answers.iter().find(|given| given.0 == question.key);
             // An unchanged answer stays, even if the question no longer allows it.
@@ -48,7 +49,8 @@ impl LedgerEntry<'_> {
             return Err(Refusal::HistoryFull.into());
         }
         // All checks passed; no rejection past this point.
-        let (by, reason) = (correction.by, correction.reason.clone());
+        let by = correction.by;
+        let reason = correction.reason.clone();
         changes.push(AnswerChange { at_ms: self.at.now_ms, by, questions: changed, reason });
         self.save_answer_changes(&order, changes)?;
         let billing_address = order.details.take().map(|details| details.billing_address).unwrap_or_default();

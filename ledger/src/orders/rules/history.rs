@@ -83,7 +83,8 @@ impl LedgerEntry<'_> {
     pub(crate) fn add_remark(&self, order: &mut Order, deed: OrderAction, cause: &Cause<'_>) {
         let is_old = matches!(deed, OrderAction::Cancelled { .. } | OrderAction::BuyerChanged { .. });
         if is_old || self.has_after_sales_rules() {
-            let (by, actor) = (cause.actor.account(), self.stored_actor(&cause.actor));
+            let by = cause.actor.account();
+            let actor = self.stored_actor(&cause.actor);
             let remark = AuditRemark { deed, reason: cause.reason.to_owned(), by, actor };
             order.postings.push(Posting { at_ms: self.at.now_ms, lines: Vec::new(), remark: Some(remark) });
         }

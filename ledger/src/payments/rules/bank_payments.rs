@@ -130,8 +130,8 @@ impl LedgerEntry<'_> {
         amount: i64,
         notice: OrderNotice,
     ) -> Result<(), FatalError> {
-        let (mut events, index) =
-            (self.payment_events(order)?, self.notification_index(order.id.partition()));
+        let mut events = self.payment_events(order)?;
+        let index = self.notification_index(order.id.partition());
         events.0.push(PaymentEvent { kind, amount, at_ms: self.at.now_ms, index });
         self.tables.offices.put_record(order.performance.office().0, order.id.0, &events)?;
         self.notify_buyer(order, notice)

@@ -53,7 +53,8 @@ impl LedgerEntry<'_> {
         let max_tickets = rule.ok_or(BankTransferRefusal::NotOffered)?.max_tickets as usize;
         let open = self.tables.offices.all::<OpenTransfer>(performance.office().0)?;
         let rows = || open.iter().map(|(_order, row)| row);
-        let (mailbox, mut own) = (self.mailbox_key(buyer), 0);
+        let mailbox = self.mailbox_key(buyer);
+        let mut own = 0;
         for (id, row) in &open {
             if row.is_basket_member {
                 continue;
@@ -130,8 +131,9 @@ impl LedgerEntry<'_> {
         if !order.awaits_transfer() {
             return self.tables.offices.delete_record::<OpenTransfer>(office, order.id.0);
         }
-        let (performance, tickets, account) =
-            (order.performance, order.tickets.len() as u32, order.buyer.account);
+        let performance = order.performance;
+        let tickets = order.tickets.len() as u32;
+        let account = order.buyer.account;
         let row = OpenTransfer {
             performance,
             tickets,

@@ -121,7 +121,8 @@ impl LedgerEntry<'_> {
         if open == 0 && (amount.is_none() || !accepts_excess) {
             return Err(Refusal::NoDebt.into());
         }
-        let (amount, max) = (amount.unwrap_or(open), if accepts_excess { INVOICE_MAX } else { open });
+        let amount = amount.unwrap_or(open);
+        let max = if accepts_excess { INVOICE_MAX } else { open };
         if !(1..=max).contains(&amount) {
             return Err(invalid_payment().into());
         }

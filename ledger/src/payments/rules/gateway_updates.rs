@@ -67,7 +67,8 @@ impl LedgerEntry<'_> {
 
     /// Returns orders of the purchase whose charged-back tickets can all have their seats, tiers and add-ons again.
     fn restorable_orders(&mut self, order: &Order) -> Result<Vec<OrderId>, ApplyError> {
-        let (mut restorable, mut claimed) = (Vec::new(), BTreeMap::<_, Vec<PricedSeat>>::new());
+        let mut restorable = Vec::new();
+        let mut claimed = BTreeMap::<_, Vec<PricedSeat>>::new();
         let mut stocks = BTreeMap::new();
         let state = self.load_purchase(order)?;
         for order in &state.orders {
@@ -85,7 +86,8 @@ impl LedgerEntry<'_> {
             if own.is_empty() || own.iter().any(is_claimed) {
                 continue;
             }
-            let (inventory, all) = (self.inventory(order.performance)?, [claimed.as_slice(), &own].concat());
+            let inventory = self.inventory(order.performance)?;
+            let all = [claimed.as_slice(), &own].concat();
             if inventory.offer.status == PerformanceStatus::Scheduled
                 && inventory.are_free(&all)
                 && self.has_stock_to_reissue(&state, order.id, restorable.is_empty(), &mut stocks)?

@@ -38,11 +38,13 @@ impl LedgerEntry<'_> {
         &mut self,
         request: &HoldRequest,
     ) -> Result<Option<Vec<PricedSeat>>, ApplyError> {
-        let (performance, options) = (request.performance, request.options.as_deref());
+        let performance = request.performance;
+        let options = request.options.as_deref();
         let priced = PriceRequest { performance, kind: SaleKind::Online, options, previous: None };
         let Some(code) = self.entered_code(priced)? else { return Ok(None) };
         let held_back = self.held_back_seats(performance, &code)?;
-        let (now_ms, seats_max) = (self.at.now_ms, self.limits.max_seats_per_hold());
+        let now_ms = self.at.now_ms;
+        let seats_max = self.limits.max_seats_per_hold();
         let inventory = self.scheduled_inventory(performance)?;
         let terms = &inventory.offer.terms;
         let from_ms = code.presale_from_ms.unwrap_or(u64::MAX).min(terms.on_sale_from_ms);
@@ -239,7 +241,8 @@ fn select_exact(
     held_back: &[SeatIndex],
     seats: &[(SeatIndex, u8)],
 ) -> Result<Vec<PricedSeat>, Refusal> {
-    let (mut places, mut taken) = (Vec::new(), Vec::new());
+    let mut places = Vec::new();
+    let mut taken = Vec::new();
     for &(seat, concession) in seats {
         let known = inventory.plan.seats.get(seat as usize).ok_or(Refusal::UnknownSeat(seat))?;
         places.push(seat_selection::price_seat(
@@ -262,8 +265,8 @@ fn best_held_back(
     wish: &BestAvailable,
 ) -> Option<Vec<(SeatIndex, u8)>> {
     let plan = &inventory.plan;
-    let (seat_at, row_of) =
-        (|seat: SeatIndex| plan.seats[seat as usize], |seat: SeatIndex| plan.row_of[seat as usize]);
+    let seat_at = |seat: SeatIndex| plan.seats[seat as usize];
+    let row_of = |seat: SeatIndex| plan.row_of[seat as usize];
     let fits = |(seat, concession): (&SeatIndex, &u8)| {
         let known = seat_at(*seat);
         wish.section.is_none_or(|section| section == plan.rows[row_of(*seat) as usize].section)

@@ -65,8 +65,8 @@ impl LedgerEntry<'_> {
     /// Releases the declined holds whose uses `hold` has just reserved.
     pub(crate) fn replace_declined(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
         let Some(code) = self.limited_code(hold)? else { return Ok(()) };
-        let (scope, priced) =
-            (self.code_scope(hold.performance)?, PricedHold { holder: hold.holder, id: Some(id) });
+        let scope = self.code_scope(hold.performance)?;
+        let priced = PricedHold { holder: hold.holder, id: Some(id) };
         while code.overrun(self.usage_by_others(hold.performance, &code, None)?) != (0, 0) {
             let Some((other, declined)) = self.replaceable_holds(scope, &code, priced)?.pop() else { break };
             self.free_hold(other, &declined)?;

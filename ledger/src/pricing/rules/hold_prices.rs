@@ -53,7 +53,8 @@ impl LedgerEntry<'_> {
         }
         let PriceRequest { performance, kind, options, previous } = request;
         let code = self.entered_code(request)?;
-        let (mut allowance, mut unlocked) = (CodeAllowance::UNLIMITED, Vec::new());
+        let mut allowance = CodeAllowance::UNLIMITED;
+        let mut unlocked = Vec::new();
         if let Some(code) = &code {
             allowance = code.allowance(self.usage_by_others(performance, code, hold)?, code_use(previous));
             if let Some(hold) = hold {
@@ -61,7 +62,8 @@ impl LedgerEntry<'_> {
             }
         }
         let available = self.available_quantities(performance, Replaced::Hold(repriced))?;
-        let (now_ms, level) = (self.at.now_ms, self.level);
+        let now_ms = self.at.now_ms;
+        let level = self.level;
         let terms = &self.inventory(performance)?.offer.terms;
         let code = code.map(|code| code.discount(terms)).transpose()?;
         let basket = Basket {
@@ -121,7 +123,8 @@ impl LedgerEntry<'_> {
                 seat_selection::price_seat(inventory, seat.place, seat.category, concession)
             })
             .collect::<Result<Vec<_>, _>>()?;
-        let (options, previous) = (Some(&request.options), hold.pricing.as_deref());
+        let options = Some(&request.options);
+        let previous = hold.pricing.as_deref();
         let priced = PriceRequest { performance: hold.performance, kind, options, previous };
         let own = PricedHold { holder: hold.holder, id: Some(request.hold) };
         let pricing = if hold.is_package() {
@@ -140,7 +143,8 @@ impl LedgerEntry<'_> {
         if code_use(pricing.as_deref()).is_none() {
             self.steps.unmark_declined(self, request.hold, &hold)?;
         }
-        (hold.places, hold.pricing) = (seats, pricing);
+        hold.places = seats;
+        hold.pricing = pricing;
         self.reserve_stock(request.hold, &hold, None)?;
         self.replace_declined(request.hold, &hold)?;
         self.save_hold(request.hold, &hold)?;

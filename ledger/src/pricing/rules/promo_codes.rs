@@ -40,7 +40,8 @@ impl From<PromoRefusal> for ApplyError {
 
 impl LedgerEntry<'_> {
     pub(crate) fn apply_promo_command(&mut self, command: &PromoCommand) -> CommandResult {
-        let (partition, event) = (command.partition, command.event);
+        let partition = command.partition;
+        let event = command.event;
         let scope = event_scope(partition, event);
         let mut codes = read_event_codes(&*self.tables.offices, partition, event)?;
         let revision = codes.unlimited.revision;
@@ -98,11 +99,14 @@ impl LedgerEntry<'_> {
     }
 
     pub(crate) fn edit_code(&mut self, edit: &CodeEdit) -> CommandResult {
-        let (partition, event, mut code) = (edit.partition, edit.event, edit.code.clone());
+        let partition = edit.partition;
+        let event = edit.event;
+        let mut code = edit.code.clone();
         if !code.is_valid(partition) || self.normalize_code(&code.code).as_ref() != Some(&code.code) {
             return Err(invalid_code());
         }
-        let (scope, key) = (event_scope(partition, event), code_key(&code.code));
+        let scope = event_scope(partition, event);
+        let key = code_key(&code.code);
         let mut codes = read_event_codes(&*self.tables.offices, partition, event)?;
         let position = codes.unlimited.codes.iter().position(|known| known.code == code.code);
         let was_active = match code.is_limited() {
@@ -181,7 +185,8 @@ impl LedgerEntry<'_> {
         released: Option<&Pricing>,
     ) -> Result<Result<(), PromoRefusal>, FatalError> {
         let Some(wanted) = code_use(pricing) else { return Ok(Ok(())) };
-        let (scope, key) = (self.code_scope(performance)?, code_key(&wanted.code));
+        let scope = self.code_scope(performance)?;
+        let key = code_key(&wanted.code);
         let Some(code) = self.tables.offices.one::<PromoCode>(scope, key)? else { return Ok(Ok(())) };
         let usage = self.tables.offices.one(scope, key)?.unwrap_or_default();
         Ok(code.allowance(usage, code_use(released)).check(wanted))
@@ -221,7 +226,8 @@ impl LedgerEntry<'_> {
         taken: &CodeUse,
         update: fn(&mut CodeUsage, &CodeUse),
     ) -> Result<(), FatalError> {
-        let (scope, key) = (self.code_scope(performance)?, code_key(&taken.code));
+        let scope = self.code_scope(performance)?;
+        let key = code_key(&taken.code);
         let mut usage: CodeUsage = self.tables.offices.one(scope, key)?.unwrap_or_default();
         update(&mut usage, taken);
         self.tables.offices.put_record(scope, key, &usage)

@@ -147,7 +147,8 @@ impl LedgerEntry<'_> {
         hold: &Hold,
         replacement: Option<&Replacement>,
     ) -> Result<(), FatalError> {
-        let (performance, pricing) = (hold.performance, hold.pricing.as_deref());
+        let performance = hold.performance;
+        let pricing = hold.pricing.as_deref();
         let Some(mut stock) = self.load_stock(performance)? else { return Ok(()) };
         if let Some(replacement) = replacement {
             self.count_earlier_order(performance, &mut stock, replacement.order)?;
@@ -250,7 +251,8 @@ impl LedgerEntry<'_> {
                 && let Some(stored) = self.load_stock(order.performance)?
                 && let Some(own) = self.tables.offices.one::<StockClaim>(order.performance.0, order.id.0)?
             {
-                let (stock, mut restored) = (stocks.entry(order.performance).or_insert(stored), own.clone());
+                let stock = stocks.entry(order.performance).or_insert(stored);
+                let mut restored = own.clone();
                 restored.outlives_tickets = outlives_tickets;
                 for (is_live, ticket) in restored.live.iter_mut().zip(&order.tickets) {
                     *is_live |= ticket.is_charged_back;
@@ -274,8 +276,10 @@ impl LedgerEntry<'_> {
     ) -> Result<u32, FatalError> {
         let Some(mut stock) = self.load_stock(performance)? else { return Ok(0) };
         let Some(next) = stock.next_uncounted else { return Ok(0) };
-        let (first, last) = (order_key(performance, next), order_key(performance, OrderId(u128::MAX)));
-        let (mut ids, limit) = (Vec::new(), limit as usize);
+        let first = order_key(performance, next);
+        let last = order_key(performance, OrderId(u128::MAX));
+        let mut ids = Vec::new();
+        let limit = limit as usize;
         for row in
             self.tables.performance_orders.range::<&PairKey>(&first..=&last)?.take(limit.saturating_add(1))
         {
@@ -297,7 +301,8 @@ impl LedgerEntry<'_> {
         stock: &mut Stock,
         id: OrderId,
     ) -> Result<(), FatalError> {
-        let (mut chain, mut next) = (Vec::new(), Some(id));
+        let mut chain = Vec::new();
+        let mut next = Some(id);
         while let Some(id) = next
             && stock.next_uncounted.is_some_and(|first| first.0 <= id.0)
             && self.tables.offices.one::<StockClaim>(performance.0, id.0)?.is_none()

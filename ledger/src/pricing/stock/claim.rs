@@ -131,7 +131,8 @@ impl<'s> ClaimedSale<'s> {
         }
         let is_ticket =
             |line: &&OrderLine| matches!(line.kind, LineKind::Ticket(own) if usize::from(own) == index);
-        let (line, list) = (self.pricing.lines.iter().find(is_ticket)?, self.terms.price_list());
+        let line = self.pricing.lines.iter().find(is_ticket)?;
+        let list = self.terms.price_list();
         let has_discount_name = self.pricing.code.as_ref().is_some_and(|code| code.code == line.name)
             || list.rules.group_discounts.iter().any(|group| group.name == line.name);
         if !has_discount_name {

@@ -140,7 +140,8 @@ impl Stock {
             let Some(position) = added.iter().position(|new| new.reduction == old.reduction) else {
                 continue;
             };
-            let (name, quantity) = (&added.remove(position).name, self.limits.tier(&old.name));
+            let name = &added.remove(position).name;
+            let quantity = self.limits.tier(&old.name);
             self.limits.set_tier(&old.name, None);
             self.limits.set_tier(name, quantity);
             for counter in self.counters.iter_mut().filter(|counter| counter.is(StockKind::Tier, &old.name)) {

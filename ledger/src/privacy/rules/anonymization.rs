@@ -90,7 +90,8 @@ impl LedgerEntry<'_> {
         account: Option<AccountId>,
         scope: ErasureScope,
     ) -> Result<(), FatalError> {
-        let (venue, first_order) = (group_scope(id.partition()), stored.map_or(id, Order::first_order));
+        let venue = group_scope(id.partition());
+        let first_order = stored.map_or(id, Order::first_order);
         let Some(mut change) = self.tables.offices.one::<DiscardedChange>(venue, first_order.0)? else {
             return Ok(());
         };
@@ -162,7 +163,8 @@ impl LedgerEntry<'_> {
         if !self.counts_people() {
             return Ok(());
         }
-        let (rows, office) = (&mut self.tables.offices, old.performance.office().0);
+        let rows = &mut self.tables.offices;
+        let office = old.performance.office().0;
         let mut exchanges = rows.one::<ExchangeOrders>(office, old.first_order().0)?.unwrap_or_default();
         if exchanges.0.len() < EXCHANGE_ORDERS_MAX {
             exchanges.0.push(new.id);
@@ -365,7 +367,8 @@ impl LedgerEntry<'_> {
         request: DeferredErasure,
         waits: bool,
     ) -> Result<(), FatalError> {
-        let (rows, office) = (&mut self.tables.offices, order.performance.office().0);
+        let rows = &mut self.tables.offices;
+        let office = order.performance.office().0;
         let mut requests = rows.one::<DeferredErasures>(office, order.id.0)?.unwrap_or_default();
         if requests.0.contains(&request) == waits {
             return Ok(());
@@ -471,7 +474,8 @@ impl LedgerEntry<'_> {
         let emails: BTreeSet<&String> = erased.iter().map(|who| &who.email).collect();
         for email in emails {
             if !email.is_empty() && !order.people().any(|who| who.email.eq_ignore_ascii_case(email)) {
-                let (email, was_buyer) = (email.clone(), *email == buyer.email);
+                let was_buyer = *email == buyer.email;
+                let email = email.clone();
                 self.add_task(OutboxTask::ForgetRecipient { order: order.id, email, was_buyer })?;
                 if was_buyer {
                     self.erase_party(order.performance, buyer)?;
@@ -519,7 +523,8 @@ impl LedgerEntry<'_> {
 
     fn clear_charge_email(&mut self, order: &Order) -> Result<(), FatalError> {
         let Some(number) = order.charge_task else { return Ok(()) };
-        let (choice, email) = (order.choice.clone(), String::new());
+        let choice = order.choice.clone();
+        let email = String::new();
         let total = Money { amount: self.amount_due(order)?, currency: order.currency };
         let task = OutboxTask::Charge { order: order.id, total, choice, email, purchase: None };
         self.tables.outbox.insert(number, &task)?;
@@ -558,7 +563,9 @@ pub(crate) fn anonymize_discarded(
     let recipients = order.tickets.iter_mut().filter_map(|ticket| ticket.offered.as_mut());
     recipients.filter(|who| is_theirs(who)).for_each(|who| *who = anonymous_buyer());
     if is_theirs(&order.buyer) {
-        (order.buyer, order.choice.marketing, order.details) = (anonymous_buyer(), None, None);
+        order.buyer = anonymous_buyer();
+        order.choice.marketing = None;
+        order.details = None;
         order.customers.clear();
         rows.contact = ContactDetails::default();
         rows.customer = None;
@@ -575,7 +582,8 @@ pub(crate) fn anonymize_discarded(
 /// Removes the holder of a transferred ticket. Returns `false` if there is none, or if the ticket has another holder
 /// than it had after this number of transfers.
 fn anonymize_holder(order: &mut Order, index: u8, transfers: u32) -> bool {
-    let (accepted, index) = (order.accepted_transfers(index), usize::from(index));
+    let accepted = order.accepted_transfers(index);
+    let index = usize::from(index);
     let Some(ticket) = order.tickets.get_mut(index) else { return false };
     // In a restored order, the holder may not have accepted the ticket yet.
     if transfers.checked_sub(accepted) == Some(1) {
@@ -612,7 +620,9 @@ const fn has_name_or_email(who: &Buyer) -> bool {
 /// Returns whether a text contains a person's e-mail address, their name, or a word of it with three or more
 /// letters. Ignores case.
 fn mentions(text: &str, who: &Buyer) -> bool {
-    let (text, name, email) = (text.to_lowercase(), who.name.to_lowercase(), who.email.to_lowercase());
+    let text = text.to_lowercase();
+    let name = who.name.to_lowercase();
+    let email = who.email.to_lowercase();
     let is_separator = |character: char| !character.is_alphanumeric();
     let has_word = |word: &str| text.split(is_separator).any(|known| known == word);
     // Some scripts are written without spaces.

@@ -68,7 +68,8 @@ impl OrderDigest {
 impl DiscardedOrder {
     /// Returns the changes to the order itself that the discarded history made and `stored` lacks.
     pub(crate) fn differences(&self, stored: Option<&Order>) -> Vec<Difference> {
-        let (current, discarded) = (OrderDigest::of(stored), OrderDigest::of(Some(&self.order)));
+        let current = OrderDigest::of(stored);
+        let discarded = OrderDigest::of(Some(&self.order));
         let mut differences = Vec::new();
         if discarded.sale != self.base.sale && discarded.sale != current.sale {
             differences.push(if stored.is_some() { Difference::Payment } else { Difference::Order });
@@ -94,7 +95,8 @@ impl DiscardedOrder {
     /// Returns whether the discarded version includes everything that has happened to `stored` since the restore.
     pub(crate) fn includes(&self, stored: &Order, steps: Steps) -> bool {
         let order = &self.order;
-        let (current, discarded) = (OrderDigest::of(Some(stored)), OrderDigest::of(Some(order)));
+        let current = OrderDigest::of(Some(stored));
+        let discarded = OrderDigest::of(Some(order));
         let revives_ticket = stored.tickets.iter().zip(&order.tickets).any(|(before, after)| {
             before.status == TicketStatus::Cancelled && after.status != TicketStatus::Cancelled
         });

@@ -204,7 +204,8 @@ impl Reader<'_> {
 
     fn summarize_change(&self, change: &DiscardedChange) -> Result<ChangeSummary, FatalError> {
         let orders = || change.orders.iter().map(|discarded| &discarded.order);
-        let (mut tickets_now, mut recipients) = (0, BTreeMap::new());
+        let mut tickets_now = 0;
+        let mut recipients = BTreeMap::new();
         for discarded in &change.orders {
             let order = &discarded.order;
             let stored = self.order(order.id)?;

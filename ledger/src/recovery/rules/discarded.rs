@@ -275,7 +275,8 @@ impl LedgerEntry<'_> {
 
     /// Frees the seats, counts and outbox tasks of the stored order and its hold.
     fn remove_stored_version(&mut self, adoption: &Adoption<'_>) -> Result<(), FatalError> {
-        let (performance, hold_id) = (adoption.discarded.order.performance, adoption.discarded.order.hold);
+        let performance = adoption.discarded.order.performance;
+        let hold_id = adoption.discarded.order.hold;
         if let Some(hold) = &adoption.hold {
             self.inventory_mut(performance)?.transition_seats(
                 without_prices(&hold.places),
@@ -424,7 +425,8 @@ impl LedgerEntry<'_> {
 
     fn adopt_door_records(&mut self, discarded: &DiscardedOrder) -> Result<(), FatalError> {
         self.adopt_scans(discarded.order.performance, &discarded.scans)?;
-        let (rows, scope) = (&mut self.tables.offices, discarded.order.performance.0);
+        let rows = &mut self.tables.offices;
+        let scope = discarded.order.performance.0;
         discarded.note.iter().try_for_each(|note| rows.put_record(scope, discarded.order.id.0, note))
     }
 
@@ -434,7 +436,8 @@ impl LedgerEntry<'_> {
         performance: PerformanceId,
         tickets: &[(TicketId, TicketAttendance)],
     ) -> Result<(), FatalError> {
-        let (rows, scope) = (&mut self.tables.offices, performance.0);
+        let rows = &mut self.tables.offices;
+        let scope = performance.0;
         let objections = |scans: &TicketAttendance| {
             scans.passages.iter().filter(|passage| passage.objection.is_some()).count() as u32
         };

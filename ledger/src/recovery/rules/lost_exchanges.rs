@@ -164,7 +164,8 @@ impl LedgerEntry<'_> {
         let hold = self.check_lost_seats(&lost.purchase, &seats)?;
         // All checks passed; no rejection past this point.
         if lost.paid.amount == 0 {
-            (order.payment, order.intent) = (PaymentStatus::Free, None);
+            order.payment = PaymentStatus::Free;
+            order.intent = None;
         }
         self.join_purchase(&mut order, replacement.clone())?;
         if lost.rebooks {

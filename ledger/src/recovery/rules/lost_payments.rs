@@ -84,7 +84,8 @@ impl LedgerEntry<'_> {
         order
             .pricing
             .get_or_insert_with(|| Box::new(Pricing::plain(&lost.purchase.seats, order.placed_at_ms)));
-        let (by_buyer, cause) = (Cause::by(Actor::Buyer), Cause::system(LOST_REFUND_REASON));
+        let by_buyer = Cause::by(Actor::Buyer);
+        let cause = Cause::system(LOST_REFUND_REASON);
         let refunds = PurchaseChange::LostRefunds(&lost.refunds, None);
         let sold = self.plan(&order, PurchaseChange::Sale, &by_buyer)?.state;
         let preview = plan(sold, order.id, refunds, ChangeContext::new(&cause.actor, self.at.now_ms))?;
@@ -111,7 +112,8 @@ impl LedgerEntry<'_> {
         if lost.rebooks {
             return self.save_lost_order(order, Some(OrderNotice::Booked));
         }
-        let (party, cause) = (CancellingParty::Seller, Cause::system(LOST_ORDER_REASON));
+        let party = CancellingParty::Seller;
+        let cause = Cause::system(LOST_ORDER_REASON);
         let refund =
             self.book_cancellation(&mut order, &tickets, party, SeatRelease::NeverBooked, &cause)?.refund;
         self.save_lost_order(order, Some(OrderNotice::Cancelled { refund }))
@@ -132,7 +134,8 @@ impl LedgerEntry<'_> {
         lost: &PaymentRecovery,
         replacement: Option<&Replacement>,
     ) -> Result<Order, ApplyError> {
-        let (id, purchase) = (lost.order, &lost.purchase);
+        let id = lost.order;
+        let purchase = &lost.purchase;
         let performance = purchase.performance;
         if tables::read_order(&*self.tables.orders, id)?.is_some() {
             return Err(Refusal::AlreadyExists.into());
@@ -175,7 +178,8 @@ impl LedgerEntry<'_> {
         purchase: &Purchase,
         seats: &[PricedSeat],
     ) -> Result<Option<Hold>, ApplyError> {
-        let (performance, rebooks) = (purchase.performance, !seats.is_empty());
+        let performance = purchase.performance;
+        let rebooks = !seats.is_empty();
         let status = self.inventory(performance)?.offer.status;
         // The buyer's hold may have survived the rollback, possibly with its earlier prices or quantities.
         let hold: Option<Hold> = tables::read_hold(&*self.tables.holds, purchase.hold.0)?.filter(|hold| {
@@ -253,7 +257,8 @@ fn check_purchase(
     replacement: Option<&Replacement>,
     inventory: &Inventory,
 ) -> Result<(), Refusal> {
-    let (purchase, terms) = (&lost.purchase, &inventory.offer.terms);
+    let purchase = &lost.purchase;
+    let terms = &inventory.offer.terms;
     let mut numbered = BTreeSet::new();
     let mut exists = |seat: &PricedSeat| {
         usize::from(seat.concession) < terms.concessions.len()

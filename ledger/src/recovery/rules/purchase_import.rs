@@ -41,7 +41,9 @@ impl LedgerEntry<'_> {
         orders.sort_by_key(|order| (order.id != order.purchase_id(), order.id));
         let Some(first) = orders.first() else { return Ok(Vec::new()) };
         // The other history must not write to another seller's books.
-        let (seller, venue, now_ms) = (self.seller_of(first)?, first.performance.partition(), self.at.now_ms);
+        let seller = self.seller_of(first)?;
+        let venue = first.performance.partition();
+        let now_ms = self.at.now_ms;
         let purchase = record.map_or_else(
             || Purchase::from_orders(seller, &orders),
             |record| Purchase { seller, ..record.clone() },
@@ -93,7 +95,8 @@ impl LedgerEntry<'_> {
             self.record_campaign(order, campaign)?;
             self.update_campaign_sales(order)?;
         }
-        let (office, id) = (order.performance.office().0, order.id);
+        let office = order.performance.office().0;
+        let id = order.id;
         if !rows.refund_tax.is_empty() {
             self.tables.offices.put_record(office, id.0, &RefundTax(rows.refund_tax.clone()))?;
         }

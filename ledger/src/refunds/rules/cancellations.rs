@@ -344,7 +344,8 @@ impl LedgerEntry<'_> {
         occupied: &[usize],
     ) -> Result<(), FatalError> {
         self.subtract_confirmations(order, tickets)?;
-        let (mut freed, mut seats) = (Vec::new(), Vec::new());
+        let mut freed = Vec::new();
+        let mut seats = Vec::new();
         for index in tickets {
             order.tickets[*index].status = TicketStatus::Cancelled;
             match order.tickets[*index].place.place {
@@ -355,7 +356,8 @@ impl LedgerEntry<'_> {
                 self.notify_holder(order.id, *index, TicketNotice::Cancelled)?;
             }
         }
-        let (performance, booked) = (order.performance, booked_by(order.id));
+        let performance = order.performance;
+        let booked = booked_by(order.id);
         let inventory = self.inventory_mut(performance)?;
         inventory.transition_seats(freed.iter().copied(), booked, FREE_SEAT)?;
         for place in freed {

@@ -36,7 +36,9 @@ impl LedgerEntry<'_> {
         // A decoded campaign has not passed through the constructor's limits.
         let Some(campaign) = Campaign::new(campaign.values()) else { return Ok(()) };
         if self.load_campaign(order)?.is_none() {
-            let (performance, event, currency) = (order.performance, order.event, order.currency);
+            let performance = order.performance;
+            let event = order.event;
+            let currency = order.currency;
             let row = CampaignOrder { campaign, performance, event, currency, days: BTreeMap::new() };
             self.tables.offices.put_record(performance.office().0, order.id.0, &row)?;
         }

@@ -79,8 +79,10 @@ impl Decoder<'_> {
         for _nth in 0..count {
             let day = self.read_number()?;
             self.expect_array(4)?;
-            let (tickets, cancelled) = (self.read_i64()?, self.read_i64()?);
-            let (sold, refunded) = (self.read_i64()?, self.read_i64()?);
+            let tickets = self.read_i64()?;
+            let cancelled = self.read_i64()?;
+            let sold = self.read_i64()?;
+            let refunded = self.read_i64()?;
             days.push((day, DaySales { tickets, cancelled, sold, refunded }));
         }
         // The days are already sorted, so the map is built in bulk.
@@ -167,7 +169,9 @@ mod tests {
     /// Builds sales totals with positive and negative integers of every encoded width.
     fn sample_totals(days: u32) -> SalesTotals {
         let mut turnover = SalesTotals::new(UtcOffsets(vec![(0, -21_600), (1 << 41, 3_600)]), 1 << 39);
-        (turnover.through, turnover.holds, turnover.booked) = (ALL_ORDERS_COUNTED, -1, i64::MIN);
+        turnover.through = ALL_ORDERS_COUNTED;
+        turnover.holds = -1;
+        turnover.booked = i64::MIN;
         turnover.views = NonZeroU64::new(days.into());
         let sales = turnover.sales.entry("USD".parse().unwrap()).or_default();
         sales.sums = MoneyTotals { net: i64::MAX, refunded: -129, at_stake: 40_000 };

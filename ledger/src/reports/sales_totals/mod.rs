@@ -149,7 +149,8 @@ impl UtcOffsets {
 
     /// Returns the first instant after a local day, in Unix milliseconds.
     pub(crate) fn day_end_ms(&self, day: Day) -> u64 {
-        let (local_ms, unsigned) = ((i64::from(day) + 1) * DAY_MS, |ms: i64| u64::try_from(ms).unwrap_or(0));
+        let local_ms = (i64::from(day) + 1) * DAY_MS;
+        let unsigned = |ms: i64| u64::try_from(ms).unwrap_or(0);
         // The offset can change around midnight, so try the one before and the one after.
         let [before_ms, after_ms] = [local_ms - DAY_MS, local_ms + DAY_MS]
             .map(|at_ms| unsigned(local_ms - i64::from(self.offset_s(unsigned(at_ms)).unwrap_or(0)) * 1_000));

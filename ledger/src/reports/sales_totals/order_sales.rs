@@ -50,7 +50,8 @@ impl OrderSales {
             return sales;
         }
         sales.sums.net = order.net_revenue();
-        let (figures, is_sale) = (order.sales_figures(), order.status != OrderStatus::Unfulfilled);
+        let figures = order.sales_figures();
+        let is_sale = order.status != OrderStatus::Unfulfilled;
         sales.undated_refunds = figures.refunded;
         for (at_ms, refunded) in order.returned_amounts() {
             sales.sums.refunded += refunded;
@@ -97,7 +98,8 @@ impl OrderSales {
     /// Returns the refund for each order with sold lines, if the seller cancels the whole purchase. An unpaid amount
     /// lowers the refund of its own order first, and then those of the others.
     pub(crate) fn amounts_at_stake(accounts: &[OrderAccount]) -> BTreeMap<OrderId, i64> {
-        let (mut amounts, mut unpaid) = (BTreeMap::<OrderId, i64>::new(), 0_i64);
+        let mut amounts = BTreeMap::<OrderId, i64>::new();
+        let mut unpaid = 0_i64;
         for account in accounts {
             let sold = account.lines.iter().filter(|line| line.is_sold);
             let open: i64 = sold.map(|line| line.open().gross()).sum();
@@ -122,7 +124,8 @@ impl OrderSales {
 
     /// Returns the figures of a campaign report. The order itself counts while any of its tickets counts as sold.
     pub(crate) fn campaign_days(&self, clock: &UtcOffsets) -> BTreeMap<Day, CampaignSales> {
-        let (mut days, mut tickets) = (BTreeMap::<Day, CampaignSales>::new(), 0_i64);
+        let mut days = BTreeMap::<Day, CampaignSales>::new();
+        let mut tickets = 0_i64;
         for (at_ms, change) in &self.changes {
             let orders = i64::from(tickets + change.tickets > 0) - i64::from(tickets > 0);
             tickets += change.tickets;

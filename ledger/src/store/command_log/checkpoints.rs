@@ -157,12 +157,15 @@ fn last_entry_within(
     head: u64,
     rows_max: u64,
 ) -> Result<(u64, u64), FatalError> {
-    let (mut low, mut high, mut rows_at_low) = (0, head, 0);
+    let mut low = 0;
+    let mut high = head;
+    let mut rows_at_low = 0;
     while low < high {
         let middle = high - (high - low) / 2;
         let rows = last_seal(journal, middle)?.map_or(0, |(_link, seal)| seal.rows_keyed);
         if rows <= rows_max {
-            (low, rows_at_low) = (middle, rows);
+            low = middle;
+            rows_at_low = rows;
         } else {
             high = middle - 1;
         }

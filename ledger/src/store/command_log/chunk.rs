@@ -129,7 +129,8 @@ pub(crate) fn decode_first_row(rows: &[u8]) -> Result<(JournalRow<'_>, &[u8]), F
     let mut owner = 0;
     if *flags & HAS_OWNER_FLAG != 0 {
         let (bytes, after) = rest.split_first_chunk::<OWNER_LEN>().ok_or_else(short)?;
-        (owner, rest) = (u32::from_le_bytes(*bytes), after);
+        owner = u32::from_le_bytes(*bytes);
+        rest = after;
     }
     let (id, rest) = rest.split_first_chunk::<16>().ok_or_else(short)?;
     let (body, rest) = rest.split_first_chunk::<16>().ok_or_else(short)?;

@@ -123,7 +123,8 @@ impl RestoredKeys {
 
     /// Returns the spans that contain a fingerprint, in ascending order.
     fn spans(&self, key: Fingerprint) -> impl Iterator<Item = u16> {
-        let (first, last) = (pack(key, 0), pack(key, u16::MAX));
+        let first = pack(key, 0);
+        let last = pack(key, u16::MAX);
         let bucket = Self::bucket(first, self.offsets.len().saturating_sub(1));
         let keys: &[u64] = match self.offsets.get(bucket..bucket + 2) {
             Some(bounds) => &self.keys[bounds[0]..bounds[1]],
@@ -136,7 +137,8 @@ impl RestoredKeys {
 
 /// Combines a fingerprint, in the high bits, with a span number.
 const fn pack(key: Fingerprint, span: u16) -> u64 {
-    let ([a, b, c, d, e, f], [g, h]) = (key, span.to_be_bytes());
+    let [a, b, c, d, e, f] = key;
+    let [g, h] = span.to_be_bytes();
     u64::from_be_bytes([a, b, c, d, e, f, g, h])
 }
 
@@ -179,7 +181,8 @@ impl KeyIndex {
 
     /// Indexes the idempotency key of the journal's next keyed row.
     pub(super) fn push(&mut self, id: u128, at: RowLocation) {
-        let (key, start) = (fingerprint(id), self.starts_span(self.rows).then_some(at));
+        let key = fingerprint(id);
+        let start = self.starts_span(self.rows).then_some(at);
         self.unsaved.extend_from_slice(&key);
         if start.is_some() {
             self.unsaved.extend_from_slice(&at.index.to_le_bytes());
@@ -275,7 +278,8 @@ mod tests {
     fn restored_index_has_the_same_candidates() {
         // Ids repeat, and the counts cover an empty index, a partial generation and dropped generations.
         for count in [0_u64, 1, 499, 500, 501, 1_700] {
-            let (mut live, mut restored) = (KeyIndex::new(1_000), KeyIndex::new(1_000));
+            let mut live = KeyIndex::new(1_000);
+            let mut restored = KeyIndex::new(1_000);
             let add = |index: &mut KeyIndex, row: u64| {
                 index.push(u128::from(row % 300), RowLocation { index: row, chunk: 0, offset: 0 });
             };

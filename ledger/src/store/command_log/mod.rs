@@ -301,7 +301,8 @@ pub fn answer_at(
 ) -> Result<Option<Vec<u8>>, FatalError> {
     let wanted = key.map_or((None, command_hash), |key| (Some(key.id), key.body));
     let table = state.open_table(table_definition(table))?;
-    let (first, last) = (chunk_key(index, 0), chunk_key(index, u32::MAX));
+    let first = chunk_key(index, 0);
+    let last = chunk_key(index, u32::MAX);
     for chunk in table.range::<&ChunkKey>(&first..=&last)? {
         let (_key, bytes) = chunk?;
         let (mut rows, _seal) = chunk::decode_chunk(bytes.value())?;

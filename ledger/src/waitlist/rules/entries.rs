@@ -164,7 +164,8 @@ impl LedgerEntry<'_> {
 
     fn delete_entry(&mut self, performance: PerformanceId, entry: &PartyEntry) -> Result<(), FatalError> {
         self.note_erased(Erased::OfficeRow);
-        let (rows, key) = (&mut self.tables.offices, entry.token().key);
+        let rows = &mut self.tables.offices;
+        let key = entry.token().key;
         for person in entry.contact.person_keys() {
             if rows.one::<PartyOfPerson>(performance.0, person.0)?.is_some_and(|row| row.key == key) {
                 rows.delete_record::<PartyOfPerson>(performance.0, person.0)?;
@@ -233,7 +234,8 @@ impl LedgerEntry<'_> {
         party: &Party,
         contact: &Buyer,
     ) -> Result<(), ApplyError> {
-        let (now_ms, max) = (self.at.now_ms, self.limits.max_seats_per_hold().min(PARTY_SIZE_MAX.into()));
+        let now_ms = self.at.now_ms;
+        let max = self.limits.max_seats_per_hold().min(PARTY_SIZE_MAX.into());
         if contact.email.trim().is_empty() {
             return Err(Refusal::Invalid("a waiting party needs an e-mail address".to_owned()).into());
         }
@@ -316,7 +318,8 @@ impl LedgerEntry<'_> {
         else {
             return Ok(());
         };
-        let (now_ms, awaits_transfer) = (self.at.now_ms, self.is_held_for_transfer(&hold)?);
+        let now_ms = self.at.now_ms;
+        let awaits_transfer = self.is_held_for_transfer(&hold)?;
         let terms = &self.inventory_mut(performance)?.offer.terms;
         let mut deadline_ms = offer_deadline_ms(&hold, terms.starts_at_ms, now_ms);
         if awaits_transfer {
@@ -332,7 +335,8 @@ impl LedgerEntry<'_> {
 
     /// Serves the waiting parties in order. Returns `false` if one that fits may be left.
     fn make_offers(&mut self, performance: PerformanceId, steps: &mut u32) -> Result<bool, FatalError> {
-        let (now_ms, is_paused) = (self.at.now_ms, self.check_sales_open(performance.partition()).is_err());
+        let now_ms = self.at.now_ms;
+        let is_paused = self.check_sales_open(performance.partition()).is_err();
         let inventory = self.inventory_mut(performance)?;
         if have_offers_ended(inventory, now_ms) {
             return Ok(true);
@@ -342,7 +346,8 @@ impl LedgerEntry<'_> {
         }
         *steps -= 1;
         // The first entry of each distinct party, by place. If it does not fit, neither do those behind it.
-        let (mut heads, mut next) = (BTreeMap::new(), Some(0));
+        let mut heads = BTreeMap::new();
+        let mut next = Some(0);
         while let Some(first) = next
             && let Some((item, entry)) = self.queued_from(performance, first)?
         {
@@ -391,7 +396,8 @@ impl LedgerEntry<'_> {
         let priced = PriceRequest { performance, kind: SaleKind::Online, options: None, previous: None };
         let pricing = self.price_seats(priced, &mut places)?;
         let inventory = self.inventory(performance)?;
-        let (terms, list) = (&inventory.offer.terms, inventory.waitlist);
+        let terms = &inventory.offer.terms;
+        let list = inventory.waitlist;
         let granted = ValidatedHold {
             places,
             customers,
@@ -402,7 +408,8 @@ impl LedgerEntry<'_> {
         };
         // All checks passed; no rejection past this point.
         let derive = |purpose: &[u8]| {
-            let (mut hasher, mut bytes) = (blake3::Hasher::new(), [0; 16]);
+            let mut hasher = blake3::Hasher::new();
+            let mut bytes = [0; 16];
             hasher
                 .update(purpose)
                 .update(&entry.secret.0.to_be_bytes())
@@ -411,12 +418,14 @@ impl LedgerEntry<'_> {
             u128::from_be_bytes(bytes)
         };
         // The hold belongs to a guest of its own, so that the e-mailed link works without signing in.
-        let (holder, secret) = (Holder::Guest(derive(b"holder")), Secret(derive(b"secret")));
+        let holder = Holder::Guest(derive(b"holder"));
+        let secret = Secret(derive(b"secret"));
         let selection = Selection::Seats(Vec::new());
         let (id, hold) =
             self.make_hold(&HoldRequest { performance, holder, selection, secret, options: None }, granted)?;
         self.save_hold(id, &Hold { extended: true, ..hold })?;
-        let (rows, key) = (&mut self.tables.offices, entry.token().key);
+        let rows = &mut self.tables.offices;
+        let key = entry.token().key;
         rows.delete_record::<QueuedParty>(performance.0, entry.party.queue_item(entry.place))?;
         rows.put_record(performance.0, key.0, &PartyEntry { offer: Some(id), ..entry.clone() })?;
         rows.put_record(performance.0, id.0, &OpenOffer { key, has_deadline: false })?;
@@ -455,7 +464,8 @@ impl LedgerEntry<'_> {
 
     /// Stores and caches the state of a list, or deletes it if the list has no entries.
     fn save_waitlist(&mut self, performance: PerformanceId, mut list: Waitlist) -> Result<(), FatalError> {
-        let (rows, scope) = (&mut self.tables.offices, group_scope(performance.partition()));
+        let rows = &mut self.tables.offices;
+        let scope = group_scope(performance.partition());
         list.is_behind &= list.waiting > 0;
         if list.waiting == 0 && rows.some::<OpenOffer>(performance.0, 0, 1)?.is_empty() {
             list = Waitlist::default();

@@ -23,8 +23,10 @@ pub(super) fn acceptable_categories(inventory: &Inventory, party: &Party) -> Vec
 /// Selects the best adjacent seats, or else admissions to one area, or else scattered seats if the party accepts them.
 /// A wheelchair user gets a wheelchair space, with as many of the party beside it as possible.
 pub(super) fn seat_party(inventory: &Inventory, party: &Party) -> Option<Vec<PricedSeat>> {
-    let (plan, size) = (&inventory.plan, usize::from(party.size));
-    let (categories, quantity) = (acceptable_categories(inventory, party), u32::from(party.size));
+    let plan = &inventory.plan;
+    let size = usize::from(party.size);
+    let categories = acceptable_categories(inventory, party);
+    let quantity = u32::from(party.size);
     let accepts = |category: u8| categories[usize::from(category)];
     let price =
         |place, category| seat_selection::price_seat(inventory, place, category, DEFAULT_CONCESSION).ok();

@@ -31,13 +31,15 @@ fn on_sale(level: Level, rules: Option<SalesRules>) -> TestLedger {
     let layout = fixture::parse_layout("..........");
     stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
     let mut terms = fixture::default_terms();
-    (terms.rules, terms.refund.share_basis_points) = (rules.map(Arc::new), 5_000);
+    terms.rules = rules.map(Arc::new);
+    terms.refund.share_basis_points = 5_000;
     stage.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
     stage
 }
 
 fn buy(stage: &mut TestLedger, seat: u32) -> OrderId {
-    let (hold, buyer) = (fixture::hold_seats("ann", &[seat]), fixture::guest_buyer("ann"));
+    let hold = fixture::hold_seats("ann", &[seat]);
+    let buyer = fixture::guest_buyer("ann");
     let bought = stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
     let Ok(Outcome::Ordered { order, total, .. }) = bought else { panic!("{bought:?}") };
     stage.apply_command(fixture::capture_command(order, total.amount)).unwrap();
@@ -50,7 +52,8 @@ fn refund(stage: &mut TestLedger, order: OrderId, amount: i64) {
 }
 
 fn close(stage: &mut TestLedger, last_entry: u64) -> Result<Outcome, Refusal> {
-    let (venue, time_zone) = (VenueId::from_parts(0, VENUE, 0), "UTC".to_owned());
+    let venue = VenueId::from_parts(0, VENUE, 0);
+    let time_zone = "UTC".to_owned();
     let closing = PeriodClosing { venue, last_entry, until_ms: 0, time_zone, by: AccountId(1) };
     stage.apply_command(Command::ClosePeriod(Box::new(closing)))
 }
@@ -96,7 +99,9 @@ fn retained_amounts_keep_their_tax_and_goodwill_reduces_it() {
     let rules = SalesRules { tax: Some(tax), fees: vec![fee], ..SalesRules::default() };
     let mut stage = on_sale(levels::ORDER_LINES, Some(rules));
     let order = buy(&mut stage, 0);
-    let (tickets, ground, reason) = (Vec::new(), CancellingParty::Buyer, String::new());
+    let tickets = Vec::new();
+    let ground = CancellingParty::Buyer;
+    let reason = String::new();
     stage.apply_command(Command::CancelTickets { order, tickets, ground, reason, by: None }).unwrap();
     stage.apply_command(Command::SettleRefund { order, refund: RefundId(0), result: Ok(()) }).unwrap();
     let order = buy(&mut stage, 1);
@@ -194,7 +199,8 @@ fn each_seller_closes_its_own_periods_after_the_shared_ones() {
         (first, 3, false),
         (first, 4, true),
     ] {
-        let (venue, time_zone) = (VenueId::from_parts(0, VENUE, 0), "UTC".to_owned());
+        let venue = VenueId::from_parts(0, VENUE, 0);
+        let time_zone = "UTC".to_owned();
         let period = PeriodClosing { venue, last_entry, until_ms: 0, time_zone, by: AccountId(1) };
         let closing = stage.read(|ledger| ledger.prepare_closing(period, guest)).unwrap();
         let result = stage.submit(None, &Command::CloseSellerPeriod(Box::new(closing)));
@@ -209,7 +215,8 @@ fn each_seller_closes_its_own_periods_after_the_shared_ones() {
     assert_eq!(ranges(second), [(2, 2), (1, 1)]);
     assert_eq!(ranges(third), [(1, 1)]);
     for (performances, refusal) in [(20_001, Some(Refusal::PeriodTooLong)), (20_000, None)] {
-        let (venue, time_zone) = (VenueId::from_parts(0, VENUE, 0), "UTC".to_owned());
+        let venue = VenueId::from_parts(0, VENUE, 0);
+        let time_zone = "UTC".to_owned();
         let period = PeriodClosing { venue, last_entry: 4, until_ms: 0, time_zone, by: AccountId(1) };
         let mut closing = stage.read(|ledger| ledger.prepare_closing(period, third)).unwrap();
         closing.starts = vec![(PERFORMANCE, START_MS); performances];

@@ -79,7 +79,8 @@ impl Booking {
 
     /// Returns the refund.
     fn cancel(&mut self, tickets: &[u8], party: CancellingParty) -> i64 {
-        let (order, now_ms) = (self.order(), self.ledger.now_ms);
+        let order = self.order();
+        let now_ms = self.ledger.now_ms;
         let read = || self.ledger.read(|reader| reader.purchase_state(order.id));
         let view = PurchaseView::new(&order, self.ledger.level, read).unwrap();
         let indices: Vec<usize> = tickets.iter().copied().map(usize::from).collect();
@@ -91,14 +92,17 @@ impl Booking {
     }
 
     fn cancel_for(&mut self, ticket: u8, ground: CancellingParty, refund: i64) -> Result<(), Refusal> {
-        let (order, tickets, reason) = (self.id, vec![self.id.ticket(ticket)], String::new());
+        let order = self.id;
+        let tickets = vec![self.id.ticket(ticket)];
+        let reason = String::new();
         let cancellation =
             Cancellation { order, tickets, ground, reason, by: Some(STAFF), frees_used_seats: false };
         self.submit(RefundCommand::Cancel { cancellation, refund })
     }
 
     fn refund_ticket(&mut self, ticket: u8, amount: Option<i64>) -> Result<(), Refusal> {
-        let (order, tickets) = (self.id, vec![self.id.ticket(ticket)]);
+        let order = self.id;
+        let tickets = vec![self.id.ticket(ticket)];
         self.submit(RefundCommand::Reduce { order, tickets, amount, reason: String::new(), by: Some(STAFF) })
     }
 
@@ -113,7 +117,8 @@ impl Booking {
     }
 
     fn report(&mut self, act: GatewayRefundState, amount: i64) {
-        let (order, name) = (self.id, if act == Refunded { "re_1" } else { "dp_1" }.to_owned());
+        let order = self.id;
+        let name = if act == Refunded { "re_1" } else { "dp_1" }.to_owned();
         self.apply(Command::NoteAtGateway { order, intent: format!("pi-{order}"), name, amount, act })
             .unwrap();
     }
@@ -130,12 +135,15 @@ impl Booking {
     /// Exchanges the first ticket for one of another type, and returns the new order.
     fn upgrade(&mut self, concession: u8, difference: i64) -> OrderId {
         let hold = fixture::hold_request("swap", Selection::Seats(vec![(9, concession)]));
-        let (order, tickets, secret) = (self.id, vec![self.id.ticket(0)], hold.secret);
+        let order = self.id;
+        let tickets = vec![self.id.ticket(0)];
+        let secret = hold.secret;
         let request =
             ExchangeRequest { order, tickets, hold, pass: None, by: Some(STAFF), waives_difference: false };
         let outcome = self.apply(Command::Exchange(Box::new(request)));
         let Ok(Outcome::Held(placed)) = outcome else { panic!("{outcome:?}") };
-        let (buyer, payment) = (fixture::guest_buyer("ann"), fixture::sandbox_payment());
+        let buyer = fixture::guest_buyer("ann");
+        let payment = fixture::sandbox_payment();
         let outcome =
             self.apply(Command::PlaceOrder(OrderRequest { hold: placed.hold, secret, buyer, payment }));
         let Ok(Outcome::Ordered { order, .. }) = outcome else { panic!("{outcome:?}") };
@@ -194,7 +202,8 @@ fn chargeback_of_an_upgrade_refunds_nothing_and_leaves_a_balance() {
     for (action, bad_debt) in [(DebtAction::InvoicePaid(None), 0), (DebtAction::WriteOffInvoice, 100)] {
         let ledger = sale("EUR", &[5_000, 5_000, 5_000, 5_000, 5_100]).tax_included("7").open(0);
         let mut booking = Booking::buy(ledger, &tickets(4), levels::TRANSACTIONS);
-        let (old, new) = (booking.id, booking.upgrade(4, 100));
+        let old = booking.id;
+        let new = booking.upgrade(4, 100);
         (1..4).for_each(|ticket| booking.scan(ticket));
         booking.id = new;
         booking.scan(0);
@@ -259,7 +268,8 @@ fn pending_refund_that_fails_stays_owed_less_the_chargeback() {
         let mut booking = Booking::new(&tickets(2), 100);
         assert_eq!(booking.cancel(&[0], Seller), 5_000);
         booking.report(DisputeLost, chargeback);
-        let (refund, result) = (marquee_ledger::orders::order::RefundId(0), Err("disputed".to_owned()));
+        let refund = marquee_ledger::orders::order::RefundId(0);
+        let result = Err("disputed".to_owned());
         booking.apply(Command::SettleRefund { order: booking.id, refund, result }).unwrap();
         assert_eq!((booking.tickets_and_refunds(), booking.account().charged_back), (expected, 0));
     }

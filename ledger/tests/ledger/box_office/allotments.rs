@@ -272,7 +272,9 @@ fn standing_rule_allots_once_and_respects_the_limit() {
 #[test]
 fn branch_cannot_report_foreign_seats_or_orders() {
     let mut house = run_script("...", "buy 2 \n allot 0,1 \n branch accept 0 \n branch resell 0");
-    let (branch, id, other) = (house.branch, house.allotments[0], house.orders[0]);
+    let branch = house.branch;
+    let id = house.allotments[0];
+    let other = house.orders[0];
     let entries = house.away.read(|ledger| ledger.sales_log_entries(branch, id, 0, 1)).unwrap();
     let [SalesLogEntry::Sold(sale)] = &entries[..] else { panic!("{entries:?}") };
     let changed = |change: &dyn Fn(&mut CounterSale)| {
@@ -303,12 +305,14 @@ fn branch_cannot_report_foreign_seats_or_orders() {
 fn random_step_order_never_double_sells_or_loses_a_sale() {
     let mut resold = 0;
     for seed in 0..12 {
-        let (mut dice, mut house) = (fastrand::Rng::with_seed(seed), ScriptRunner::new("............"));
+        let mut dice = fastrand::Rng::with_seed(seed);
+        let mut house = ScriptRunner::new("............");
         let mut given_back = BTreeSet::new();
         house.run_line("allot 0,1,2,3,4,5");
         for _step in 0..80 {
-            let (seat, block, order) =
-                (dice.u32(..11), dice.usize(..house.allotments.len()), dice.usize(..=house.orders.len()));
+            let seat = dice.u32(..11);
+            let block = dice.usize(..house.allotments.len());
+            let order = dice.usize(..=house.orders.len());
             let deed = match dice.u8(..16) {
                 0 | 1 => format!("allot {seat},{}", seat + 1),
                 2..=4 => format!("branch accept {block} late"),
@@ -366,7 +370,8 @@ fn adopting_an_already_reported_order_applies_or_rejects_the_verdict() {
     let sold = "allot 0 \n branch accept 0 \n branch resell 0 \n report 0 => has 1";
     let refunded = format!("{sold} \n cancel 0 seller");
     for (there, here, is_taken) in [(refunded.as_str(), sold, true), (sold, refunded.as_str(), false)] {
-        let (there, mut here) = (run_script(".", there), run_script(".", here));
+        let there = run_script(".", there);
+        let mut here = run_script(".", here);
         let order = there.venue.read(|ledger| ledger.order(there.orders[0])).unwrap().unwrap();
         let adopt =
             MigrationAction::Adopt(Box::new(OrderImport { order, layout_version: 1, keeps_day: false }));

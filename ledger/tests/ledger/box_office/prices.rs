@@ -41,7 +41,8 @@ fn taxed_house() -> ScriptRunner {
         refund: LineRefund::Retained,
         is_online_only,
     };
-    let (key, name) = ("program".to_owned(), "Program".to_owned());
+    let key = "program".to_owned();
+    let name = "Program".to_owned();
     let rules = SalesRules {
         tax: Some(Tax { rate: Percent(70_000), is_included: false, rounding: TaxRounding::Line }),
         fees: vec![fee(FeeScope::Order, false), fee(FeeScope::Ticket, true)],

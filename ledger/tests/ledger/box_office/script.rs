@@ -354,7 +354,8 @@ impl ScriptRunner {
     }
 
     fn parse_allotment_command(&mut self, words: &ScriptLine<'_>) -> Option<OfficeCommand> {
-        let (branch, id) = (self.branch, || self.allotments[words.first_argument::<usize>()]);
+        let branch = self.branch;
+        let id = || self.allotments[words.first_argument::<usize>()];
         let claim = |claim| OfficeCommand::Venue(AllotmentCommand::Claim(branch, PERFORMANCE, claim));
         Some(match words.0[0] {
             "name" => {
@@ -423,7 +424,8 @@ impl ScriptRunner {
 
     /// Runs an action that is not a box office command.
     fn run_ledger_command(&mut self, office: OfficeId, words: &ScriptLine<'_>) -> String {
-        let (performance, reason) = (PERFORMANCE, String::new());
+        let performance = PERFORMANCE;
+        let reason = String::new();
         let command = match words.0[0] {
             "buy" => Command::Buy {
                 hold: hold_seats("web", &words.seats("buy").unwrap()),
@@ -504,14 +506,16 @@ impl ScriptRunner {
     /// Parses a gateway event or a settlement. `gateway 0.1` and `debt 0.1` address the first order's second refund.
     fn parse_money_command(&self, words: &ScriptLine<'_>) -> Command {
         let target = self.parse_ticket_id(words.0[1]);
-        let (order, refund) = (target.order(), RefundId(target.index().unwrap().into()));
+        let order = target.order();
+        let refund = RefundId(target.index().unwrap().into());
         let settle = |action| {
             let by = AccountId::from_parts(1, 0, 1);
             Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by })
         };
         let dispute = |act| {
-            let (intent, name, amount) =
-                (format!("pi-{order}"), "dp".to_owned(), words.0[3].parse().unwrap());
+            let intent = format!("pi-{order}");
+            let name = "dp".to_owned();
+            let amount = words.0[3].parse().unwrap();
             Command::NoteAtGateway { order, intent, name, amount, act }
         };
         match (words.0[0], words.0[2]) {
@@ -531,8 +535,8 @@ impl ScriptRunner {
     }
 
     fn migrate(&mut self) -> String {
-        let (mut next, mut mover) =
-            (TestLedger::new(), TestCoordinator::start_attempt(&mut self.venue, 1, 3));
+        let mut next = TestLedger::new();
+        let mut mover = TestCoordinator::start_attempt(&mut self.venue, 1, 3);
         next.level = self.venue.level;
         mover.send_missing_rows(&self.venue, &mut next).unwrap();
         let meanwhile = self.run_line("move 1");

@@ -37,7 +37,8 @@ fn categories_and_concessions_cannot_be_renumbered_once_in_use() {
                 terms: fixture::default_terms(),
             })
             .unwrap();
-        let (hold, buyer) = (fixture::hold_seats("ann", &[0]), fixture::guest_buyer("ann"));
+        let hold = fixture::hold_seats("ann", &[0]);
+        let buyer = fixture::guest_buyer("ann");
         match taken {
             "held" => _ = stage.apply_command(Command::Hold(hold)).unwrap(),
             "sold" => {

@@ -54,7 +54,9 @@ fn buy(stage: &mut TestLedger, who: &str, seats: &[u32]) -> OrderId {
 
 /// Cancels the whole order as the buyer and returns the refund amount.
 fn cancel_as_buyer(stage: &mut TestLedger, order: OrderId) -> Result<i64, Refusal> {
-    let (tickets, ground, reason) = (Vec::new(), CancellingParty::Buyer, "ill".to_owned());
+    let tickets = Vec::new();
+    let ground = CancellingParty::Buyer;
+    let reason = "ill".to_owned();
     let cancelled =
         stage.apply_command(Command::CancelTickets { order, tickets, ground, reason, by: None })?;
     let Outcome::Refunding { amount, .. } = cancelled else { panic!("{cancelled:?}") };
@@ -97,7 +99,8 @@ fn estimated_end_time_does_not_end_sales() {
 fn rescheduling_gives_earlier_buyers_a_full_refund_window() {
     let strict = RefundPolicy { until_ms_before: 24 * HOUR_MS, share_basis_points: 0, halves_up: false };
     let mut stage = ledger_on_sale(Terms { refund: strict, ..two_hour_terms() });
-    let (early, patient) = (buy(&mut stage, "ann", &[0]), buy(&mut stage, "bob", &[1]));
+    let early = buy(&mut stage, "ann", &[0]);
+    let patient = buy(&mut stage, "bob", &[1]);
     assert_eq!(cancel_as_buyer(&mut stage, patient), Ok(0), "the policy refunds nothing");
     let patient = buy(&mut stage, "bob", &[1]);
 

@@ -41,7 +41,8 @@ fn a_new_name_reaches_the_own_records_and_keeps_codes_and_links() {
     let id = shop.customer_of(order).id;
     shop.renew_until(DEADLINE_MS);
     shop.reserve_by(&with_pick(reservation(5, "", ""), id));
-    let (before, renewal) = (shop.order(order), shop.renewals().remove(0));
+    let before = shop.order(order);
+    let renewal = shop.renewals().remove(0);
     shop.change_customer(id, CustomerAction::Rename("Ann Berg".to_owned())).unwrap();
     // The customer, three orders, the renewal and the reservation.
     assert_eq!(shop.rows_with(["Ann Berg"]), [6]);

@@ -45,7 +45,8 @@ fn a_plain_online_purchase_reads_and_writes_no_customer_row() {
     assert_eq!(before.len(), 3);
 
     let hold = shop.hold(seat_request(0, 0)).unwrap();
-    let (secret, payment) = (fixture::secret_for("ann"), fixture::sandbox_payment());
+    let secret = fixture::secret_for("ann");
+    let payment = fixture::sandbox_payment();
     let request = OrderRequest { hold, secret, buyer: ann(), payment };
     shop.0.apply_command(Command::PlaceOrder(request)).unwrap();
     shop.0.apply_command(fixture::capture_command(shop.newest_order(0), 1_000)).unwrap();
@@ -125,7 +126,8 @@ fn a_handover_unlinks_the_purchase_and_its_renewal() {
     let kept = shop.sell_to(6, 0, ann(), note("Aisle"));
     let order = shop.sell_series_to(0, ann(), note("Aisle"));
     shop.renew_until(DEADLINE_MS);
-    let (buyer, by) = (fixture::guest_buyer("bob"), Some(AccountId(7)));
+    let buyer = fixture::guest_buyer("bob");
+    let by = Some(AccountId(7));
     let change = BuyerChange { order, buyer, secret: Secret(5), reason: String::new(), by };
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     let customer = shop.customer_of(kept);

@@ -54,7 +54,8 @@ fn names_survive_a_corrected_email_address_but_not_a_handover() {
     {
         buyer.name = name.map_or(buyer.name, str::to_owned);
         email.clone_into(&mut buyer.email);
-        let (buyer, by) = (buyer.clone(), Some(AccountId(1)));
+        let buyer = buyer.clone();
+        let by = Some(AccountId(1));
         let change = BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by };
         theater.apply(Command::ChangeBuyer(change)).unwrap();
         assert_eq!(theater.names(order), expected);

@@ -29,8 +29,10 @@ use crate::fixture::{self, PERFORMANCE};
 pub(super) fn histories() -> (Theater, Theater, OrderId) {
     let pay_later = Some(PayLater { days: 7, max_tickets: 5, instructions: "IBAN DE00".to_owned() });
     let terms = terms_with(SalesRules { pay_later, ..exchange_rules() });
-    let (mut lost, mut restored) = (Theater::with_terms(terms.clone()), Theater::with_terms(terms));
-    (lost.0.level, restored.0.level) = (levels::TRANSACTIONS, levels::TRANSACTIONS);
+    let mut lost = Theater::with_terms(terms.clone());
+    let mut restored = Theater::with_terms(terms);
+    lost.0.level = levels::TRANSACTIONS;
+    restored.0.level = levels::TRANSACTIONS;
     let known = lost.buy(&[0, 1]);
     assert_eq!(restored.buy(&[0, 1]), known);
     restored.apply(Command::RecordRollback { cause: RollbackCause::Restore, clock_ms: 1 }).unwrap();
@@ -92,7 +94,8 @@ fn a_refund_in_flight_keeps_its_key_and_replaces_the_one_from_the_gateway() {
     lost.cancel(known, &[0], CancellingParty::Seller);
     lost.cancel(known, &[1], CancellingParty::Seller);
     restored.record_changes_of(&lost);
-    let (name, void_tickets) = ("re_1".to_owned(), Some(vec![0]));
+    let name = "re_1".to_owned();
+    let void_tickets = Some(vec![0]);
     let refunds = vec![GatewayRefund {
         name,
         key: Some((RefundId(0), 0)),
@@ -216,8 +219,8 @@ fn an_unreadable_log_is_an_open_difference() {
 
 #[test]
 fn the_late_failure_of_a_paid_refund_is_adopted() {
-    let (mut lost, mut restored) =
-        (Theater::at_level_15(fixture::default_terms()), Theater::at_level_15(fixture::default_terms()));
+    let mut lost = Theater::at_level_15(fixture::default_terms());
+    let mut restored = Theater::at_level_15(fixture::default_terms());
     let settle = |order, result| Command::SettleRefund { order, refund: RefundId(0), result };
     let [order, _same] = [&mut lost, &mut restored].map(|theater| {
         let order = theater.buy(&[0]);
@@ -237,7 +240,8 @@ fn a_refund_that_was_written_off_is_listed() {
     lost.apply(Command::RefundOrder { order, amount: Some(300), reason: String::new(), by: None }).unwrap();
     lost.apply(Command::SettleRefund { order, refund: RefundId(0), result: Err("declined".to_owned()) })
         .unwrap();
-    let (action, by) = (DebtAction::WriteOff(RefundId(0)), AccountId(9));
+    let action = DebtAction::WriteOff(RefundId(0));
+    let by = AccountId(9);
     lost.apply(Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by })).unwrap();
     restored.record_changes_of(&lost);
     assert_eq!(restored.open_differences(), [Difference::Payment]);

@@ -15,7 +15,8 @@ use super::{LATER, SUPPORT, Theater, exchange_rules, request, request_one, terms
 use crate::fixture::{self, PERFORMANCE, START_MS, VENUE};
 
 fn three_for_two(allows_partial_returns: bool) -> Terms {
-    let (name, percent) = ("3 for 2".to_owned(), Percent::WHOLE);
+    let name = "3 for 2".to_owned();
+    let percent = Percent::WHOLE;
     let rule = GroupDiscount { name, min_tickets: 3, percent, cheapest: 1, allows_partial_returns };
     terms_with(SalesRules { group_discounts: vec![rule], ..exchange_rules() })
 }
@@ -39,8 +40,8 @@ fn buy_with_limits(theater: &mut Theater, seats: &[u32], uses: u32, budget: i64)
     let action = PromoAction::Create(Box::new(code), vec!["HALF".to_owned()]);
     theater.apply(Command::Promo(Box::new(PromoCommand { partition: VENUE, event, action }))).unwrap();
     let options = HoldOptions { promo_code: "HALF".to_owned(), ..HoldOptions::default() }.boxed();
-    let (hold, buyer) =
-        (HoldRequest { options, ..fixture::hold_seats("ann", seats) }, fixture::guest_buyer("ann"));
+    let hold = HoldRequest { options, ..fixture::hold_seats("ann", seats) };
+    let buyer = fixture::guest_buyer("ann");
     let bought = theater.apply(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
     let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
     theater.capture(order);
@@ -120,7 +121,8 @@ fn a_changed_group_costs_as_much_as_buying_it_directly() {
 fn a_group_discount_ends_at_a_performance_without_its_rule() {
     for allows_partial_returns in [false, true] {
         let mut theater = Theater::at_level_15(three_for_two(allows_partial_returns));
-        let (other, old) = (theater.open_third(fixture::default_terms()), theater.buy(&[0, 1, 2]));
+        let other = theater.open_third(fixture::default_terms());
+        let old = theater.buy(&[0, 1, 2]);
         theater.exchange(request(old, other, &[0, 1, 2]));
         assert_eq!(theater.cost(old), 3_000);
     }

@@ -39,7 +39,8 @@ impl Theater {
     }
 
     fn previewed_refunds(&self, performances: &[PerformanceId]) -> Vec<i64> {
-        let (level, now_ms) = (self.0.level, self.0.now_ms);
+        let level = self.0.level;
+        let now_ms = self.0.now_ms;
         let refunds = self.0.read(|reader| reader.preview_performance_refunds(performances, level, now_ms));
         refunds.unwrap().iter().map(|amounts| amounts.values().sum()).collect()
     }

@@ -39,7 +39,8 @@ impl Theater {
 #[test]
 fn only_differences_are_taxed_and_a_refund_returns_the_declared_tax() {
     for (is_included, net, tax) in [(true, 800, 200), (false, 1_000, 250)] {
-        let (mut theater, price) = (Theater::new(), net + tax);
+        let mut theater = Theater::new();
+        let price = net + tax;
         let imported = theater.import_taxed(is_included, 0, price);
         let equal = theater.exchange(request(imported, PERFORMANCE, &[1]));
         assert_eq!((theater.order(equal).amount_due(), theater.sales_and_tax()), (0, [price, 0, 0]));

@@ -110,7 +110,8 @@ impl Theater {
     /// `terms` apply to `PERFORMANCE` only.
     fn with_terms(terms: Terms) -> Self {
         let mut theater = Self(TestLedger::new());
-        (theater.0.level, theater.0.tells_programs) = (levels::ORDER_LINES, true);
+        theater.0.level = levels::ORDER_LINES;
+        theater.0.tells_programs = true;
         let layout = fixture::parse_layout(".......... ,,,,,,,,,,");
         theater.apply(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
         let mut later = terms_with(exchange_rules());
@@ -138,7 +139,8 @@ impl Theater {
     }
 
     fn buy(&mut self, seats: &[u32]) -> OrderId {
-        let (hold, buyer) = (fixture::hold_seats("ann", seats), fixture::guest_buyer("ann"));
+        let hold = fixture::hold_seats("ann", seats);
+        let buyer = fixture::guest_buyer("ann");
         let bought = self.apply(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
         let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
         self.capture(order);
@@ -157,7 +159,9 @@ impl Theater {
     }
 
     fn place(&mut self, held: &PlacedHold, payment: PaymentChoice) -> Result<OrderId, Refusal> {
-        let (hold, secret, buyer) = (held.hold, fixture::secret_for("swap"), Buyer::default());
+        let hold = held.hold;
+        let secret = fixture::secret_for("swap");
+        let buyer = Buyer::default();
         let outcome = self.apply(Command::PlaceOrder(OrderRequest { hold, secret, buyer, payment }))?;
         let Outcome::Ordered { order, .. } = outcome else { panic!("{outcome:?}") };
         Ok(order)
@@ -188,7 +192,8 @@ impl Theater {
 
     /// Reports a dispute or a refund in the gateway's dashboard.
     fn report(&mut self, order: OrderId, amount: i64, act: GatewayRefundState) {
-        let (intent, name) = (format!("pi-{order}"), format!("gw-{order}"));
+        let intent = format!("pi-{order}");
+        let name = format!("gw-{order}");
         self.apply(Command::NoteAtGateway { order, intent, name, amount, act }).unwrap();
     }
 

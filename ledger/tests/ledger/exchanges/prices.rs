@@ -172,7 +172,8 @@ fn the_new_order_inherits_the_stricter_deadline_and_share() {
     let mut theater = with_half_refunds();
     let old = theater.buy(&[0]);
     let new = theater.exchange(request(old, LATER, &[0]));
-    let (old, new) = (theater.order(old), theater.order(new));
+    let old = theater.order(old);
+    let new = theater.order(new);
     assert_eq!((new.cancel_until_ms, new.refund_policy.share_basis_points), (old.cancel_until_ms, 5_000));
 }
 
@@ -213,7 +214,8 @@ fn answers_and_the_billing_address_are_carried_over() {
     let answers = vec![("diet".to_owned(), "vegan".to_owned())];
     let checkout = Checkout { answers, billing_address: "1 Main St".to_owned(), ..Checkout::default() };
     let payment = PaymentChoice { checkout: Some(Box::new(checkout)), ..fixture::sandbox_payment() };
-    let (hold, buyer) = (fixture::hold_seats("ann", &[0]), fixture::guest_buyer("ann"));
+    let hold = fixture::hold_seats("ann", &[0]);
+    let buyer = fixture::guest_buyer("ann");
     let Ok(Outcome::Ordered { order: old, .. }) = theater.apply(Command::Buy { hold, buyer, payment }) else {
         panic!()
     };

@@ -168,7 +168,8 @@ fn refund_that_fails_during_a_chargeback_is_owed_again_when_the_bank_reverses_it
         amount: 2_000,
         act,
     };
-    let (refund, result) = (marquee_ledger::orders::order::RefundId(0), Err("declined".to_owned()));
+    let refund = marquee_ledger::orders::order::RefundId(0);
+    let result = Err("declined".to_owned());
     for command in [
         dispute("first", DisputeLost),
         dispute("second", Disputed),

@@ -68,7 +68,8 @@ fn after_the_capture_only_the_new_ticket_admits() {
 #[test]
 fn a_used_ticket_is_not_exchanged_while_an_earlier_orders_chargeback_is_unpaid() {
     let mut theater = Theater::new();
-    (theater.0.level, theater.0.now_ms) = (levels::IMPORTED_ORDERS, SHOW_START_MS - 120_000);
+    theater.0.level = levels::IMPORTED_ORDERS;
+    theater.0.now_ms = SHOW_START_MS - 120_000;
     let old = theater.buy(&[0]);
     let new = theater.exchange(ExchangeRequest { by: SUPPORT, ..request(old, PERFORMANCE, &[10]) });
     assert!(scan(&mut theater, new));

@@ -32,13 +32,16 @@ fn import(order: Order) -> Box<OrderImport> {
 
 #[test]
 fn a_lost_exchange_is_neither_restored_nor_rebooked() {
-    let (mut diverged, mut current) = (Theater::new(), Theater::new());
+    let mut diverged = Theater::new();
+    let mut current = Theater::new();
     let old = diverged.buy(&[0]);
     assert_eq!(current.buy(&[0]), old);
     let new = diverged.start(request(old, LATER, &[0]));
     let recovery = diverged.tasks().into_iter().find_map(|task| {
         let OutboxTask::Charge { order, total, purchase, .. } = task else { return None };
-        let (gateway, intent, refunds) = ("sandbox".to_owned(), "pi".to_owned(), Vec::new());
+        let gateway = "sandbox".to_owned();
+        let intent = "pi".to_owned();
+        let refunds = Vec::new();
         Some(PaymentRecovery {
             order,
             purchase: *purchase?,
@@ -60,7 +63,8 @@ fn a_lost_exchange_is_neither_restored_nor_rebooked() {
 
 #[test]
 fn after_a_takeover_an_exchange_refunds_only_the_payments_that_the_new_owner_lacks() {
-    let (mut source, mut owner) = (Theater::new(), Theater(TestLedger::new()));
+    let mut source = Theater::new();
+    let mut owner = Theater(TestLedger::new());
     owner.0.level = levels::ORDER_LINES;
     let known = source.buy(&[0]);
     let base = take_over(&source.0, &mut owner.0);
@@ -81,8 +85,10 @@ fn after_a_takeover_an_exchange_refunds_only_the_payments_that_the_new_owner_lac
 
 /// Returns a box office, the ledger that took over its venue, and an order for seat 0 that both have.
 fn taken_over(level: marquee_schema::Level) -> (Theater, Theater, OrderId) {
-    let (mut source, mut owner) = (Theater::new(), Theater(TestLedger::new()));
-    (source.0.level, owner.0.level) = (level, level);
+    let mut source = Theater::new();
+    let mut owner = Theater(TestLedger::new());
+    source.0.level = level;
+    owner.0.level = level;
     let known = source.buy(&[0]);
     take_over(&source.0, &mut owner.0);
     (source, owner, known)
@@ -134,7 +140,8 @@ fn an_exchange_is_not_kept_if_its_seat_is_sold_or_its_old_ticket_was_refunded() 
 
 #[test]
 fn an_adopted_exchange_reverses_the_tax_of_an_imported_ticket_once() {
-    let (mut source, mut owner) = (Theater::new(), Theater(TestLedger::new()));
+    let mut source = Theater::new();
+    let mut owner = Theater(TestLedger::new());
     let known = source.import_taxed(true, 0, 1_000);
     owner.0.level = source.0.level;
     take_over(&source.0, &mut owner.0);
@@ -147,7 +154,9 @@ fn an_adopted_exchange_reverses_the_tax_of_an_imported_ticket_once() {
 
 /// Returns the sums of the journal's charges and movements.
 fn journal_totals(theater: &Theater) -> (i64, i64) {
-    let (all, mut charged, mut moved) = (JournalSelection::Numbers(1..=u64::MAX), 0, 0);
+    let all = JournalSelection::Numbers(1..=u64::MAX);
+    let mut charged = 0;
+    let mut moved = 0;
     let scanned = theater.0.read(|reader| {
         reader.scan_journal_rows(VENUE, &all, 0, |_number, row| {
             charged += row.transaction().unwrap().charged();
@@ -179,8 +188,10 @@ fn an_adopted_purchase_is_journaled_once_unless_its_record_is_inconsistent() {
 
 /// Returns a ledger whose future is lost, its restored backup, and an order for `seat` that both have.
 fn restored(seat: u32) -> (Theater, Theater, OrderId) {
-    let (mut lost, mut restored) = (Theater::new(), Theater::new());
-    (lost.0.level, restored.0.level) = (levels::TRANSACTIONS, levels::TRANSACTIONS);
+    let mut lost = Theater::new();
+    let mut restored = Theater::new();
+    lost.0.level = levels::TRANSACTIONS;
+    restored.0.level = levels::TRANSACTIONS;
     let old = lost.buy(&[seat]);
     assert_eq!(restored.buy(&[seat]), old);
     let clock_ms = restored.0.now_ms;
@@ -195,7 +206,9 @@ fn sent_refund(lost: &Theater, payer: OrderId) -> (GatewayRefund, PurchaseHistor
             return None;
         };
         let history = lost.0.read(|reader| reader.task_history(order, Some(refund))).unwrap()?;
-        let (name, key, amount) = (format!("re-{order}"), Some((refund, epoch)), amount.amount);
+        let name = format!("re-{order}");
+        let key = Some((refund, epoch));
+        let amount = amount.amount;
         (order == payer)
             .then_some((GatewayRefund { name, key, amount, has_failed: false, void_tickets, fees }, history))
     });
@@ -250,7 +263,8 @@ fn a_lost_downgrade_that_is_not_rebooked_leaves_the_old_ticket_valid() {
         if has_history {
             recover(&mut restored, refund_command(&lost, order)).unwrap();
         } else {
-            let (intent, refunds) = (format!("pi-{order}"), vec![refund]);
+            let intent = format!("pi-{order}");
+            let refunds = vec![refund];
             restored.apply(Command::RecoverRefunds { order, intent, refunds }).unwrap();
         }
         assert_eq!((restored.valid([order]), journal_totals(&restored)), ([1], (kept, kept)));
@@ -352,7 +366,8 @@ fn a_recovered_refund_returns_the_platform_fee_if_the_ledger_requested_it() {
         let payment = PaymentChoice { connected: Some(Box::new(account)), ..fixture::sandbox_payment() };
         let order = theater.place(&held, payment).unwrap();
         theater.capture(order);
-        let (name, intent) = ("re-1".to_owned(), format!("pi-{order}"));
+        let name = "re-1".to_owned();
+        let intent = format!("pi-{order}");
         let refund = GatewayRefund { name, key, amount: 500, has_failed: false, void_tickets: None, fees: 0 };
         theater.apply(Command::RecoverRefunds { order, intent, refunds: vec![refund] }).unwrap();
         assert_eq!(theater.order(order).refunded_platform_fee(), returned);

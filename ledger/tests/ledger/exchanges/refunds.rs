@@ -62,7 +62,8 @@ fn audit_accepts_a_transfer_for_a_failed_dashboard_refund_of_an_upgrade() {
     theater.cancel(order, &[], Seller);
     theater.report(order, 400, Refunded);
     theater.report(order, 400, RefundFailed);
-    let (action, by) = (DebtAction::PaidOtherwise(RefundId(2)), AccountId(5));
+    let action = DebtAction::PaidOtherwise(RefundId(2));
+    let by = AccountId(5);
     theater.apply(Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by })).unwrap();
     theater.apply(Command::SettleRefund { order, refund: RefundId(0), result: Ok(()) }).unwrap();
     assert_eq!((theater.sent([old]), open_amounts(&theater, old)), ([1_000], vec![0, 600]));
@@ -82,7 +83,9 @@ fn a_lost_retry_and_a_chargeback_leave_the_same_balance_in_either_order() {
         if !is_recovered_first {
             theater.report(order, 1_000, DisputeLost);
         }
-        let (name, key, void_tickets) = ("re_1".to_owned(), Some((RefundId(1), 0)), Some(vec![0]));
+        let name = "re_1".to_owned();
+        let key = Some((RefundId(1), 0));
+        let void_tickets = Some(vec![0]);
         let refunds =
             vec![GatewayRefund { name, key, amount: 500, has_failed: false, void_tickets, fees: 500 }];
         theater.apply(Command::RecoverRefunds { order, intent: format!("pi-{order}"), refunds }).unwrap();
@@ -106,7 +109,8 @@ fn an_unconfirmed_refund_is_not_sent_again_when_its_offset_is_reversed() {
         let debts = theater.order(order).debts();
         assert_eq!((theater.sent([order]), debts.iter().map(|debt| debt.amount).sum::<i64>()), ([0], 460));
         for debt in debts {
-            let (action, by) = (DebtAction::Retry(debt.refund), AccountId(5));
+            let action = DebtAction::Retry(debt.refund);
+            let by = AccountId(5);
             let retry = DebtSettlement { order, action, reason: String::new(), by };
             assert_eq!(theater.apply(Command::SettleDebt(retry)), Err(Refusal::NoDebt));
         }
@@ -146,7 +150,9 @@ fn an_upgrade_that_the_lost_history_refunded_is_unpaid_and_not_free() {
     let mut theater = Theater::at_level_15(terms_with(exchange_rules()));
     let old = theater.buy(&[0]);
     let order = theater.exchange(request(old, PERFORMANCE, &[10]));
-    let (name, key, void_tickets) = ("re_1".to_owned(), Some((RefundId(0), 0)), Some(vec![0]));
+    let name = "re_1".to_owned();
+    let key = Some((RefundId(0), 0));
+    let void_tickets = Some(vec![0]);
     let refunds = vec![GatewayRefund { name, key, amount: 1_000, has_failed: false, void_tickets, fees: 0 }];
     theater.apply(Command::RecoverRefunds { order, intent: format!("pi-{order}"), refunds }).unwrap();
     assert_eq!(open_amounts(&theater, order), [2_000]);
@@ -161,7 +167,8 @@ fn a_repaid_chargeback_that_waited_for_another_dispute_is_not_sent_to_the_gatewa
     theater.cancel(order, &[], Seller);
     theater.apply(Command::SettleRefund { order, refund: RefundId(0), result: Ok(()) }).unwrap();
     theater.report(order, 1_000, DisputeLost);
-    let (action, by) = (DebtAction::InvoicePaid(None), AccountId(5));
+    let action = DebtAction::InvoicePaid(None);
+    let by = AccountId(5);
     theater.apply(Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by })).unwrap();
     let other = |act| Command::NoteAtGateway {
         order,
@@ -187,7 +194,9 @@ fn the_lost_refund_of_a_late_win_is_not_paid_again() {
         .apply(Command::SettleRefund { order, refund: RefundId(0), result: Err("declined".to_owned()) })
         .unwrap();
     theater.report(order, 500, DisputeLost);
-    let (name, key, void_tickets) = ("re_1".to_owned(), Some((RefundId(2), 0)), Some(vec![0]));
+    let name = "re_1".to_owned();
+    let key = Some((RefundId(2), 0));
+    let void_tickets = Some(vec![0]);
     let refunds = vec![GatewayRefund { name, key, amount: 500, has_failed: false, void_tickets, fees: 500 }];
     theater.apply(Command::RecoverRefunds { order, intent: format!("pi-{order}"), refunds }).unwrap();
     theater.report(order, 500, DisputeWon);
@@ -199,20 +208,24 @@ fn the_remainder_of_a_chargeback_is_not_recovered_as_a_cancellation_fee() {
     for is_chargeback_lost in [false, true] {
         let mut terms = terms_with(exchange_rules());
         terms.refund.share_basis_points = 5_000;
-        let (mut lost, mut restored) = (Theater::at_level_15(terms.clone()), Theater::at_level_15(terms));
+        let mut lost = Theater::at_level_15(terms.clone());
+        let mut restored = Theater::at_level_15(terms);
         let order = lost.buy(&[0, 10]);
         assert_eq!(restored.buy(&[0, 10]), order);
         lost.report(order, 1_900, DisputeLost);
         lost.cancel(order, &[0], Buyer);
         let refunds = lost.tasks().into_iter().filter_map(|task| {
             let OutboxTask::Refund { refund, amount, void_tickets, fees, .. } = task else { return None };
-            let (name, key, amount) = ("re_1".to_owned(), Some((refund, 0)), amount.amount);
+            let name = "re_1".to_owned();
+            let key = Some((refund, 0));
+            let amount = amount.amount;
             Some(GatewayRefund { name, key, amount, has_failed: false, void_tickets, fees })
         });
         if !is_chargeback_lost {
             restored.report(order, 1_900, DisputeLost);
         }
-        let (intent, refunds) = (format!("pi-{order}"), refunds.collect());
+        let intent = format!("pi-{order}");
+        let refunds = refunds.collect();
         restored.apply(Command::RecoverRefunds { order, intent, refunds }).unwrap();
         restored.report(order, 1_900, DisputeLost);
         assert_eq!(open_amounts(&restored, order), [500, 100]);
@@ -238,7 +251,8 @@ fn the_lost_retry_of_a_refund_that_failed_late_is_not_owed_again() {
     let settle = |result| Command::SettleRefund { order, refund: RefundId(0), result };
     theater.apply(settle(Ok(()))).unwrap();
     let refund = |number, has_failed| {
-        let (name, key) = (format!("re_{number}"), Some((RefundId(number), 0)));
+        let name = format!("re_{number}");
+        let key = Some((RefundId(number), 0));
         GatewayRefund { name, key, amount: 1_000, has_failed, void_tickets: Some(vec![0]), fees: 0 }
     };
     let refunds = vec![refund(0, true), refund(1, false)];

@@ -44,7 +44,9 @@ fn roll_back_and_reopen(theater: &mut Theater) {
 fn queued(theater: &Theater) -> Vec<GatewayRefund> {
     let refunds = theater.tasks().into_iter().filter_map(|task| {
         let OutboxTask::Refund { refund, amount, epoch, void_tickets, fees, .. } = task else { return None };
-        let (name, key, amount) = (format!("re_{}_{epoch}", refund.0), Some((refund, epoch)), amount.amount);
+        let name = format!("re_{}_{epoch}", refund.0);
+        let key = Some((refund, epoch));
+        let amount = amount.amount;
         Some(GatewayRefund { name, key, amount, has_failed: false, void_tickets, fees })
     });
     refunds.collect()
@@ -208,7 +210,8 @@ fn a_rebooked_exchange_passes_a_lost_reduction_on() {
 fn tickets_that_a_win_refunds_beside_another_chargeback_stay_canceled() {
     let (mut lost, mut restored, order) = two_histories(exchange_rules());
     let second = |act| {
-        let (intent, name) = (format!("pi-{order}"), "second".to_owned());
+        let intent = format!("pi-{order}");
+        let name = "second".to_owned();
         Command::NoteAtGateway { order, intent, name, amount: 3_000, act }
     };
     lost.report(order, 300, DisputeLost);
@@ -226,14 +229,17 @@ fn tickets_that_a_win_refunds_beside_another_chargeback_stay_canceled() {
 fn a_lost_repayment_that_is_recorded_again_explains_its_refund() {
     let (mut theater, order) = with_order(exchange_rules());
     theater.0.level = levels::LOST_REPAYMENTS;
-    let (action, by) = (DebtAction::InvoicePaid(Some(300)), SUPPORT.unwrap());
+    let action = DebtAction::InvoicePaid(Some(300));
+    let by = SUPPORT.unwrap();
     let repayment = Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by });
     assert_eq!(theater.apply(repayment.clone()), Err(Refusal::NoDebt));
     let clock_ms = theater.0.now_ms;
     theater.apply(Command::RecordRollback { cause: RollbackCause::Restore, clock_ms }).unwrap();
     theater.apply(repayment).unwrap();
     assert_eq!(queued(&theater), []);
-    let (name, key, void_tickets) = ("re_won".to_owned(), Some((RefundId(1), 0)), Some(Vec::new()));
+    let name = "re_won".to_owned();
+    let key = Some((RefundId(1), 0));
+    let void_tickets = Some(Vec::new());
     let refund = GatewayRefund { name, key, amount: 300, has_failed: false, void_tickets, fees: 0 };
     assert_eq!(recover(&mut theater, order, vec![refund]), 0);
     assert_eq!(
@@ -270,7 +276,8 @@ fn a_lost_refund_reverses_a_write_off_since_the_rollback_before_it_lowers_prices
         if follows_rollback {
             roll_back_and_reopen(&mut theater);
         }
-        let (action, by) = (DebtAction::WriteOff(RefundId(0)), SUPPORT.unwrap());
+        let action = DebtAction::WriteOff(RefundId(0));
+        let by = SUPPORT.unwrap();
         theater
             .apply(Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by }))
             .unwrap();
@@ -279,8 +286,9 @@ fn a_lost_refund_reverses_a_write_off_since_the_rollback_before_it_lowers_prices
             roll_back_and_reopen(&mut theater);
         }
         for (number, expected) in (1..).zip(expected) {
-            let (name, key, void_tickets) =
-                (format!("re_{number}"), Some((RefundId(number), 0)), Some(vec![0]));
+            let name = format!("re_{number}");
+            let key = Some((RefundId(number), 0));
+            let void_tickets = Some(vec![0]);
             let refund = GatewayRefund { name, key, amount: 600, has_failed: false, void_tickets, fees: 0 };
             assert_eq!(recover(&mut theater, order, vec![refund]), 0);
             let state = theater.0.read(|reader| reader.purchase_state(order)).unwrap().unwrap();
@@ -297,10 +305,13 @@ fn a_lost_repayment_that_is_recorded_after_its_refund_restores_the_prices() {
     {
         let (mut theater, order) = with_order(exchange_rules());
         roll_back_and_reopen(&mut theater);
-        let (name, key, void_tickets) = ("re_won".to_owned(), Some((RefundId(1), 0)), Some(Vec::new()));
+        let name = "re_won".to_owned();
+        let key = Some((RefundId(1), 0));
+        let void_tickets = Some(Vec::new());
         let refund = GatewayRefund { name, key, amount: 300, has_failed: false, void_tickets, fees: 0 };
         recover(&mut theater, order, vec![refund]);
-        let (action, by) = (DebtAction::InvoicePaid(Some(repaid)), SUPPORT.unwrap());
+        let action = DebtAction::InvoicePaid(Some(repaid));
+        let by = SUPPORT.unwrap();
         let repayment = Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by });
         assert_eq!(theater.apply(repayment.clone()), Err(Refusal::NoDebt));
         theater.0.level = levels::LOST_REPAYMENTS;

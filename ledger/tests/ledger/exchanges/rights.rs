@@ -66,7 +66,8 @@ fn a_waived_difference_survives_reseating_and_is_never_paid_out() {
 #[test]
 fn only_another_performance_makes_the_refund_terms_stricter() {
     let mut theater = Theater::at_level_15(with_share(10_000));
-    let (strict, old) = (theater.open_third(with_share(5_000)), theater.buy(&[0, 1]));
+    let strict = theater.open_third(with_share(5_000));
+    let old = theater.buy(&[0, 1]);
     theater.amend(with_share(0));
     for (ticket, performance, cost) in [(0, PERFORMANCE, 1_000), (1, strict, 500)] {
         let new = theater.exchange(request_one(old, ticket, performance, 2));
@@ -106,7 +107,8 @@ fn exchanging_first_returns_no_more_than_the_policy_allows() {
 
     let mut theater = Theater::at_level_15(with_share(0));
     let refunded = Fee { refund: LineRefund::Refunded, ..fee(FeeScope::Ticket, 300, "0") };
-    let (other, old) = (theater.open_third(with_fees(vec![refunded])), theater.buy(&[10]));
+    let other = theater.open_third(with_fees(vec![refunded]));
+    let old = theater.buy(&[10]);
     let new = theater.exchange(request(old, other, &[0]));
     theater.cancel(new, &[], Buyer);
     assert_eq!(theater.cost(old), 2_000, "a nonrefundable ticket paid for the fee");
@@ -126,7 +128,8 @@ fn a_fee_that_is_never_refunded_stays_so_at_a_performance_without_fees() {
 fn moving_from_a_performance_without_fees_pays_each_fee_once() {
     let mut theater = Theater::at_level_15(with_share(10_000));
     let fees = vec![fee(FeeScope::Ticket, 100, "0"), fee(FeeScope::Order, 150, "10")];
-    let (other, old) = (theater.open_third(with_fees(fees)), theater.buy(&[0, 1]));
+    let other = theater.open_third(with_fees(fees));
+    let old = theater.buy(&[0, 1]);
     theater.exchange(request_one(old, 0, other, 0));
     theater.exchange(request(old, other, &[10]));
     assert_eq!(theater.cost(old), 3_000 + 200 + 150 + 300);
@@ -134,7 +137,8 @@ fn moving_from_a_performance_without_fees_pays_each_fee_once() {
 
 #[test]
 fn only_fees_at_the_tickets_rate_follow_the_new_rate() {
-    let (low, high) = (Percent(70_000), Percent(190_000));
+    let low = Percent(70_000);
+    let high = Percent(190_000);
     let taxed = |rate| {
         let own = Fee { name: "Own".to_owned(), tax_rate: Some(low), ..fee(FeeScope::Ticket, 107, "0") };
         let fees = vec![fee(FeeScope::Ticket, 119, "0"), own, fee(FeeScope::Order, 238, "0")];
@@ -142,7 +146,8 @@ fn only_fees_at_the_tickets_rate_follow_the_new_rate() {
         terms_with(SalesRules { tax, fees, ..exchange_rules() })
     };
     let mut theater = Theater::at_level_15(taxed(low));
-    let (other, old) = (theater.open_third(taxed(high)), theater.buy(&[0]));
+    let other = theater.open_third(taxed(high));
+    let old = theater.buy(&[0]);
     let new = theater.exchange(request(old, other, &[0]));
     let taxes: Vec<i64> = theater.order(new).lines().iter().map(|line| line.tax).collect();
     assert_eq!((taxes, theater.order(new).amount_due()), (vec![160, 19, 7, 38], 0));
@@ -165,7 +170,8 @@ fn moving_into_a_rescheduled_performance_gains_no_full_refund() {
     let mut theater = Theater::at_level_15(with_share(0));
     let old = theater.buy(&[0]);
     let away = theater.exchange(request(old, LATER, &[0]));
-    let (from_ms, starts_at_ms) = (theater.0.now_ms + 60_000, SHOW_START_MS + 2 * WEEK_MS);
+    let from_ms = theater.0.now_ms + 60_000;
+    let starts_at_ms = SHOW_START_MS + 2 * WEEK_MS;
     let moved = Some(Rescheduling { bought_before_ms: from_ms, whole_until_ms: SHOW_START_MS });
     let occupancy =
         Some(HallOccupancy { until_ms: starts_at_ms + 1, is_shared: true, ends_sale: true, moved });

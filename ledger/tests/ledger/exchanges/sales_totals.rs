@@ -173,7 +173,8 @@ fn free_tickets_are_dated_without_journal_rows() {
 
 #[test]
 fn a_restored_order_counts_on_the_day_of_its_journal_entry() {
-    let (mut diverged, mut theater) = (open_theater(), open_theater());
+    let mut diverged = open_theater();
+    let mut theater = open_theater();
     let id = diverged.buy(&[0]);
     theater.0.now_ms += DAY_MS;
     let lost = OrderImport { order: diverged.order(id), layout_version: 1, keeps_day: true };

@@ -24,8 +24,8 @@ fn recorded(ledger: &TestLedger, event: EventId) -> [Option<OrganizationId>; 2] 
 
 /// Opens a performance of a new event.
 fn open_event(theater: &mut Theater, number: u64) -> (EventId, PerformanceId) {
-    let (event, performance) =
-        (EventId::from_parts(3, 0, number), PerformanceId::from_parts(2, VENUE, number));
+    let event = EventId::from_parts(3, 0, number);
+    let performance = PerformanceId::from_parts(2, VENUE, number);
     let terms = Terms { event, ..fixture::default_terms() };
     theater.apply(Command::OpenPerformance { performance, terms }).unwrap();
     (event, performance)
@@ -42,7 +42,8 @@ fn move_venue(from: &mut TestLedger, to: &mut TestLedger, epoch: u64) {
 fn an_exchange_stays_with_one_seller_who_never_changes() {
     let mut theater = Theater::new();
     theater.0.level = levels::TRANSACTIONS;
-    let (own, guests) = (open_event(&mut theater, 10), open_event(&mut theater, 11));
+    let own = open_event(&mut theater, 10);
+    let guests = open_event(&mut theater, 11);
     for (event, owner) in
         [(fixture::default_terms().event, HOST), (own.0, HOST), (guests.0, GUEST), (guests.0, HOST)]
     {
@@ -58,9 +59,12 @@ fn an_exchange_stays_with_one_seller_who_never_changes() {
 
 #[test]
 fn a_venue_returns_with_the_sellers_that_another_group_recorded() {
-    let (mut theater, mut other) = (Theater::new(), TestLedger::new());
-    (theater.0.level, other.level) = (levels::TRANSACTIONS, levels::TRANSACTIONS);
-    let (own_event, (event, performance)) = (fixture::default_terms().event, open_event(&mut theater, 10));
+    let mut theater = Theater::new();
+    let mut other = TestLedger::new();
+    theater.0.level = levels::TRANSACTIONS;
+    other.level = levels::TRANSACTIONS;
+    let own_event = fixture::default_terms().event;
+    let (event, performance) = open_event(&mut theater, 10);
     record(&mut theater.0, event, GUEST);
     // The sale caches that its own seller is unknown.
     let order = theater.buy(&[0]);

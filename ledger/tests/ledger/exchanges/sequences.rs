@@ -32,12 +32,14 @@ fn run_sequence(seed: u64) {
     for step in 1..=EXCHANGES {
         let old = rng.choice(valid_orders(&theater, first)).unwrap();
         let tickets = old.valid_ticket_indices();
-        let (target, seats) = (rng.usize(..2), pick_seats(&mut rng, step));
+        let target = rng.usize(..2);
+        let seats = pick_seats(&mut rng, step);
         let new = theater.exchange(match rng.bool() {
             true => request(old.id, performances[target], &seats[..tickets.len()]),
             false => request_one(old.id, tickets[0] as u8, performances[target], seats[0]),
         });
-        let (new, offered) = (theater.order(new), &terms[target]);
+        let new = theater.order(new);
+        let offered = &terms[target];
         trace = format!("{trace}\nto {target}: {:?} {:?}", new.replacement(), new.lines());
 
         let share = old.refund_policy.share_basis_points.min(offered.refund.share_basis_points);
@@ -63,7 +65,8 @@ fn run_sequence(seed: u64) {
     let mut direct = Theater::at_level_15(terms[0].clone());
     let canceled = direct.buy(&seats);
     direct.cancel(canceled, &[], Buyer);
-    let (cost, least) = (theater.cost(first), direct.cost(canceled));
+    let cost = theater.cost(first);
+    let least = direct.cost(canceled);
     assert!(cost + ROUNDING_MAX >= least, "paid {cost}, but canceling at once costs {least}; {trace}");
 }
 

@@ -16,7 +16,8 @@ const PARKING: &str = "parking";
 pub(super) fn tier_rules() -> SalesRules {
     let tier =
         |name: &str, ends, off| Tier { name: name.to_owned(), ends, reduction: Reduction::Amount(off) };
-    let (key, name) = (PARKING.to_owned(), "Parking".to_owned());
+    let key = PARKING.to_owned();
+    let name = "Parking".to_owned();
     SalesRules {
         tiers: vec![tier("Blind", TierEnd::NEVER, 400), tier("Early", TierEnd::BeforeStart(1), 200)],
         add_ons: vec![AddOn { key, name, amount: 100, tax_rate: None, max_per_order: 9 }],
@@ -71,12 +72,15 @@ impl Theater {
     }
 
     fn change_parking(&mut self, held: &PlacedHold, quantity: u16) -> Result<PlacedHold, Refusal> {
-        let (hold, secret, options) = (held.hold, fixture::secret_for("ann"), parking(quantity));
+        let hold = held.hold;
+        let secret = fixture::secret_for("ann");
+        let options = parking(quantity);
         self.try_hold(Command::Reprice(Box::new(Repricing { hold, secret, concessions: None, options })))
     }
 
     fn order_as_ann(&mut self, held: &PlacedHold) -> OrderId {
-        let (secret, buyer) = (fixture::secret_for("ann"), fixture::guest_buyer("ann"));
+        let secret = fixture::secret_for("ann");
+        let buyer = fixture::guest_buyer("ann");
         let request = OrderRequest { hold: held.hold, secret, buyer, payment: fixture::sandbox_payment() };
         let outcome = self.apply(Command::PlaceOrder(request));
         let Ok(Outcome::Ordered { order, .. }) = outcome else { panic!("{outcome:?}") };
@@ -171,7 +175,8 @@ fn a_later_limit_counts_earlier_sales_with_discounts_but_no_comps() {
     theater.buy_with_parking(&[0, 1], 3);
     theater.hold_with_parking(&[2], 1).unwrap();
     let HoldRequest { performance, selection, secret, .. } = fixture::hold_seats("critic", &[3]);
-    let (recipient, reason) = (fixture::guest_buyer("critic"), "Press".to_owned());
+    let recipient = fixture::guest_buyer("critic");
+    let reason = "Press".to_owned();
     let comps = CompRequest { performance, selection, secret, recipient, reason, by: AccountId(5) };
     theater.apply(Command::IssueComps(Box::new(comps))).unwrap();
     for _round in 0..2 {
@@ -189,7 +194,8 @@ fn counts_survive_reordering_renaming_and_new_prices() {
     let held = theater.hold_with_parking(&[0, 1, 2], 0).unwrap();
     let mut rules = tier_rules();
     rules.tiers.reverse();
-    (rules.tiers[0].reduction, rules.tiers[1].name) = (Reduction::Amount(100), "First".to_owned());
+    rules.tiers[0].reduction = Reduction::Amount(100);
+    rules.tiers[1].name = "First".to_owned();
     theater.amend(terms_with(rules));
     let order = theater.order_as_ann(&held);
     theater.capture(order);
@@ -245,7 +251,8 @@ fn an_exchange_refunds_another_orders_add_on_that_it_leaves_without_a_ticket() {
             let order = theater.buy_with_parking(&[0, 1], 2);
             let reseated = theater.exchange(request_one(order, 0, PERFORMANCE, 2));
             theater.cancel(order, &[1], CancellingParty::Seller);
-            let (cost, by) = (theater.cost(order), SUPPORT.filter(|_staff| waives_difference));
+            let cost = theater.cost(order);
+            let by = SUPPORT.filter(|_staff| waives_difference);
             let moved =
                 theater.exchange(ExchangeRequest { by, waives_difference, ..request(reseated, LATER, &[0]) });
             assert_eq!(cost + theater.order(moved).amount_due() - theater.cost(order), refunded);
@@ -310,12 +317,14 @@ fn a_first_limit_counts_many_orders_in_batches() {
     theater.0.level = levels::QUANTITY_LIMITS;
     // Unpaid orders fill the first batch. An audit after each would be slow.
     for _order in 0..200 {
-        let (hold, buyer) = (fixture::hold_seats("bob", &[0]), fixture::guest_buyer("bob"));
+        let hold = fixture::hold_seats("bob", &[0]);
+        let buyer = fixture::guest_buyer("bob");
         theater.0.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() }).unwrap();
         theater.0.now_ms += 1_000_000;
         theater.0.apply_command(Command::ExpireHolds { limit: 9 }).unwrap();
     }
-    let (exchanged, canceled) = (theater.buy(&[0]), theater.buy_with_parking(&[1, 2], 1));
+    let exchanged = theater.buy(&[0]);
+    let canceled = theater.buy_with_parking(&[1, 2], 1);
     theater.limit(PERFORMANCE, Some(3));
     assert_eq!(theater.counts(), [(0, 0); 3]);
     assert_eq!(theater.hold_with_parking(&[4], 1), Err(parking_left(0)));

@@ -36,7 +36,8 @@ const CASH: Tender = Tender::Cash { given: None };
 
 fn sale(performance: PerformanceId, seats: &[u32]) -> Sale {
     let selection = fixture::hold_seats("till", seats).selection;
-    let (places, secret) = (RequestedSeats::Free(selection), fixture::secret_for("till"));
+    let places = RequestedSeats::Free(selection);
+    let secret = fixture::secret_for("till");
     Sale { performance, places, buyer: Buyer::default(), secret, seller: String::new(), options: None }
 }
 
@@ -70,7 +71,8 @@ impl Theater {
 
     /// Returns the receipt's amount and the order that it sold.
     fn ring(&mut self, operation: Operation) -> Result<(i64, Option<OrderId>), Refusal> {
-        let (job, permissions) = (DeviceJob::default(), ClerkPermissions::default());
+        let job = DeviceJob::default();
+        let permissions = ClerkPermissions::default();
         self.at_till(TillCommand::Ring { clerk: "Kim".to_owned(), operation, job, permissions })?;
         let number = self.till().receipts;
         let found = self.0.read(|reader| reader.till_receipt(PERFORMANCE.office().till(1), number));
@@ -191,7 +193,9 @@ fn exchange_by_the_seller_does_not_open_a_till_sale_to_online_cancellation() {
     let mut theater = Theater::with_till(0);
     let old = theater.sell(&[0], CASH);
     let order = theater.exchange(ExchangeRequest { by: SUPPORT, ..request(old, PERFORMANCE, &[1]) });
-    let (tickets, ground, reason) = (Vec::new(), CancellingParty::Buyer, String::new());
+    let tickets = Vec::new();
+    let ground = CancellingParty::Buyer;
+    let reason = String::new();
     let result = theater.apply(Command::CancelTickets { order, tickets, ground, reason, by: None });
     assert_eq!(result, Err(Refusal::TooLateToCancel { until_ms: 0 }));
 }
@@ -199,7 +203,8 @@ fn exchange_by_the_seller_does_not_open_a_till_sale_to_online_cancellation() {
 #[test]
 fn card_exchange_swaps_and_notifies_only_on_confirmation() {
     let mut theater = Theater::with_current_till(0);
-    let (old, other) = (theater.buy(&[0]), theater.buy(&[1]));
+    let old = theater.buy(&[0]);
+    let other = theater.buy(&[1]);
     let sent = theater.notices().len();
     let (amount, new) = theater.swap(old, sale(LATER, &[0]), Tender::Card).unwrap();
     assert_eq!((amount, theater.valid([old]), theater.notices().len()), (2_000, [1], sent));
@@ -248,7 +253,8 @@ fn card_is_refunded_if_the_old_tickets_changed_before_its_confirmation() {
 #[test]
 fn card_sale_is_announced_only_on_confirmation() {
     let mut theater = Theater::with_current_till(0);
-    let (paid, declined) = (theater.sell(&[0], Tender::Card), theater.sell(&[1], Tender::Card));
+    let paid = theater.sell(&[0], Tender::Card);
+    let declined = theater.sell(&[1], Tender::Card);
     theater.take_back(declined, Tender::Card).unwrap();
     assert!(theater.notices().is_empty());
     theater.confirm_cards();
@@ -422,7 +428,8 @@ fn a_till_shares_the_stock_with_the_web() {
 
 #[test]
 fn order_fee_keeps_its_own_tax_rate_beside_a_ticket_fee_of_the_same_name() {
-    let (mut theater, rate) = (Theater::with_till(0), Percent(190_000));
+    let mut theater = Theater::with_till(0);
+    let rate = Percent(190_000);
     theater.0.level = levels::FEE_SCOPES;
     let mut fees = [FeeScope::Ticket, FeeScope::Order].map(|scope| prices::fee(scope, 119, "0"));
     fees[1].tax_rate = Some(rate);

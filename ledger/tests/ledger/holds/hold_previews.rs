@@ -44,7 +44,8 @@ fn preview_matches_the_command_before_the_sale() {
 #[test]
 fn sold_out_is_predicted_except_for_retries_and_expired_holds() {
     let mut stage = open_performance(START_MS);
-    let (first, second) = (Command::Hold(hold_seats("ann", &[0])), Command::Hold(hold_seats("bob", &[1])));
+    let first = Command::Hold(hold_seats("ann", &[0]));
+    let second = Command::Hold(hold_seats("bob", &[1]));
     stage.apply_with_key(1, 1, first.clone()).result.unwrap();
     assert_eq!(preview(&stage, None, &first), HoldPreview::Undecided, "another seat is left");
     stage.apply_command(second.clone()).unwrap();

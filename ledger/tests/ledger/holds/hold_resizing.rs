@@ -52,9 +52,12 @@ fn resize(ledger: &mut TestLedger, id: HoldId, size: usize) -> Result<(), Refusa
 fn random_changes_match_a_model_of_the_capacity_and_the_ticket_limit() {
     let mut ledger = open(Terms { ticket_limit: 5, ..fixture::default_terms() });
     let holds = ["ann", "ann", "bob"].map(|buyer| hold(&mut ledger, buyer, 1));
-    let (mut sizes, mut rng) = ([1_usize; 3], fastrand::Rng::with_seed(1));
+    let mut sizes = [1_usize; 3];
+    let mut rng = fastrand::Rng::with_seed(1);
     for _step in 0..80 {
-        let (index, size, mut next) = (rng.usize(..3), rng.usize(..7), sizes);
+        let index = rng.usize(..3);
+        let size = rng.usize(..7);
+        let mut next = sizes;
         next[index] = size;
         let fits = size > 0 && next.iter().sum::<usize>() <= CAPACITY && next[2].max(next[0] + next[1]) <= 5;
         assert_eq!(resize(&mut ledger, holds[index], size).is_ok(), fits, "{sizes:?} to {next:?}");

@@ -66,12 +66,14 @@ fn buy(ledger: &mut TestLedger, buyer: Buyer, seats: &[u32]) -> Result<OrderId, 
 }
 
 fn exchange(ledger: &mut TestLedger, old: OrderId, ticket: u8, seat: u32) -> OrderId {
-    let (tickets, hold) = (vec![old.ticket(ticket)], fixture::hold_seats("swap", &[seat]));
+    let tickets = vec![old.ticket(ticket)];
+    let hold = fixture::hold_seats("swap", &[seat]);
     let request =
         ExchangeRequest { order: old, tickets, hold, pass: None, by: None, waives_difference: false };
     let held = ledger.apply_command(Command::Exchange(Box::new(request)));
     let Ok(Outcome::Held(held)) = held else { panic!("{held:?}") };
-    let (secret, payment) = (secret_for("swap"), fixture::sandbox_payment());
+    let secret = secret_for("swap");
+    let payment = fixture::sandbox_payment();
     order(
         ledger,
         Command::PlaceOrder(OrderRequest { hold: held.hold, secret, buyer: Buyer::default(), payment }),
@@ -153,8 +155,10 @@ fn erasing_any_order_erases_its_buyer_from_the_whole_purchase() {
         let first = buy(&mut ledger, guest_buyer("ann"), &[0, 1, 2]).unwrap();
         let second = exchange(&mut ledger, first, 0, 3);
         let third = exchange(&mut ledger, second, 0, 4);
-        let (unpaid, given) = (exchange(&mut ledger, third, 0, 8), exchange(&mut ledger, first, 1, 5));
-        let (buyer, secret) = (guest_buyer("ann+friend"), secret_for("friend"));
+        let unpaid = exchange(&mut ledger, third, 0, 8);
+        let given = exchange(&mut ledger, first, 1, 5);
+        let buyer = guest_buyer("ann+friend");
+        let secret = secret_for("friend");
         let change = BuyerChange { order: given, buyer, secret, reason: String::new(), by: Some(ACCOUNT) };
         ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
 
@@ -222,7 +226,8 @@ fn an_erased_buyers_count_ends_with_the_sale_even_if_the_order_has_a_new_buyer()
         let erasure =
             Some(Erasure { scope: read(&ledger, first).buyer_erasure_scope(), invoices_before_ms: 0 });
         ledger.apply_command(Command::Anonymise { orders: vec![first], account: None, erasure }).unwrap();
-        let (buyer, secret) = (guest_buyer("bob"), secret_for("bob"));
+        let buyer = guest_buyer("bob");
+        let secret = secret_for("bob");
         let change = BuyerChange { order: first, buyer, secret, reason: String::new(), by };
         ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
         let second = exchange(&mut ledger, first, 0, 2);
@@ -294,7 +299,8 @@ fn a_lowered_limit_applies_only_to_the_payments_of_later_orders() {
 fn the_earlier_orders_of_thousands_of_buyers_count_once_for_their_mailboxes() {
     let mut ledger = TestLedger::new();
     ledger.level = levels::ORDER_LINES;
-    let (layout, mut terms) = (fixture::parse_layout(".. area:6000"), terms_with_limit(2));
+    let layout = fixture::parse_layout(".. area:6000");
+    let mut terms = terms_with_limit(2);
     // Free orders are booked at once.
     terms.prices[0].amount = 0;
     ledger.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();

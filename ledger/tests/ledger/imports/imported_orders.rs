@@ -152,7 +152,8 @@ fn an_import_does_not_restore_an_erased_buyer() {
 
 #[test]
 fn an_old_barcode_admits_once_per_performance_until_its_ticket_is_transferred() {
-    let (mut ledger, performance) = (open(), PerformanceId(PERFORMANCE.0 + 256));
+    let mut ledger = open();
+    let performance = PerformanceId(PERFORMANCE.0 + 256);
     ledger.apply_command(Command::OpenPerformance { performance, terms: fixture::default_terms() }).unwrap();
     let mut season = vec![order("1", vec![row(Seat(0), "a"), row(Seat(1), "b")]); 2];
     season[1].performance = performance;
@@ -186,7 +187,8 @@ fn a_sale_counts_on_its_original_day_and_a_refund_today() {
     import(&mut ledger, 1, vec![order("1", vec![row(Seat(0), "a")])]);
     cancel(&mut ledger, "a");
     let totals = ledger.read(|reader| reader.sales_totals(PERFORMANCE)).unwrap().unwrap();
-    let (days, today) = (totals.sales.values().flat_map(|sales| &sales.days), totals.clock.day(START_MS));
+    let days = totals.sales.values().flat_map(|sales| &sales.days);
+    let today = totals.clock.day(START_MS);
     assert_eq!(
         Vec::from_iter(days.map(|(day, sales)| (*day, sales.sold, sales.refunded))),
         [(today - 1, 700, 0), (today, 0, 700)]
@@ -201,7 +203,8 @@ fn imported_rows_fill_their_pages() {
             (0..MAX_BATCH_ORDERS).map(|number| order(&format!("R{part}-{number}"), vec![row(Area(1), "")]));
         assert_eq!(import(&mut ledger, 1, file.collect()), [Imported; MAX_BATCH_ORDERS]);
     }
-    let (state, name) = (ledger.snapshot(), format!("{NAMESPACE}/ledger_offices"));
+    let state = ledger.snapshot();
+    let name = format!("{NAMESPACE}/ledger_offices");
     let stats = state.open_table(TableDefinition::<&[u8; 32], &[u8]>::new(&name)).unwrap().stats().unwrap();
     // Plain insertions fill about half of each page.
     let percent = 100 * stats.stored_bytes() / (stats.leaf_pages() * 4_096);
@@ -322,9 +325,12 @@ pub(crate) fn batch(id: usize, orders: Vec<ImportedOrder>) -> Box<ImportBatch> {
 }
 
 pub(crate) fn order(reference: &str, tickets: Vec<ImportedTicket>) -> ImportedOrder {
-    let (currency, secret) = (fixture::default_terms().currency, fixture::secret_for(reference));
+    let currency = fixture::default_terms().currency;
+    let secret = fixture::secret_for(reference);
     let mut order = ImportedOrder::new(PERFORMANCE, 1, currency, reference.to_owned(), secret);
-    (order.buyer, order.has_consent, order.tickets) = (fixture::guest_buyer("ann"), true, tickets);
+    order.buyer = fixture::guest_buyer("ann");
+    order.has_consent = true;
+    order.tickets = tickets;
     order.placed_at_ms = Some(START_MS - 86_400_000);
     order
 }
@@ -397,7 +403,8 @@ fn orders(ledger: &TestLedger) -> Vec<Order> {
 }
 
 fn cancel(ledger: &mut TestLedger, barcode: &str) {
-    let (ticket, ground) = (ticket(ledger, barcode).unwrap(), CancellingParty::Buyer);
+    let ticket = ticket(ledger, barcode).unwrap();
+    let ground = CancellingParty::Buyer;
     ledger
         .apply_command(Command::CancelTickets {
             order: ticket.order(),

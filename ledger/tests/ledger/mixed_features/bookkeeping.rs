@@ -54,15 +54,13 @@ impl World {
             supply_utc_offset_s: 0,
         };
         let billing_address = ["", "", "Acme", "Globex"][self.rng.usize(..4)].to_owned();
-        let (order, tickets) =
-            (self.purchases[index].id, vec![TicketLabel::default(); self.purchases[index].seats.len()]);
+        let order = self.purchases[index].id;
+        let tickets = vec![TicketLabel::default(); self.purchases[index].seats.len()];
         let request = DocumentRequest { order, billing_address, heading, tickets };
         if self.has_transactions() {
             let mode = [IssueMode::Requested, IssueMode::Automatic, IssueMode::Reissue][self.rng.usize(..3)];
-            let (request, before) = (
-                InvoiceRequest::new(mode, request, InvoiceSettings::default()),
-                documents(&self.ledger, order).len(),
-            );
+            let request = InvoiceRequest::new(mode, request, InvoiceSettings::default());
+            let before = documents(&self.ledger, order).len();
             self.submit(Command::Invoice(Box::new(request))).ok()?;
             if documents(&self.ledger, order).len() > before {
                 self.check_billed_amounts(order);

@@ -214,7 +214,8 @@ impl OrderBooks {
             intent,
             Intent::Gateway(GatewayRefundState::Refunded) | Intent::Recovers | Intent::PaysDroppedRefund
         );
-        let (mut has_rates, exchanged) = (true, self.imports_exchanged_by(transaction));
+        let mut has_rates = true;
+        let exchanged = self.imports_exchanged_by(transaction);
         for charge in &transaction.charges {
             if let Some((index, _item)) = charge.line {
                 let line = &mut self.lines[usize::from(index)];
@@ -281,8 +282,8 @@ impl OrderBooks {
 
 impl Books {
     fn add_to_day(&mut self, id: OrderId, transaction: &Transaction) {
-        let (order, amount) =
-            (&self.orders[&id].order, transaction.charged() - transaction.balances.charged_back);
+        let order = &self.orders[&id].order;
+        let amount = transaction.charged() - transaction.balances.charged_back;
         if order.is_imported() {
             let at_ms =
                 if self.imported_days.contains_key(&id) { transaction.at_ms } else { order.placed_at_ms };
@@ -314,7 +315,8 @@ impl World {
         self.require(is_idle || intent != Intent::Refused, Invariant::RefusalChangesNothing, changed);
         let orders: Vec<Order> =
             changed.iter().map(|id| self.ledger.read(|reader| reader.order(*id)).unwrap().unwrap()).collect();
-        let (mut before, known) = (BTreeMap::new(), self.books.transactions.len());
+        let mut before = BTreeMap::new();
+        let known = self.books.transactions.len();
         for order in orders {
             if !self.books.orders.contains_key(&order.id) {
                 let mut books =

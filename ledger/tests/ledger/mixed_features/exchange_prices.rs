@@ -128,7 +128,8 @@ impl Exchange<'_> {
         let available = funds.clamp(0, total(&replaced));
         let pricing = self.older_pricing(available);
         let credit = available.min(total(&pricing.lines));
-        let (surplus, mut fee) = (available - credit, 0);
+        let surplus = available - credit;
+        let mut fee = 0;
         if self.is_by_buyer && !self.has_full_refund {
             let retained =
                 |lines: &[OrderLine]| total(lines.iter().filter(|line| line.refund == LineRefund::Retained));
@@ -146,7 +147,9 @@ impl Exchange<'_> {
     /// A seat of equal list price keeps a ticket's lines, and the others are a sale without a code. A waiver lowers the
     /// total to the `available` credit.
     fn older_pricing(&self, available: i64) -> Pricing {
-        let (tariff, order, mut unpaired) = (self.tariff, &self.old.order, self.tickets.clone());
+        let tariff = self.tariff;
+        let order = &self.old.order;
+        let mut unpaired = self.tickets.clone();
         let lines_of = |lines: &[OrderLine], ticket| {
             Vec::from_iter(lines.iter().filter(|line| line.ticket() == ticket).cloned())
         };
@@ -159,7 +162,8 @@ impl Exchange<'_> {
         let others =
             Vec::from_iter(self.seats.iter().zip(&kept).filter(|pair| pair.1.is_none()).map(|pair| *pair.0));
         let mut pricing = tariff.price_sale(&others, &HoldOptions::default(), (0, 0));
-        let (sold, mut positions) = (std::mem::take(&mut pricing.lines), 0..);
+        let sold = std::mem::take(&mut pricing.lines);
+        let mut positions = 0..;
         for (index, origin) in kept.iter().enumerate() {
             let mut lines = if origin.is_some() {
                 lines_of(order.lines(), *origin)
@@ -224,7 +228,8 @@ impl Exchange<'_> {
     /// Equal seats give up their prices if their whole group is priced again, or if they earn a new group's discount.
     fn choose_grouping(&self, pairs: &[Pair]) -> Quote {
         let [mut separate, together] = [false, true].map(|regroups| self.price_tickets(pairs, regroups));
-        let (group, furthest) = (group_of(self.chain, self.old.order.id), pairs.iter().max().unwrap().0);
+        let group = group_of(self.chain, self.old.order.id);
+        let furthest = pairs.iter().max().unwrap().0;
         separate.pricing.forbids_partial_returns |= !group.is_empty();
         let regroups = if group.is_empty() {
             let saves = |counts: fn(&&OrderLine) -> bool| {
@@ -253,15 +258,18 @@ impl Exchange<'_> {
         );
         let (fares, discount) = self.fares(&repriced);
         let mut fresh = self.tariff.ticket_lines(&fares).into_iter().zip(&fares);
-        let (mut pricing, mut offers) = (self.tariff.pricing(Vec::new(), &fares), Vec::new());
+        let mut pricing = self.tariff.pricing(Vec::new(), &fares);
+        let mut offers = Vec::new();
         for (index, pair @ (_likeness, origin)) in pairs.iter().copied().enumerate() {
-            let (before, [price, open]) = (self.old.tickets[origin], self.old.ticket_amounts(origin));
+            let before = self.old.tickets[origin];
+            let [price, open] = self.old.ticket_amounts(origin);
             let mut offer = TicketOffer { origin, inherited: before.inherited + price - open, ..before };
             let mut lines = self.carried_lines(Some(origin));
             offer.is_repriced = is_repriced(pair);
             if offer.is_repriced {
                 let (mut new, fare) = fresh.next().unwrap();
-                (offer.list, offer.price) = (new[0].list_price, new[0].amount());
+                offer.list = new[0].list_price;
+                offer.price = new[0].amount();
                 offer.needs_group = fare.is_in_group && pricing.forbids_partial_returns;
                 deduct(&mut new, offer.inherited);
                 // A nonrefundable fee moves to the new ticket, unless that has one that is at least as high.
@@ -303,7 +311,8 @@ impl Exchange<'_> {
         });
         let counted = |index: usize| self.old.tickets[seats[index].1.1].code_discount;
         let covered = Vec::from_iter((0..seats.len()).filter(|index| counted(*index).is_some()));
-        let (mut fares, mut taken) = (tariff.discount(listed.collect(), self.code(), &covered), 0);
+        let mut fares = tariff.discount(listed.collect(), self.code(), &covered);
+        let mut taken = 0;
         for (index, fare) in fares.iter_mut().enumerate().filter(|(_index, fare)| fare.has_code_discount) {
             let without_budget = tariff.gross(fare.list) - counted(index).unwrap();
             if self.code() == "BUDGET" {

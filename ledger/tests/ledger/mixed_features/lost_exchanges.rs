@@ -49,7 +49,8 @@ impl World {
             // The last refund followed a rollback that gave up the exchanges.
             let mut latest = history.clone();
             latest.orders.truncate(1);
-            (latest.orders[0].void_tickets, latest.orders[0].fees) = (last.void_tickets, last.fees);
+            latest.orders[0].void_tickets = last.void_tickets;
+            latest.orders[0].fees = last.fees;
             history = latest.with_cancellations_of(history);
             cancellations = last.cancellations.with_tickets_of(&cancellations);
         }
@@ -120,7 +121,8 @@ impl World {
 
     fn submit_exchange(&mut self, history: &PurchaseHistory, index: usize, rebooks: bool) -> Option<()> {
         let purchase = &self.purchases[index];
-        let (order, amount) = (purchase.id, if purchase.method == Method::Web { purchase.due() } else { 0 });
+        let order = purchase.id;
+        let amount = if purchase.method == Method::Web { purchase.due() } else { 0 };
         let exchange = history.order(order)?.exchange.clone()?;
         let old = exchange.replacement.order;
         if rebooks && exchange.purchase.pricing.as_ref().is_some_and(|pricing| pricing.extras() > 0) {

@@ -96,7 +96,8 @@ impl LostRefunds {
                 rest - part
             })
         };
-        let (mut debts, mut reduced) = (sum(OrderBooks::debts) + self.failed - self.paid_held, 0);
+        let mut debts = sum(OrderBooks::debts) + self.failed - self.paid_held;
+        let mut reduced = 0;
         if self.failed > 0 {
             debts = settle(&mut unpaid, debts);
         }
@@ -111,7 +112,8 @@ impl LostRefunds {
             undone = (self.amount - released - debts).clamp(0, sum(|books| books.later_write_offs));
             debts += undone;
             // The rest of a partly replaced refund pays open balances before it is queued again.
-            let (mut queued, replaced) = (self.unsent.clone(), (self.amount - released - debts).max(0));
+            let mut queued = self.unsent.clone();
+            let replaced = (self.amount - released - debts).max(0);
             settle(&mut queued, replaced);
             let remainders = queued.iter().zip(&self.unsent).filter(|(left, whole)| left < whole);
             settle(&mut unpaid, remainders.map(|(left, _whole)| *left).sum::<i64>());
@@ -279,7 +281,8 @@ impl World {
             let holds = [step.retained, step.discount, step.on_sold, step.on_reversed]
                 == [quote.fee.min(surplus).max(0), (-surplus).max(0), 0, 0];
             // A reduction that is recovered first can leave too little for the fee. The next lost cancellation keeps the rest.
-            let (old, uncollected) = (quote.order, quote.fee - step.retained);
+            let old = quote.order;
+            let uncollected = quote.fee - step.retained;
             self.books.orders.get_mut(&old).unwrap().fees -= uncollected;
             self.require(holds, Invariant::RecoveryRepeatsHistory, &(first, step));
             return 0;
@@ -321,7 +324,9 @@ impl World {
         let has_tickets =
             (!keeps_named || is_rejected_exchange) && (lost.cancels_rest || ended.iter().all(is_named));
 
-        let (mut lost_fee, mut fee, mut lines) = (0, 0, Vec::new());
+        let mut lost_fee = 0;
+        let mut fee = 0;
+        let mut lines = Vec::new();
         for (old, new) in before.iter().zip(after) {
             lost_fee +=
                 lost.cancellations.orders.get(&old.order.id).map_or(0, |(_tickets, fees)| fees - old.fees);

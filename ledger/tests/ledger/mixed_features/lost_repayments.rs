@@ -61,7 +61,9 @@ impl World {
         amount: i64,
         history: &mut ChainHistory,
     ) -> bool {
-        let (mut unpaid, mut unassigned, mut recovered) = (0, 0, 0);
+        let mut unpaid = 0;
+        let mut unassigned = 0;
+        let mut recovered = 0;
         for OrderBooks { order, balances, lines, .. } in chain {
             unpaid += balances.receivable + balances.charged_back + balances.bad_debt;
             unassigned += lines.iter().map(|line| line.unassigned).sum::<i64>();

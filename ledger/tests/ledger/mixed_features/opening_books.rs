@@ -59,8 +59,10 @@ impl World {
 
     /// Compares the opening books' payments with the money, and their reductions with what was granted.
     pub(super) fn check_opening_money(&mut self, index: usize) {
-        let (purchase, chain) = (&self.purchases[index], self.linked(index));
-        let (id, books) = (purchase.id, &self.books.orders[&purchase.id]);
+        let purchase = &self.purchases[index];
+        let chain = self.linked(index);
+        let id = purchase.id;
+        let books = &self.books.orders[&purchase.id];
         let tenders: &[Tender] = match purchase.method {
             Method::Web => &[Tender::Gateway],
             Method::Cash => &[Tender::Cash],
@@ -88,8 +90,8 @@ impl World {
         let lost_disputes = at_gateway(is_lost_dispute);
         let granted = sum(&|other| self.purchases[other].goodwill)
             + at_gateway(|item| item.kind == ItemKind::DashboardRefund && item.delivered.is_some());
-        let (reduced, charged_back) =
-            (sum(&|other| self.older_reductions(other)), sum(&|other| self.older_chargeback_balance(other)));
+        let reduced = sum(&|other| self.older_reductions(other));
+        let charged_back = sum(&|other| self.older_chargeback_balance(other));
         // Only a refund or dispute that starts at the gateway moves a reduction to another order.
         let has_own_reductions = at_gateway(|item| !matches!(item.kind, ItemKind::Refund(_))) == 0;
         let checks = [
@@ -187,7 +189,8 @@ fn retain(lines: &mut [LineBooks], mut fees: i64) {
                 .map(|line| (percent(line.rate), line.price)),
         )
     };
-    let (mut parts, room) = (Vec::new(), prices(&|line| !line.is_charged_back));
+    let mut parts = Vec::new();
+    let room = prices(&|line| !line.is_charged_back);
     for rule in [LineRefund::Retained, LineRefund::ByPolicy, LineRefund::Refunded] {
         let prices = prices(&|line| line.refund == rule);
         let part = fees.min(prices.values().map(|price| price.gross()).sum());
@@ -231,7 +234,8 @@ fn divide_by_rate(mut amount: i64, weights: &ByRate) -> ByRate {
     let mut whole: i64 = weights.values().map(|weight| weight.gross()).sum();
     by_rate(weights.iter().map(|(rate, weight)| {
         let part = divide(amount * weight.gross(), whole, 1);
-        (amount, whole) = (amount - part, whole - weight.gross());
+        amount = amount - part;
+        whole = whole - weight.gross();
         (*rate, with_tax_of(part, *weight))
     }))
 }

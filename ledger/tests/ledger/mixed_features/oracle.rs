@@ -434,7 +434,8 @@ impl World {
         }
         let listed = listings.open_balances.iter().find(|listed| listed.id == order.id);
         let debts: i64 = listed.iter().flat_map(|order| order.debts()).map(|debt| debt.amount).sum();
-        let (bank, unpaid) = (purchase.transferred_in - purchase.transferred_out, purchase.unpaid_invoice());
+        let bank = purchase.transferred_in - purchase.transferred_out;
+        let unpaid = purchase.unpaid_invoice();
         let pool = self.money_pool(index);
         let pooled =
             pool.iter().flat_map(|one| &one.order).map(|order| balance(order, PostingAccount::Gateway)).sum();
@@ -535,8 +536,8 @@ impl World {
                 && self.counters.is_seized;
             let is_conflict = self.has_stored_objection(admission)
                 || (is_lost && admission.is_reported && !admission.is_undone);
-            let (holds, purchase) =
-                (listings.has_scan_conflict(admission) == is_conflict, admission.purchase);
+            let holds = listings.has_scan_conflict(admission) == is_conflict;
+            let purchase = admission.purchase;
             self.check(holds, Invariant::DoubleAdmissionIsListed, purchase);
         }
     }

@@ -239,7 +239,8 @@ use marquee_ledger::orders::order::GatewayRefundState::Refunded;
             step.add(old, new);
         }
         let mut history = self.books.chains.get(&first).copied().unwrap_or_default();
-        let (lowered, lost_extras) = (step.lowered(), self.recovery.submitted.cancellations.extras.clone());
+        let lowered = step.lowered();
+        let lost_extras = self.recovery.submitted.cancellations.extras.clone();
         let fees = step.retained + step.on_reversed.max(0);
         let (holds, invariant) = match (intent, exchange) {
             (Intent::Adopts, _) => return self.adopt_code_uses(&after),
@@ -363,7 +364,8 @@ use marquee_ledger::orders::order::GatewayRefundState::Refunded;
     }
 
     fn check_bad_debt(&mut self, before: &[&OrderBooks], after: &[OrderBooks], step: &Step, intent: Intent) {
-        let (first, lost) = (after[0].order.id, step.balances.bad_debt);
+        let first = after[0].order.id;
+        let lost = step.balances.bad_debt;
         let holds = if let Intent::WritesOff(order) = intent {
             // A bank transfer that is not charged yet is sold now, and its payments are no longer owed back.
             let unpaid = before.iter().find(|books| books.order.id == order).unwrap().balances;
@@ -404,7 +406,9 @@ use marquee_ledger::orders::order::GatewayRefundState::Refunded;
     fn log_step(&mut self, first: OrderId, step: &Step) {
         let Step { retained, sold, on_sold, on_reversed, money, balances: OpenBalances { owed, .. }, .. } =
             step;
-        let (command, reversed, other) = (self.log.pop().unwrap(), step.reversed(), on_sold + on_reversed);
+        let command = self.log.pop().unwrap();
+        let reversed = step.reversed();
+        let other = on_sold + on_reversed;
         let changes = format!(
             "{first:?}: sold {sold}, reversed {reversed}, retained {retained}, other {other}, money {money}, owed {owed}"
         );
@@ -430,7 +434,8 @@ use marquee_ledger::orders::order::GatewayRefundState::Refunded;
         step: &Step,
         intent: Intent,
     ) -> bool {
-        let (unit, ended) = (self.terms.currency.price_step(), ended_tickets(before, after));
+        let unit = self.terms.currency.price_step();
+        let ended = ended_tickets(before, after);
         let chosen = if let Intent::CancelsWithRefund(amount) = intent { Some(amount) } else { None };
         let assigned = step.unassigned.min(step.reversed() - chosen.unwrap_or(0));
         if (step.discount, step.on_sold) != (0, assigned) {
@@ -519,7 +524,8 @@ use marquee_ledger::orders::order::GatewayRefundState::Refunded;
             step.ended.iter().copied().partition(|line| line.is_add_on && lacks_add_on);
         let surplus = (replaced.iter().map(|line| line.open.gross()).sum::<i64>() - step.sold).max(0);
         let unit = self.terms.currency.price_step();
-        let (mut fee, mut is_covered) = (0, true);
+        let mut fee = 0;
+        let mut is_covered = true;
         if quote.by == Actor::Buyer && !self.quotes[&new].has_full_refund {
             // Canceling the new tickets must leave the seller what canceling the old ones would have.
             let lines = &self.books.orders[&new].lines;
@@ -614,7 +620,8 @@ fn policy_fees(order: &Order, lines: &[LineBooks]) -> Vec<i64> {
     let fees = Vec::from_iter(
         lines.iter().map(|line| line.reversed - policy_refund(order, line.refund, line.reversed)),
     );
-    let (step, sum) = (order.currency.price_step(), fees.iter().sum::<i64>());
+    let step = order.currency.price_step();
+    let sum = fees.iter().sum::<i64>();
     let lowered =
         Vec::from_iter(fees.iter().zip(apportion(sum % step, &fees, 1)).map(|(fee, part)| fee - part));
     round_shares(&lowered, step, sum / step).into_iter().map(|steps| steps * step).collect()
@@ -664,7 +671,8 @@ fn free_ticket_shares(before: &OrderBooks, after: &OrderBooks, ended: &[LineBook
         .filter(|(index, _ticket)| lines.get(*index).is_some_and(|line| line.amount() == 0));
     let free: i64 = free.map(|(index, _ticket)| after.tickets[index].group_discount).sum();
     let total: i64 = lines.iter().map(|line| line.list_price).sum();
-    let (step, is_own) = (after.order.currency.price_step(), before.order.tickets != after.order.tickets);
+    let step = after.order.currency.price_step();
+    let is_own = before.order.tickets != after.order.tickets;
     ended
         .iter()
         .map(

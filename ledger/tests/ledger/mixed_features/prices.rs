@@ -150,13 +150,15 @@ impl World {
     /// Passes reductions on in an exchange that the frozen rules priced. The new tickets get those that both the
     /// quote and the `old` order have.
     pub(super) fn inherit_reductions(&mut self, old: &OrderBooks, new: OrderId) {
-        let (step, books) = (self.terms.currency.price_step(), self.books.orders.get_mut(&new).unwrap());
+        let step = self.terms.currency.price_step();
+        let books = self.books.orders.get_mut(&new).unwrap();
         let quote = books.order.replacement().unwrap();
         let reduced = quote.tickets.iter().map(|ticket| old.ticket_amounts(ticket.index.into()));
         let reduced: Vec<i64> = reduced.map(|[price, open]| price - open).collect();
         let quoted = apportion(quote.price - quote.credit - quote.refund - quote.fee, &reduced, step);
         for (index, share) in quoted.into_iter().enumerate() {
-            let (offer, line) = (&mut books.tickets[index], ticket_lines(&books.order)[index]);
+            let offer = &mut books.tickets[index];
+            let line = ticket_lines(&books.order)[index];
             offer.inherited = old.tickets[usize::from(quote.tickets[index].index)].inherited + share;
             if line.name == "Group" || offer.group_discount > 0 {
                 offer.group_discount = (line.discount - offer.inherited).max(0);
@@ -205,7 +207,8 @@ fn older_offers(order: &Order, old: Option<&OrderBooks>) -> Vec<TicketOffer> {
     let paired: Vec<Option<usize>> = (0..order.tickets.len()).map(pair).collect();
     let mut unpaired = unpaired.into_iter();
     let offer = |(index, origin): (usize, Option<usize>)| {
-        let (origin, name) = (origin.or_else(|| unpaired.next()).unwrap_or(0), name(order, index));
+        let origin = origin.or_else(|| unpaired.next()).unwrap_or(0);
+        let name = name(order, index);
         let [list, price] = ticket_lines(order)
             .get(index)
             .map_or([order.tickets[index].place.price; 2], |line| [line.list_price, line.amount()]);

@@ -44,7 +44,8 @@ impl World {
         } else if let Command::Reprice(request) = command {
             self.quote_repricing(request);
         } else if let Command::Exchange(request) = command {
-            let (hold, waiver) = (&request.hold, request.by.map(|_staff| request.waives_difference));
+            let hold = &request.hold;
+            let waiver = request.by.map(|_staff| request.waives_difference);
             self.quote_exchange(
                 hold.performance,
                 &hold.selection,
@@ -64,7 +65,8 @@ impl World {
         kind: SaleKind,
         options: Option<&HoldOptions>,
     ) {
-        let ((first, seats), options) = (ticket_types(selection), options.cloned().unwrap_or_default());
+        let (first, seats) = ticket_types(selection);
+        let options = options.cloned().unwrap_or_default();
         let tariff = self.tariff(performance, kind);
         let mut pricing = tariff.price_sale(&seats, &options, self.code_allowance(&options.promo_code, None));
         if !self.has_order_lines() || (performance.is_none() && tariff.terms.rules.is_none()) {
@@ -135,7 +137,8 @@ impl World {
         replaced: &[TicketId],
         waiver: Option<bool>,
     ) {
-        let ((first, seats), id) = (ticket_types(selection), replaced[0].order());
+        let (first, seats) = ticket_types(selection);
+        let id = replaced[0].order();
         let unconverted = OrderBooks::new(self.purchases[self.index_of(id)].order.clone().unwrap());
         let mut chain = Vec::from_iter(self.books.chain(unconverted.order.purchase_id()).cloned());
         let has_ticket = |performance| {

@@ -42,7 +42,8 @@ impl World {
         let is_own = |transaction: &&Transaction| {
             chain.iter().any(|(old, _new)| transaction.order.is_some_and(|order| order.id == old.order.id))
         };
-        let (mut granted, mut paid) = (Vec::new(), Vec::new());
+        let mut granted = Vec::new();
+        let mut paid = Vec::new();
         let booked = chain.iter().filter(|(old, _new)| old.was_booked()).flat_map(|(old, _new)| &old.lines);
         let mut given_back = sum_shares(booked.map(|line| (line.rate, line.price - line.open)));
         for (old, new) in &chain {
@@ -73,8 +74,9 @@ impl World {
     /// the part of its own return that passes through the till.
     pub(super) fn check_receipt(&mut self, till: TillId, receipt: &Receipt) {
         let own = self.till_transactions(till, |number| number == receipt.number);
-        let (paid, moved, earlier) =
-            (receipt.payment_totals(), cash_and_card(&own), &self.books.paid_refunds);
+        let paid = receipt.payment_totals();
+        let moved = cash_and_card(&own);
+        let earlier = &self.books.paid_refunds;
         let sales = own
             .iter()
             .flat_map(|transaction| &transaction.charges)
@@ -91,10 +93,8 @@ impl World {
             .map(|(rate, amount)| (rate, -amount))
             .chain(sold)
             .filter(|(rate, _amount)| *rate != TaxClass::NotRecorded);
-        let (expected, reported) = (
-            by_rate(recorded.map(|(rate, amount)| (percent(rate), amount))),
-            self.receipt_tax(till, receipt),
-        );
+        let expected = by_rate(recorded.map(|(rate, amount)| (percent(rate), amount)));
+        let reported = self.receipt_tax(till, receipt);
         let has_lines = own.iter().filter_map(|transaction| transaction.order).all(|order| {
             self.books.orders[&self.books.orders[&order.id].order.purchase_id()].order.pricing.is_some()
         });
@@ -156,7 +156,8 @@ impl World {
 
     /// Checks the takings of each of the branch's sessions against the venue's journal, once everything is reported.
     pub(super) fn check_branch_closings(&mut self) {
-        let (till, mut end) = (self.counters.tills[BRANCH_TILL].id, u64::MAX);
+        let till = self.counters.tills[BRANCH_TILL].id;
+        let mut end = u64::MAX;
         let open = self.ledger.read(|reader| reader.till(till)).unwrap().session;
         for session in self.counters.branch_closings.clone().into_iter().chain(open).rev() {
             let numbers = session.first_receipt..std::mem::replace(&mut end, session.first_receipt);

@@ -172,7 +172,8 @@ impl World {
 
     /// Restores the latest backup, and adopts the purchases from the archive. The sequence cannot continue afterward.
     pub(super) fn check_adoption(&mut self) -> Option<()> {
-        let (archive, discarded) = (self.ledger.snapshot(), self.books.clone());
+        let archive = self.ledger.snapshot();
+        let discarded = self.books.clone();
         self.restore_backup(true)?;
         let archive = Reader::open(&archive, NAMESPACE).unwrap();
         self.recovery.discarded = discarded.clone();
@@ -183,8 +184,8 @@ impl World {
                 self.submit(Command::Discarded(DiscardedCommand::Record(Box::new(change)))).unwrap();
             }
         }
-        let (mut refused, mut changes) =
-            (Vec::new(), self.ledger.read(|reader| reader.discarded_changes(None, 999)).unwrap());
+        let mut refused = Vec::new();
+        let mut changes = self.ledger.read(|reader| reader.discarded_changes(None, 999)).unwrap();
         changes.retain(|change| !change.orders.is_empty());
         self.rng.shuffle(&mut changes);
         let last_row = self.books.last_row;
@@ -231,10 +232,12 @@ impl World {
     /// of a refund, or a dashboard refund that replaces a failed one. They can still change the seller's accounts, and the
     /// reconciliation books them.
     fn replay_unlisted_events(&mut self, discarded: &Books, first: OrderId) {
-        let (mut lost, mut restored, mut purchases) = (Vec::new(), Vec::new(), Vec::new());
+        let mut lost = Vec::new();
+        let mut restored = Vec::new();
+        let mut purchases = Vec::new();
         for books in discarded.chain(first) {
-            let (known, unsold) =
-                (self.books.orders.get(&books.order.id), OrderBooks::new(books.order.clone()));
+            let known = self.books.orders.get(&books.order.id);
+            let unsold = OrderBooks::new(books.order.clone());
             lost.push(OrderSummary::of(books));
             restored.push(OrderSummary::of(known.unwrap_or(&unsold)));
             purchases.extend(known.map(|known| self.index_of(known.order.id)));
@@ -306,7 +309,8 @@ impl World {
             }
             seats
         };
-        let (kept, statuses) = (seats_in(&self.books), self.seat_statuses());
+        let kept = seats_in(&self.books);
+        let statuses = self.seat_statuses();
         seats_in(discarded)
             .iter()
             .any(|seat| !kept.contains(seat) && statuses[*seat as usize] != SeatStatus::Free)
@@ -338,7 +342,8 @@ impl World {
             return None;
         }
         self.recovery.backup = None;
-        let (mut other, epoch) = (self.empty_ledger(), self.ledger.now_ms);
+        let mut other = self.empty_ledger();
+        let epoch = self.ledger.now_ms;
         let move_venue = |from: &mut TestLedger, to: &mut TestLedger, epoch| {
             let mut coordinator = TestCoordinator::start_attempt(from, epoch, 1_000);
             coordinator.finish_migration(from, to);
@@ -359,7 +364,8 @@ impl World {
         if self.recover_refunds_with_history(index).is_some() {
             return self.record_lost_repayments();
         }
-        let (order, value) = (self.purchases[index].id, self.purchases[index].valid_value());
+        let order = self.purchases[index].id;
+        let value = self.purchases[index].valid_value();
         let refunds = self.submit_lost_refunds(index);
         self.apply(Command::RecoverRefunds { order, intent: format!("pi-{order}"), refunds }).unwrap();
         self.reached
@@ -394,7 +400,8 @@ impl World {
                 self.ledger.read(|reader| reader.order(self.purchases[purchase].id)).unwrap().unwrap();
             if order.refunds[usize::from(refund.0)].status == RefundStatus::Dropped {
                 let item = &mut self.gateway[index];
-                (item.stage, item.delivered) = (Stage::Reversed, Some(Stage::Reversed));
+                item.stage = Stage::Reversed;
+                item.delivered = Some(Stage::Reversed);
             }
         }
     }
@@ -406,8 +413,10 @@ impl World {
     }
 
     fn roll_back_model(&mut self, backup: &Backup) {
-        (self.terms, self.is_cancelled) = (backup.terms.clone(), backup.is_cancelled);
-        (self.counters, self.shop) = (backup.counters.clone(), backup.shop.clone());
+        self.terms = backup.terms.clone();
+        self.is_cancelled = backup.is_cancelled;
+        self.counters = backup.counters.clone();
+        self.shop = backup.shop.clone();
         self.books = backup.books.clone();
         for books in self.books.orders.values_mut() {
             books.later_write_offs = 0;
@@ -416,7 +425,8 @@ impl World {
         for history in self.books.chains.values_mut() {
             (history.later_fees, history.abandoned) = Default::default();
         }
-        (self.admissions, self.in_transit) = (backup.admissions.clone(), backup.in_transit.clone());
+        self.admissions = backup.admissions.clone();
+        self.in_transit = backup.in_transit.clone();
         for (index, purchase) in self.purchases.iter_mut().enumerate() {
             let mut restored = backup
                 .purchases
@@ -497,7 +507,8 @@ impl World {
             self.recover_exchange_payment(index);
             return self.record_lost_repayments();
         }
-        let (order, amount) = (self.purchases[index].id, self.purchases[index].total());
+        let order = self.purchases[index].id;
+        let amount = self.purchases[index].total();
         let mut recovery = Box::new(PaymentRecovery {
             order,
             purchase: self.charges[&order].clone(),

@@ -53,7 +53,8 @@ impl Tariff<'_> {
             Self { tier_room: self.tier_room.map(|room| room.saturating_sub(ahead)), ..*self }
                 .fare(tickets[index])
         };
-        let (listed, code) = (Vec::from_iter((0..tickets.len()).map(fare)), &options.promo_code);
+        let listed = Vec::from_iter((0..tickets.len()).map(fare));
+        let code = &options.promo_code;
         let mut covered = Vec::from_iter((0..listed.len()).filter(|_index| !code.is_empty()));
         if !self.is_older {
             covered.sort_by_key(|index| Reverse(listed[*index].list));
@@ -129,8 +130,9 @@ impl Tariff<'_> {
         let mut with_code = listed.clone();
         for index in covered.iter().filter(|index| listed[**index].paid > 0) {
             let fare = &mut with_code[*index];
-            (fare.paid, fare.name, fare.has_code_discount) =
-                (self.less(fare.list, CODE_DISCOUNT), code.to_owned(), true);
+            fare.paid = self.less(fare.list, CODE_DISCOUNT);
+            fare.name = code.to_owned();
+            fare.has_code_discount = true;
         }
         // The first wins a tie.
         let choices = if self.is_older { [with_code, listed] } else { [listed, with_code] };
@@ -165,7 +167,8 @@ impl Tariff<'_> {
     pub(super) fn split_tax(&self, lines: &mut [OrderLine]) {
         let is_per_rate = self.terms.rules().tax.is_some_and(|tax| tax.rounding == TaxRounding::Total);
         for index in 0..lines.len() {
-            let (rate, amount) = (lines[index].tax_rate, lines[index].amount());
+            let rate = lines[index].tax_rate;
+            let amount = lines[index].amount();
             let is_pooled = |other: usize| other == index || (is_per_rate && lines[other].tax_rate == rate);
             let pool = Vec::from_iter(
                 (0..lines.len())
@@ -173,7 +176,8 @@ impl Tariff<'_> {
             );
             let net =
                 round_shares(&pool, with_tax(rate), divide(pool.iter().sum(), with_tax(rate), 1))[index];
-            (lines[index].net, lines[index].tax) = (net, amount - net);
+            lines[index].net = net;
+            lines[index].tax = amount - net;
         }
     }
 
@@ -192,7 +196,9 @@ impl Tariff<'_> {
     }
 
     pub(super) fn line(&self, kind: LineKind, name: &str, list_price: i64, net: i64) -> OrderLine {
-        let (name, tax_rate, refund) = (name.to_owned(), self.rate(), LineRefund::ByPolicy);
+        let name = name.to_owned();
+        let tax_rate = self.rate();
+        let refund = LineRefund::ByPolicy;
         OrderLine { kind, name, list_price, discount: list_price - net, net, tax: 0, tax_rate, refund }
     }
 
@@ -286,7 +292,9 @@ impl Fare {
 /// Changes a line's discount so that it costs `amount`.
 pub(super) fn set_amount(line: &mut OrderLine, amount: i64) {
     let net = divide(amount * WHOLE, with_tax(line.tax_rate), 1);
-    (line.discount, line.net, line.tax) = (line.list_price - amount, net, amount - net);
+    line.discount = line.list_price - amount;
+    line.net = net;
+    line.tax = amount - net;
 }
 
 fn with_tax(rate: Option<Percent>) -> i64 {

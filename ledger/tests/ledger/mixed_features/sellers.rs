@@ -76,7 +76,8 @@ impl World {
         let purchase = &self.purchases[index];
         let Some(order) = &purchase.order else { return };
         let is_consent_right = order.choice.marketing.map(|choice| choice.is_granted) == purchase.consent;
-        let (fee, total) = (self.accounts.get(&order.id).map_or(0, |charge| charge.fee), purchase.due());
+        let fee = self.accounts.get(&order.id).map_or(0, |charge| charge.fee);
+        let total = purchase.due();
         // Below feature level 15, a refund that a rollback lost is booked like one from the dashboard, without its fee.
         let returns_fee = |kind| {
             matches!(kind, ItemKind::Refund(_)) || (kind == ItemKind::LostRefund && self.has_transactions())

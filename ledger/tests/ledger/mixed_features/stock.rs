@@ -65,7 +65,8 @@ fn random_sequences_sell_exactly_the_limited_quantities() {
 }
 
 fn run_sequence(seed: u64) -> World {
-    let (mut world, mut limits) = (World::new(seed, final_level(seed), true), QuantityLimits::default());
+    let mut world = World::new(seed, final_level(seed), true);
+    let mut limits = QuantityLimits::default();
     world.seize_allotment();
     limits.set_tier("Tier", Some(QUANTITY));
     limits.set_add_on("park", Some(QUANTITY));

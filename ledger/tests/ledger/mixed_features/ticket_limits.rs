@@ -112,7 +112,8 @@ fn the_model_finds_the_ways_around_the_limit_of_feature_level_12() {
 impl Market {
     fn new(seed: u64, level: Level) -> Self {
         let mut ledger = TestLedger::new();
-        (ledger.level, ledger.durability) = (level, redb::Durability::None);
+        ledger.level = level;
+        ledger.durability = redb::Durability::None;
         let layout = fixture::parse_layout("... ... ..");
         ledger.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
         let terms = Terms {
@@ -157,7 +158,8 @@ impl Market {
 
     /// Buys under an alias, or with the person's pass under an unrelated e-mail address.
     fn buy(&mut self) -> Option<()> {
-        let ((person, mut buyer), quantity) = (self.pick_person(), self.rng.usize(1..=2));
+        let (person, mut buyer) = self.pick_person();
+        let quantity = self.rng.usize(1..=2);
         let mut hold = self.pick_seats(quantity)?;
         let has_pass = self.rng.u8(..4) == 0;
         let pass =
@@ -189,7 +191,8 @@ impl Market {
     }
 
     fn cancel(&mut self) -> Option<()> {
-        let (order, ground) = (self.pick_booking()?.id, CancellingParty::Buyer);
+        let order = self.pick_booking()?.id;
+        let ground = CancellingParty::Buyer;
         self.apply(Command::CancelTickets {
             order,
             tickets: Vec::new(),
@@ -209,8 +212,9 @@ impl Market {
     }
 
     fn correct_email(&mut self) -> Option<()> {
-        let (order, (person, alias), is_known) =
-            (self.pick_booking()?.id, self.pick_person(), self.rng.bool());
+        let order = self.pick_booking()?.id;
+        let (person, alias) = self.pick_person();
+        let is_known = self.rng.bool();
         let buyer = if is_known { alias } else { self.stranger() };
         let change = BuyerChange { order, buyer, secret: SECRET, reason: String::new(), by: None };
         self.apply(Command::CorrectBuyer(change))?;
@@ -220,7 +224,8 @@ impl Market {
 
     /// A transferred ticket keeps counting for its buyer.
     fn transfer(&mut self) -> Option<()> {
-        let (ticket, holder) = (self.pick_booking()?.id.ticket(0), self.stranger());
+        let ticket = self.pick_booking()?.id.ticket(0);
+        let holder = self.stranger();
         let offered = self.apply(Command::TransferTicket { ticket, to: holder.clone() })?;
         let Outcome::Transferred { serial } = offered else { panic!("{offered:?}") };
         self.apply(Command::AcceptTicket { ticket, serial, holder, secret: SECRET }).map(drop)
@@ -246,7 +251,8 @@ impl Market {
     fn link_account(&mut self) -> Option<()> {
         let order =
             self.pick_order(|order| order.buyer.account.is_none() && owner_of(&order.buyer).is_some())?;
-        let (account, email) = (account_of(&order.buyer.email), order.buyer.email);
+        let account = account_of(&order.buyer.email);
+        let email = order.buyer.email;
         self.apply(Command::JoinAccount { orders: vec![order.id], email, account }).map(drop)
     }
 

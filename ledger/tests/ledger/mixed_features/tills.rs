@@ -32,12 +32,15 @@ impl World {
     /// Confirms a card payment, and voids the exchange if the card is declined or the old tickets have changed.
     pub(super) fn finish_card_exchange(&mut self) -> Option<()> {
         let CardExchange { till, method, seats, receipt } = self.counters.card_exchanges.pop()?;
-        let (order, is_approved) = (receipt.ticket_order_id()?, self.chance(70));
+        let order = receipt.ticket_order_id()?;
+        let is_approved = self.chance(70);
         self.require(!self.books.orders.contains_key(&order), Invariant::ExchangeWaitsForPayment, &order);
         if let ReceiptEvent::Traded { returned: Some(old), .. } = &receipt.event
             && self.chance(35)
         {
-            let (tickets, ground, reason) = (Vec::new(), CancellingParty::Seller, String::new());
+            let tickets = Vec::new();
+            let ground = CancellingParty::Seller;
+            let reason = String::new();
             self.apply(Command::CancelTickets { order: old.order, tickets, ground, reason, by: None });
         }
         if is_approved {
@@ -103,13 +106,15 @@ impl World {
             Operation::OpenWithRounding(session.currency, OPENING_FLOAT, session.cash_increment),
         )
         .unwrap();
-        (self.counters.tills[till].drawer, self.counters.tills[till].terminal) = (OPENING_FLOAT, 0);
+        self.counters.tills[till].drawer = OPENING_FLOAT;
+        self.counters.tills[till].terminal = 0;
         Some(())
     }
 
     /// Runs a receipt's card payment or refund through the terminal, and confirms it.
     pub(super) fn charge_card(&mut self, till: usize, receipt: &Receipt) {
-        let (id, amount) = (self.counters.tills[till].id, receipt.payment_totals().card);
+        let id = self.counters.tills[till].id;
+        let amount = receipt.payment_totals().card;
         self.counters.tills[till].terminal += amount;
         let paid = TillCommand::Paid(receipt.number, amount, "approved".to_owned());
         self.apply(Command::Office(id.office(), Box::new(OfficeCommand::Till(id.number(), paid)))).unwrap();

@@ -121,7 +121,8 @@ pub(super) fn run_sequence_at(seed: u64, last_level: Level, further: &[(u32, Act
         1 | 2 => levels::ORDER_LINES,
         _ => last_level,
     };
-    let (mut world, mut first_step) = (World::new(seed, level, true), 0);
+    let mut world = World::new(seed, level, true);
+    let mut first_step = 0;
     let is_online = seed % 5 < 2;
     if is_online || seed % 7 == 3 {
         world.seize_allotment();
@@ -146,7 +147,8 @@ pub(super) fn run_sequence_at(seed: u64, last_level: Level, further: &[(u32, Act
         world.open_later_performance(seed % 11 < 3);
     }
     if seed % 7 == 3 {
-        (world.is_buyers_only, first_step) = (true, 60);
+        world.is_buyers_only = true;
+        first_step = 60;
         take_steps(&mut world, &[BUYER_ACTIONS], 0..first_step);
     }
     let recovery = if seed % 4 == 1 { RECOVERY_ACTIONS } else { &[] };

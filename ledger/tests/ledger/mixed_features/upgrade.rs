@@ -22,7 +22,8 @@ use crate::fixture::PERFORMANCE;
 impl World {
     /// Opens the books with the [model's amounts](super::opening_books), which the conversion must produce too.
     pub(super) fn upgrade(&mut self, level: Level) {
-        let (orders, tasks) = (self.all_orders(), self.all_tasks());
+        let orders = self.all_orders();
+        let tasks = self.all_tasks();
         let earlier = std::mem::replace(&mut self.ledger.level, level);
         self.upgraded_at_ms = self.ledger.now_ms;
         for till in &mut self.counters.tills {
@@ -85,9 +86,12 @@ impl World {
             world.ledger.read(|reader| reader.purchase_state(order)).unwrap().unwrap().is_stored
         };
         (self.purchases[index].placed_at_ms < self.upgraded_at_ms && !is_stored(self)).then_some(())?;
-        let (orders, tasks, days) = (self.all_orders(), self.all_tasks(), self.daily_sales());
-        let (intent, name, act) =
-            (format!("pi-{order}"), "failed".to_owned(), GatewayRefundState::RefundFailed);
+        let orders = self.all_orders();
+        let tasks = self.all_tasks();
+        let days = self.daily_sales();
+        let intent = format!("pi-{order}");
+        let name = "failed".to_owned();
+        let act = GatewayRefundState::RefundFailed;
         self.apply(Command::NoteAtGateway { order, intent, name, amount: 10, act }).unwrap();
         let is_same = orders.into_iter().zip(self.all_orders()).all(|(before, mut after)| {
             after.refunds.truncate(after.refunds.len() - usize::from(after.id == order));
@@ -101,8 +105,8 @@ impl World {
 
     fn open_books(&mut self, order: &Order) {
         let purchase = self.ledger.read(|reader| reader.purchase_state(order.id)).unwrap().unwrap().purchase;
-        let (account, mut books) =
-            (purchase.account(order.id).unwrap(), self.opening_books(self.index_of(order.id)));
+        let account = purchase.account(order.id).unwrap();
+        let mut books = self.opening_books(self.index_of(order.id));
         books.tickets = self.check_prices(order);
         let sold = books.lines.iter().filter(|line| line.is_sold);
         self.books.chains.entry(order.purchase_id()).or_default().reduced +=

@@ -312,9 +312,12 @@ impl Purchase {
 
 impl World {
     pub(super) fn new(seed: u64, level: Level, reaches_transactions: bool) -> Self {
-        let (mut rng, mut ledger, mut terms) =
-            (fastrand::Rng::with_seed(seed), TestLedger::new(), default_terms());
-        (ledger.level, ledger.tells_programs, ledger.writes_to_all) = (level, true, true);
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let mut ledger = TestLedger::new();
+        let mut terms = default_terms();
+        ledger.level = level;
+        ledger.tells_programs = true;
+        ledger.writes_to_all = true;
         ledger.durability = redb::Durability::None;
         terms.refund.share_basis_points = [10_000, 8_000, 5_000, 0][rng.usize(..4)];
         terms.rules = (level >= levels::ORDER_LINES).then(|| sales_rules(&mut rng, reaches_transactions));
@@ -483,7 +486,8 @@ impl World {
         if self.counters.is_branch_order(id) {
             purchase.lines = self.branch_lines(id);
         } else if let Some(order) = self.ledger.read(|reader| reader.order(id)).unwrap() {
-            (purchase.lines, purchase.replaces) = (order.lines().to_vec(), order.replacement().cloned());
+            purchase.lines = order.lines().to_vec();
+            purchase.replaces = order.replacement().cloned();
         }
         if let Some(replacement) = &purchase.replaces {
             purchase.first_order = self.purchases[self.index_of(replacement.order)].first_order;
@@ -621,7 +625,8 @@ impl World {
         {
             self.check_account(order, connected.as_deref());
             let purchase = self.index_of(order);
-            let (key, void_tickets) = (Some((refund, epoch)), void_tickets.unwrap_or_default());
+            let key = Some((refund, epoch));
+            let void_tickets = void_tickets.unwrap_or_default();
             let history = self.ledger.read(|reader| reader.task_history(order, Some(refund))).unwrap();
             let in_batch = self.books.batch_cancellations.remove(&(order, refund.0.into()));
             let cancellations = in_batch.unwrap_or_else(|| self.cancellations(order));

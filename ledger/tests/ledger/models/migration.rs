@@ -360,7 +360,8 @@ impl ModelState {
         if attempt > attempts_max {
             return None;
         }
-        (ledger.epoch, ledger.stage) = (epoch, stage);
+        ledger.epoch = epoch;
+        ledger.stage = stage;
         self.answered.insert(SentResponse::Prepared { epoch, attempt });
         if let Stage::Departed { attempt } = stage {
             self.answered.insert(SentResponse::Departed { epoch, attempt });
@@ -385,7 +386,8 @@ impl ModelState {
             | Stage::Arriving { .. }
             | Stage::Gone => return None,
         }
-        (ledger.epoch, ledger.stage) = (epoch, Stage::Arriving { attempt, copied: false });
+        ledger.epoch = epoch;
+        ledger.stage = Stage::Arriving { attempt, copied: false };
         Some(())
     }
 
@@ -395,7 +397,8 @@ impl ModelState {
         if ledger.epoch != epoch || ledger.stage != (Stage::Arriving { attempt, copied: false }) {
             return None;
         }
-        (ledger.stage, ledger.sold) = (Stage::Arriving { attempt, copied: true }, sold);
+        ledger.stage = Stage::Arriving { attempt, copied: true };
+        ledger.sold = sold;
         Some(())
     }
 
@@ -426,7 +429,9 @@ impl ModelState {
 
     fn finish_migration(&mut self, epoch: u8) -> Option<()> {
         let to = self.moving_to.filter(|_to| self.epoch + 1 == epoch)?;
-        (self.owner, self.epoch, self.moving_to) = (to, epoch, None);
+        self.owner = to;
+        self.epoch = epoch;
+        self.moving_to = None;
         Some(())
     }
 
@@ -436,7 +441,8 @@ impl ModelState {
         if ledger.epoch != epoch || !matches!(ledger.stage, Stage::Departed { .. }) {
             return None;
         }
-        (ledger.stage, ledger.sold) = (Stage::Gone, 0);
+        ledger.stage = Stage::Gone;
+        ledger.sold = 0;
         Some(())
     }
 
@@ -452,9 +458,12 @@ impl ModelState {
             | Stage::Arriving { .. }
             | Stage::Gone => return None,
         }
-        (ledger.epoch, ledger.stage, ledger.sold) = (epoch, Stage::Gone, 0);
+        ledger.epoch = epoch;
+        ledger.stage = Stage::Gone;
+        ledger.sold = 0;
         if flaw == InjectedBug::ShutsOutForNow {
-            (ledger.epoch, ledger.stage) = (0, Stage::Never);
+            ledger.epoch = 0;
+            ledger.stage = Stage::Never;
         }
         self.answered.insert(SentResponse::ShutOut { epoch });
         Some(())

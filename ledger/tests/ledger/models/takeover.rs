@@ -222,7 +222,8 @@ impl Model for TakeoverModel {
                 if world.is_over || !is_shut_out || world.epoch == EPOCHS {
                     return None;
                 }
-                (next.epoch, next.base) = (world.epoch + 1, None);
+                next.epoch = world.epoch + 1;
+                next.base = None;
             }
             Action::Finish => {
                 if world.is_over || world.there != (NewOwnerStage::Owned { epoch: world.epoch }) {
@@ -338,7 +339,8 @@ impl ModelState {
     /// Returns whether a sale by the box office was lost: the new owner does not have the order, and it is
     /// neither an open conflict nor refunded.
     fn is_sale_lost(&self, seat: u8) -> bool {
-        let (is_sold, at) = (self.sold & (1 << seat) != 0, usize::from(seat));
+        let is_sold = self.sold & (1 << seat) != 0;
+        let at = usize::from(seat);
         if !is_sold || !self.yielded || self.seats[at] == Seat::Old {
             return false;
         }

@@ -25,13 +25,15 @@ pub(crate) fn ledger_on_sale(rows: usize) -> TestLedger {
 }
 
 pub(crate) fn buy(stage: &mut TestLedger, who: &str, seats: &[u32]) -> Result<Outcome, Refusal> {
-    let (hold, buyer) = (fixture::hold_seats(who, seats), fixture::guest_buyer(who));
+    let hold = fixture::hold_seats(who, seats);
+    let buyer = fixture::guest_buyer(who);
     stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() })
 }
 
 #[test]
 fn only_changed_rows_are_sent_while_the_venue_is_frozen() {
-    let (mut from, mut to) = (ledger_on_sale(200), TestLedger::new());
+    let mut from = ledger_on_sale(200);
+    let mut to = TestLedger::new();
     for seat in 0..1_000 {
         buy(&mut from, "ann", &[seat]).unwrap();
     }
@@ -52,7 +54,8 @@ fn only_changed_rows_are_sent_while_the_venue_is_frozen() {
 
 #[test]
 fn frozen_venue_rejects_requests_without_storing_the_rejection() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     let mut mover = TestCoordinator::start_attempt(&mut from, 1, 9);
     mover.send_missing_rows(&from, &mut to).unwrap();
     from.apply_command(migration_command(1, MigrationAction::Depart { attempt: 1 })).unwrap();
@@ -68,7 +71,8 @@ fn frozen_venue_rejects_requests_without_storing_the_rejection() {
 
 #[test]
 fn idempotency_keys_survive_a_migration() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     let wish = Command::Hold(fixture::hold_seats("ann", &[3]));
     let first = from.apply_with_key(5, 5, wish.clone());
     let mut mover = TestCoordinator::start_attempt(&mut from, 1, 9);
@@ -86,7 +90,8 @@ fn idempotency_keys_survive_a_migration() {
 
 #[test]
 fn ids_stay_unique_after_a_migration() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     let hold = |stage: &mut TestLedger, seat| match stage
         .apply_command(Command::Hold(fixture::hold_seats("ann", &[seat])))
     {
@@ -102,7 +107,8 @@ fn ids_stay_unique_after_a_migration() {
 
 #[test]
 fn duplicate_corrupt_or_missing_pieces_are_handled() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     buy(&mut from, "ann", &[0]).unwrap();
     let mut mover = TestCoordinator::start_attempt(&mut from, 1, 2);
     mover.send_missing_rows(&from, &mut to).unwrap();
@@ -149,7 +155,8 @@ fn duplicate_corrupt_or_missing_pieces_are_handled() {
 
 #[test]
 fn later_attempt_fences_off_an_earlier_one() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     let mut first = TestCoordinator::start_attempt(&mut from, 1, 2);
     first.send_missing_rows(&from, &mut to).unwrap();
     let settle = migration_coordinator::cutover_command(&from, &to, 1, 1);
@@ -168,7 +175,8 @@ fn later_attempt_fences_off_an_earlier_one() {
 
 #[test]
 fn aborted_migration_never_cuts_over() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     buy(&mut from, "ann", &[0]).unwrap();
     let mut mover = TestCoordinator::start_attempt(&mut from, 1, 2);
     mover.send_missing_rows(&from, &mut to).unwrap();
@@ -201,7 +209,8 @@ fn aborted_migration_never_cuts_over() {
 
 #[test]
 fn destination_with_leftover_rows_rejects_the_migration() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     let mut there = TestCoordinator::start_attempt(&mut from, 1, 3);
     there.finish_migration(&mut from, &mut to);
     let mut back = TestCoordinator::start_attempt(&mut to, 2, 3);
@@ -228,7 +237,8 @@ fn destination_with_leftover_rows_rejects_the_migration() {
 
 #[test]
 fn migration_does_not_affect_other_venues() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     let other_hall = HallId::from_parts(1, VENUE + 1, 1);
     let other = PerformanceId::from_parts(2, VENUE + 1, 2);
     let layout = fixture::parse_layout("....");
@@ -258,7 +268,8 @@ fn migration_does_not_affect_other_venues() {
 
 #[test]
 fn migrated_order_has_a_receipt_in_both_journals() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     let Ok(Outcome::Ordered { order, total, .. }) = buy(&mut from, "ann", &[0]) else { panic!() };
     from.apply_command(fixture::capture_command(order, total.amount)).unwrap();
     let before = from.read(|reader| reader.order(order)).unwrap().unwrap();
@@ -274,7 +285,8 @@ fn migrated_order_has_a_receipt_in_both_journals() {
 
 #[test]
 fn cutover_emits_change_events() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     buy(&mut from, "ann", &[0]).unwrap();
     let mut mover = TestCoordinator::start_attempt(&mut from, 1, 9);
     mover.send_missing_rows(&from, &mut to).unwrap();
@@ -296,14 +308,16 @@ fn cutover_emits_change_events() {
 
 #[test]
 fn audit_detects_a_venue_sold_by_two_groups() {
-    let (one, other) = (ledger_on_sale(1), ledger_on_sale(1));
+    let one = ledger_on_sale(1);
+    let other = ledger_on_sale(1);
     let reports = [("g1".to_owned(), &one.audit()), ("g2".to_owned(), &other.audit())];
     assert_eq!(find_ownership_conflicts(&reports), ["venue 7 is sold by g1 at epoch 0 and by g2 at epoch 0"]);
 }
 
 #[test]
 fn freeze_takes_effect_in_the_middle_of_an_entry() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     let mut mover = TestCoordinator::start_attempt(&mut from, 1, 9);
     mover.send_missing_rows(&from, &mut to).unwrap();
     let keyed = |id: u128, command| Request { key: Some(RequestKey { id, body: id }), command };
@@ -320,7 +334,8 @@ fn freeze_takes_effect_in_the_middle_of_an_entry() {
 
 #[test]
 fn audit_detects_a_leftover_row_of_a_deleted_venue() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     buy(&mut from, "ann", &[0]).unwrap();
     let seats = redb::TableDefinition::<&[u8; 20], &[u8]>::new("g1/ledger_seats");
     let (key, block) = {
@@ -342,7 +357,8 @@ fn audit_detects_a_leftover_row_of_a_deleted_venue() {
 
 #[test]
 fn last_piece_is_applied_atomically_with_the_cutover() {
-    let (mut from, mut to) = (ledger_on_sale(2), TestLedger::new());
+    let mut from = ledger_on_sale(2);
+    let mut to = TestLedger::new();
     let mut mover = TestCoordinator::start_attempt(&mut from, 1, 9);
     mover.send_missing_rows(&from, &mut to).unwrap();
     let At::Arriving(before) = to.ledger.migration_state(VENUE).stage else { panic!() };
@@ -361,7 +377,8 @@ fn last_piece_is_applied_atomically_with_the_cutover() {
         settlement.last = RowBatch::new(1, before.pieces, rows.to_vec(), Vec::new(), None);
         Command::Transfer(step)
     };
-    let (lacks, whole) = (settle(&rows[1..]), settle(&rows));
+    let lacks = settle(&rows[1..]);
+    let whole = settle(&rows);
     let twice = settle(&[&rows[..], &rows[..1]].concat());
     assert_eq!(to.apply_command(lacks), Err(Refusal::Incomplete));
     assert!(matches!(to.apply_command(twice), Err(Refusal::Invalid(_))));

@@ -12,10 +12,12 @@ const STAFF_ONLY: Refusal = Refusal::Prohibited(Prohibition::WrongParty);
 fn book() -> (TestLedger, OrderId) {
     let mut ledger = TestLedger::new();
     ledger.level = levels::ORDER_LINES;
-    let (layout, terms) = (fixture::parse_layout("...."), fixture::default_terms());
+    let layout = fixture::parse_layout("....");
+    let terms = fixture::default_terms();
     ledger.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
     ledger.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
-    let (hold, buyer) = (fixture::hold_seats("ann", &[0, 1]), fixture::guest_buyer("ann"));
+    let hold = fixture::hold_seats("ann", &[0, 1]);
+    let buyer = fixture::guest_buyer("ann");
     let bought = ledger.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
     let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
     ledger.apply_command(fixture::capture_command(order, 2_000)).unwrap();
@@ -23,7 +25,8 @@ fn book() -> (TestLedger, OrderId) {
 }
 
 fn change_to(order: OrderId, name: &str) -> BuyerChange {
-    let (buyer, secret) = (fixture::guest_buyer(name), fixture::secret_for(name));
+    let buyer = fixture::guest_buyer(name);
+    let secret = fixture::secret_for(name);
     BuyerChange { order, buyer, secret, reason: String::new(), by: None }
 }
 

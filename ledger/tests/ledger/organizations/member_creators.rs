@@ -31,7 +31,9 @@ fn enroll_clerk() -> Command {
 
 #[test]
 fn creator_moves_with_the_venue_and_is_deleted_with_the_member() {
-    let (mut from, mut to, office) = (new_ledger(), new_ledger(), OfficeId::for_venue(VENUE));
+    let mut from = new_ledger();
+    let mut to = new_ledger();
+    let office = OfficeId::for_venue(VENUE);
     from.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout: fixture::parse_layout("..") })
         .unwrap();
     let mut coordinator = TestCoordinator::start_attempt(&mut from, 1, 9);

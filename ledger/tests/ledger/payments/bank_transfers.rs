@@ -69,7 +69,9 @@ fn settle(ledger: &mut TestLedger, order: OrderId, action: DebtAction) -> Result
 }
 
 fn cancel(ledger: &mut TestLedger, order: OrderId) {
-    let (tickets, reason, ground) = (Vec::new(), String::new(), CancellingParty::Buyer);
+    let tickets = Vec::new();
+    let reason = String::new();
+    let ground = CancellingParty::Buyer;
     ledger.apply_command(Command::CancelTickets { order, tickets, ground, reason, by: None }).unwrap();
 }
 
@@ -163,7 +165,8 @@ const fn utc(day: u64, hour: u64) -> u64 {
 
 fn current_ledger() -> TestLedger {
     let mut ledger = open_ledger();
-    (ledger.level, ledger.tells_programs) = (levels::TRANSACTIONS, true);
+    ledger.level = levels::TRANSACTIONS;
+    ledger.tells_programs = true;
     ledger
 }
 

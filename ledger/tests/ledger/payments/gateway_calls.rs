@@ -16,20 +16,23 @@ fn ledger_on_sale() -> TestLedger {
     stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
     let mut terms = fixture::default_terms();
     let starts_at_ms = stage.now_ms + 9 * YEAR_MS;
-    (terms.starts_at_ms, terms.on_sale_until_ms) = (starts_at_ms, starts_at_ms);
+    terms.starts_at_ms = starts_at_ms;
+    terms.on_sale_until_ms = starts_at_ms;
     stage.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
     stage
 }
 
 fn place_order(stage: &mut TestLedger, who: &str, seat: u32) -> OrderId {
-    let (hold, buyer) = (fixture::hold_seats(who, &[seat]), fixture::guest_buyer(who));
+    let hold = fixture::hold_seats(who, &[seat]);
+    let buyer = fixture::guest_buyer(who);
     let bought = stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
     let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
     order
 }
 
 fn gateway_call(from_ms: u64, tries: u32, said: &str) -> GatewayCall {
-    let (event, said) = (String::new(), said.to_owned());
+    let event = String::new();
+    let said = said.to_owned();
     GatewayCall { refund: None, event, from_ms, at_ms: from_ms + u64::from(tries), tries, next_ms: 0, said }
 }
 
@@ -86,7 +89,8 @@ fn call_log_is_bounded_in_count_length_and_age() {
 
 #[test]
 fn call_log_migrates_with_its_venue() {
-    let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
+    let mut from = ledger_on_sale();
+    let mut to = TestLedger::new();
     let first = place_order(&mut from, "ann", 0);
     from.apply_command(Command::NoteCall { order: first, call: gateway_call(1, 8, "status 500") }).unwrap();
     let mut mover = TestCoordinator::start_attempt(&mut from, 1, 9);

@@ -17,7 +17,8 @@ fn ledger_with_order(is_paid: bool) -> (TestLedger, OrderId) {
     stage
         .apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms: fixture::default_terms() })
         .unwrap();
-    let (hold, buyer) = (fixture::hold_seats("ann", &[0, 1]), fixture::guest_buyer("ann"));
+    let hold = fixture::hold_seats("ann", &[0, 1]);
+    let buyer = fixture::guest_buyer("ann");
     let bought = stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
     let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
     if is_paid {
@@ -37,7 +38,8 @@ fn record_gateway_update(
     amount: i64,
     act: GatewayRefundState,
 ) -> Result<Outcome, Refusal> {
-    let (intent, name) = (read_order(stage, order).intent.unwrap_or_default(), name.to_owned());
+    let intent = read_order(stage, order).intent.unwrap_or_default();
+    let name = name.to_owned();
     let done = stage.apply_command(Command::NoteAtGateway { order, intent, name, amount, act });
     stage.audit();
     done
@@ -118,7 +120,8 @@ fn lost_dispute_counts_on_the_day_it_was_lost() {
 #[test]
 fn event_for_a_different_payment_is_rejected() {
     let (mut stage, order) = ledger_with_order(true);
-    let (intent, name) = ("another".to_owned(), "dp_1".to_owned());
+    let intent = "another".to_owned();
+    let name = "dp_1".to_owned();
     let told = Command::NoteAtGateway { order, intent, name, amount: 500, act: GatewayRefundState::Disputed };
     assert_eq!(stage.apply_command(told), Err(Refusal::AmountMismatch));
 }

@@ -35,7 +35,8 @@ fn open_ledger() -> TestLedger {
 }
 
 fn buy(ledger: &mut TestLedger, who: &str, seat: u32) -> OrderId {
-    let (hold, buyer) = (fixture::hold_seats(who, &[seat]), guest_buyer(who));
+    let hold = fixture::hold_seats(who, &[seat]);
+    let buyer = guest_buyer(who);
     let bought = ledger.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
     let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
     order
@@ -78,12 +79,15 @@ struct ModelOrder {
 fn random_requests_match_a_model() {
     const NAMES: [&str; 3] = ["ulla", "vito", "wanda"];
     for seed in 0..8 {
-        let (mut rng, mut ledger) = (fastrand::Rng::with_seed(seed), open_ledger());
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let mut ledger = open_ledger();
         let ids: Vec<OrderId> = (0..).zip(NAMES).map(|(seat, who)| buy(&mut ledger, who, seat)).collect();
         let mut models: [ModelOrder; 3] = Default::default();
         for _step in 0..25 {
             let index = rng.usize(..3);
-            let (order, name, model) = (ids[index], NAMES[index], &mut models[index]);
+            let order = ids[index];
+            let name = NAMES[index];
+            let model = &mut models[index];
             match (rng.u8(..3), model.is_paid, model.is_refunding) {
                 (0, ..) => {
                     let is_settled = model.is_paid && !model.is_refunding;
@@ -103,9 +107,11 @@ fn random_requests_match_a_model() {
                     model.is_refunding = true;
                 }
                 (_, true, true) => {
-                    let (refund, result) = (RefundId(model.refunds), Ok(()));
+                    let refund = RefundId(model.refunds);
+                    let result = Ok(());
                     ledger.apply_command(Command::SettleRefund { order, refund, result }).unwrap();
-                    (model.refunds, model.is_refunding) = (model.refunds + 1, false);
+                    model.refunds = model.refunds + 1;
+                    model.is_refunding = false;
                 }
             }
             assert_eq!(mentions(&ledger, order, name), !model.is_erased, "seed {seed}");
@@ -123,7 +129,8 @@ fn a_request_erases_one_person_and_never_a_successor() {
     let ticket = order.ticket(0);
     let transfer = |ledger: &mut TestLedger, who: &str| {
         ledger.apply_command(Command::TransferTicket { ticket, to: guest_buyer(who) }).unwrap();
-        let (serial, holder) = (read_order(ledger, order).tickets[0].serial, guest_buyer(who));
+        let serial = read_order(ledger, order).tickets[0].serial;
+        let holder = guest_buyer(who);
         ledger
             .apply_command(Command::AcceptTicket { ticket, serial, holder, secret: secret_for(who) })
             .unwrap();
@@ -153,7 +160,8 @@ fn marketing_consent_ends_with_a_withdrawal_an_erasure_or_another_email_address(
     ledger.level = levels::ORGANIZATIONS;
     let [withdrawn, erased, changed, unpaid] =
         [("ada", 0), ("bob", 1), ("cyd", 2), ("dan", 3)].map(|(who, seat)| {
-            let (hold, buyer) = (fixture::hold_seats(who, &[seat]), guest_buyer(who));
+            let hold = fixture::hold_seats(who, &[seat]);
+            let buyer = guest_buyer(who);
             let marketing = MarketingChoice::at_checkout(true);
             let payment = PaymentChoice { marketing, ..fixture::sandbox_payment() };
             let bought = ledger.apply_command(Command::Buy { hold, buyer, payment });
@@ -201,7 +209,8 @@ fn retention_visits_an_order_again_after_a_buyer_change() {
     assert_eq!(retained(&ledger), 1);
     assert!(erase(&mut ledger, order, ErasureScope::Expired, 0));
     assert_eq!(retained(&ledger), 0);
-    let (buyer, secret) = (guest_buyer("vito"), secret_for("vito"));
+    let buyer = guest_buyer("vito");
+    let secret = secret_for("vito");
     let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None };
     ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
     assert!(!erase(&mut ledger, order, BUYER, 0), "the request was for the previous buyer");
@@ -210,7 +219,8 @@ fn retention_visits_an_order_again_after_a_buyer_change() {
 
 #[test]
 fn an_invoice_is_erased_once_it_is_paid_and_its_legal_period_has_ended() {
-    let (mut ledger, till) = (open_ledger(), PERFORMANCE.office().till(1));
+    let mut ledger = open_ledger();
+    let till = PERFORMANCE.office().till(1);
     let sale = Sale {
         performance: PERFORMANCE,
         places: RequestedSeats::Free(Selection::Seats(vec![(0, 0)])),
@@ -224,7 +234,8 @@ fn an_invoice_is_erased_once_it_is_paid_and_its_legal_period_has_ended() {
     for operation in
         [Operation::Open(fixture::default_terms().currency, 0), Operation::Trade(Box::new(trade))]
     {
-        let (job, permissions) = (DeviceJob::default(), ClerkPermissions::default());
+        let job = DeviceJob::default();
+        let permissions = ClerkPermissions::default();
         let ring = TillCommand::Ring { clerk: "Cy".to_owned(), operation, job, permissions };
         ledger.apply_command(Command::Office(till.office(), Box::new(OfficeCommand::Till(1, ring)))).unwrap();
     }
@@ -233,7 +244,8 @@ fn an_invoice_is_erased_once_it_is_paid_and_its_legal_period_has_ended() {
     let issued = receipt(&ledger);
     let order = issued.ticket_order_id().unwrap();
     assert!(!erase(&mut ledger, order, BUYER, u64::MAX), "the invoice is unpaid");
-    let (action, by) = (DebtAction::InvoicePaid(None), AccountId::from_parts(1, 0, 1));
+    let action = DebtAction::InvoicePaid(None);
+    let by = AccountId::from_parts(1, 0, 1);
     ledger
         .apply_command(Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by }))
         .unwrap();

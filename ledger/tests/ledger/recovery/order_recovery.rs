@@ -21,7 +21,8 @@ fn ledger_on_sale() -> TestLedger {
 }
 
 fn buy(stage: &mut TestLedger, who: &str, seats: &[u32], is_paid: bool) -> Order {
-    let (hold, buyer) = (fixture::hold_seats(who, seats), fixture::guest_buyer(who));
+    let hold = fixture::hold_seats(who, seats);
+    let buyer = fixture::guest_buyer(who);
     let bought = stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
     let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
     if is_paid {
@@ -54,7 +55,8 @@ fn order_progress_matches_the_fully_decoded_order() {
 
 #[test]
 fn paid_order_gets_its_seats_if_they_are_free() {
-    let (mut parted, mut right) = (ledger_on_sale(), ledger_on_sale());
+    let mut parted = ledger_on_sale();
+    let mut right = ledger_on_sale();
     let ann = buy(&mut parted, "ann", &[3, 4], true);
     let restored = restore_order(&mut right, &ann).unwrap();
     assert_eq!((restored.id, restored.status), (ann.id, OrderStatus::Booked));
@@ -64,7 +66,8 @@ fn paid_order_gets_its_seats_if_they_are_free() {
 
 #[test]
 fn order_with_a_changed_buyer_is_not_restored_twice() {
-    let (mut parted, mut right) = (ledger_on_sale(), ledger_on_sale());
+    let mut parted = ledger_on_sale();
+    let mut right = ledger_on_sale();
     let ann = buy(&mut parted, "ann", &[3], true);
     buy(&mut right, "ann", &[3], true);
     for who in ["bob", "cid"] {
@@ -86,7 +89,8 @@ fn order_with_a_changed_buyer_is_not_restored_twice() {
 
 #[test]
 fn paid_order_is_refunded_if_its_seats_are_taken() {
-    let (mut parted, mut right) = (ledger_on_sale(), ledger_on_sale());
+    let mut parted = ledger_on_sale();
+    let mut right = ledger_on_sale();
     let ann = buy(&mut parted, "ann", &[3, 4], true);
     // Another buyer has the same order id and one of the same seats.
     let bob = buy(&mut right, "bob", &[4], true);
@@ -100,7 +104,8 @@ fn paid_order_is_refunded_if_its_seats_are_taken() {
 
 #[test]
 fn unpaid_order_is_not_charged_but_accepts_a_late_payment() {
-    let (mut parted, mut right) = (ledger_on_sale(), ledger_on_sale());
+    let mut parted = ledger_on_sale();
+    let mut right = ledger_on_sale();
     let ann = buy(&mut parted, "ann", &[0], false);
     let restored = restore_order(&mut right, &ann).unwrap();
     assert_eq!((restored.status, restored.charge_task), (OrderStatus::Lapsed, None));
@@ -114,7 +119,8 @@ fn restored_order_counts_on_the_day_it_was_paid() {
     let _level = FirstLevel::enter();
     const DAY_MS: u64 = 24 * 3_600_000;
     for (keeps_day, sold_on) in [(true, 0), (false, 2)] {
-        let (mut parted, mut right) = (ledger_on_sale(), ledger_on_sale());
+        let mut parted = ledger_on_sale();
+        let mut right = ledger_on_sale();
         let ann = buy(&mut parted, "ann", &[3, 4], true);
         let first = (right.now_ms / DAY_MS) as u32;
         let clock = UtcOffsets::default();

@@ -17,7 +17,8 @@ use crate::operations::migration_coordinator::migration_command;
 
 fn empty_ledger() -> TestLedger {
     let mut stage = TestLedger::new();
-    (stage.level, stage.tells_programs) = (levels::AFTER_SALES, true);
+    stage.level = levels::AFTER_SALES;
+    stage.tells_programs = true;
     stage
 }
 
@@ -33,7 +34,8 @@ fn backup() -> (TestLedger, OrderId) {
 }
 
 fn buy(stage: &mut TestLedger, who: &str, seats: &[u32]) -> Result<OrderId, Refusal> {
-    let (hold, buyer) = (fixture::hold_seats(who, seats), fixture::guest_buyer(who));
+    let hold = fixture::hold_seats(who, seats);
+    let buyer = fixture::guest_buyer(who);
     let bought = stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() })?;
     let Outcome::Ordered { order, total, .. } = bought else { panic!("{bought:?}") };
     stage.apply_command(fixture::capture_command(order, total.amount)).unwrap();
@@ -60,7 +62,8 @@ pub(crate) fn is_lost(stage: &TestLedger, order: OrderId) -> bool {
 
 /// Cancels one ticket. Returns the epoch of the refund task and the index of the notification task.
 fn cancel(stage: &mut TestLedger, order: OrderId, ticket: u8) -> (u64, u64) {
-    let (tickets, ground) = (vec![order.ticket(ticket)], CancellingParty::Seller);
+    let tickets = vec![order.ticket(ticket)];
+    let ground = CancellingParty::Seller;
     stage
         .apply_command(Command::CancelTickets { order, tickets, ground, reason: String::new(), by: None })
         .unwrap();
@@ -74,7 +77,9 @@ fn cancel(stage: &mut TestLedger, order: OrderId, ticket: u8) -> (u64, u64) {
 
 #[test]
 fn two_restores_of_one_backup_repeat_no_identifier() {
-    let (mut numbers, mut epochs, mut indices) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let mut numbers = BTreeSet::new();
+    let mut epochs = BTreeSet::new();
+    let mut indices = BTreeSet::new();
     // The original history comes first. Each one has the same number of log entries.
     for minutes in [0, 1, 2] {
         let (mut stage, old) = backup();
@@ -100,13 +105,15 @@ fn new_ticket_codes_supersede_every_lost_one() {
         if minutes > 0 {
             roll_back(&mut stage, RollbackCause::Restore, minutes);
         }
-        let (ticket, to) = (order.ticket(0), fixture::guest_buyer("ben"));
+        let ticket = order.ticket(0);
+        let to = fixture::guest_buyer("ben");
         let offered = stage.apply_command(Command::TransferTicket { ticket, to: to.clone() });
         let Ok(Outcome::Transferred { serial }) = offered else { panic!("{offered:?}") };
         assert!(serial > lost[0]);
         let secret = fixture::secret_for("ben");
         stage.apply_command(Command::AcceptTicket { ticket, serial, holder: to, secret }).unwrap();
-        let (buyer, secret) = (fixture::guest_buyer("cy"), fixture::secret_for("cy"));
+        let buyer = fixture::guest_buyer("cy");
+        let secret = fixture::secret_for("cy");
         let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None };
         stage.apply_command(Command::ChangeBuyer(change)).unwrap();
 
@@ -161,7 +168,8 @@ fn restore_pauses_online_sales_until_they_are_reopened_even_after_a_move() {
 fn recovery_pauses_online_sales_and_refunds_until_the_venue_reopens() {
     let (mut from, order) = backup();
     let mut to = empty_ledger();
-    (from.level, to.level) = (levels::ROLLBACK_PAUSES, levels::ROLLBACK_PAUSES);
+    from.level = levels::ROLLBACK_PAUSES;
+    to.level = levels::ROLLBACK_PAUSES;
     roll_back(&mut from, RollbackCause::Recovery, 1);
     assert_eq!(buy(&mut from, "ben", &[5]), Err(Refusal::SalesPaused));
     assert_eq!(from.read(|reader| reader.paused_restore_point_ms()).unwrap(), None);
@@ -208,7 +216,8 @@ fn online_order_is_not_refunded_while_sales_are_paused() {
 
 #[test]
 fn lost_order_is_refused_until_it_exists_again() {
-    let ((mut original, old), (mut restored, _old)) = (backup(), backup());
+    let (mut original, old) = backup();
+    let (mut restored, _old) = backup();
     let [lost, rebooked] =
         [("ben", 5), ("cy", 6)].map(|(who, seat)| buy(&mut original, who, &[seat]).unwrap());
     roll_back(&mut restored, RollbackCause::Recovery, 1);
@@ -226,7 +235,8 @@ fn lost_order_is_refused_until_it_exists_again() {
 
 #[test]
 fn takeover_starts_an_epoch_and_loses_what_the_old_owner_sells_later() {
-    let ((mut office, old), (mut replica, _old)) = (backup(), backup());
+    let (mut office, old) = backup();
+    let (mut replica, _old) = backup();
     let mut heir = empty_ledger();
     let mut coordinator = TestCoordinator::start_attempt(&mut replica, 1, 100);
     coordinator.send_missing_rows(&replica, &mut heir).unwrap();
@@ -236,7 +246,8 @@ fn takeover_starts_an_epoch_and_loses_what_the_old_owner_sells_later() {
     heir.apply_command(migration_command(1, MigrationAction::Settle(cutover))).unwrap();
 
     office.now_ms += 3_600_000;
-    let (unknown, known) = (buy(&mut office, "ben", &[5]).unwrap(), buy(&mut heir, "cy", &[5]).unwrap());
+    let unknown = buy(&mut office, "ben", &[5]).unwrap();
+    let known = buy(&mut heir, "cy", &[5]).unwrap();
     assert_eq!([old, unknown, known].map(|order| is_lost(&heir, order)), [false, true, false]);
     assert_ne!(cancel(&mut office, old, 0).0, cancel(&mut heir, old, 1).0);
     heir.audit();

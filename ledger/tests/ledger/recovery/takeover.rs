@@ -44,7 +44,8 @@ fn ledger_on_sale() -> TestLedger {
 }
 
 fn place_order(stage: &mut TestLedger, who: &str, seats: &[u32]) -> OrderId {
-    let (hold, buyer) = (fixture::hold_seats(who, seats), fixture::guest_buyer(who));
+    let hold = fixture::hold_seats(who, seats);
+    let buyer = fixture::guest_buyer(who);
     match stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() }) {
         Ok(Outcome::Ordered { order, .. }) => order,
         other => panic!("{other:?}"),
@@ -124,7 +125,8 @@ fn close_conflict(stage: &mut TestLedger, order: OrderId, end: ConflictOutcome) 
 
 #[test]
 fn only_orders_changed_after_the_base_become_conflicts() {
-    let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
+    let mut from = ledger_on_sale();
+    let mut to = TestLedger::new();
     let before = buy(&mut from, "ann", &[0]);
     let cancelled = buy(&mut from, "bob", &[1]);
     let base = take_over(&from, &mut to);
@@ -132,7 +134,9 @@ fn only_orders_changed_after_the_base_become_conflicts() {
     let late = buy(&mut from, "cid", &[2]);
     let other = buy(&mut to, "dee", &[2]);
     assert_ne!(late, other);
-    let (order, tickets, ground) = (cancelled, Vec::new(), CancellingParty::Buyer);
+    let order = cancelled;
+    let tickets = Vec::new();
+    let ground = CancellingParty::Buyer;
     from.apply_command(Command::CancelTickets { order, tickets, ground, reason: String::new(), by: None })
         .unwrap();
     from.apply_command(Command::Hold(fixture::hold_seats("eve", &[5]))).unwrap();
@@ -153,7 +157,9 @@ fn only_orders_changed_after_the_base_become_conflicts() {
     assert_eq!(killed.iter().map(|(_of, killed)| killed.seats.clone()).collect::<Vec<_>>(), [[8, 9]]);
     assert_eq!(from.read(|reader| reader.killed_since(VENUE, from.now_ms)).unwrap(), []);
     assert_eq!(from.apply_command(Command::Hold(fixture::hold_seats("fay", &[7]))), Err(Refusal::Moved));
-    let (order, tickets, ground) = (before, Vec::new(), CancellingParty::Buyer);
+    let order = before;
+    let tickets = Vec::new();
+    let ground = CancellingParty::Buyer;
     let cancel = Command::CancelTickets { order, tickets, ground, reason: String::new(), by: None };
     assert_eq!(from.apply_command(cancel), Err(Refusal::Moved));
     migration_coordinator::assert_one_owner(&from, &to);
@@ -170,7 +176,8 @@ fn only_orders_changed_after_the_base_become_conflicts() {
 
 #[test]
 fn conflict_is_refunded_at_the_source_and_adopted_as_cancelled() {
-    let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
+    let mut from = ledger_on_sale();
+    let mut to = TestLedger::new();
     let base = take_over(&from, &mut to);
     let late = buy(&mut from, "ann", &[3, 4]);
     let there = buy(&mut to, "bob", &[4]);
@@ -219,7 +226,8 @@ fn conflict_is_refunded_at_the_source_and_adopted_as_cancelled() {
 #[test]
 fn a_failed_refund_of_a_conflict_is_retried_or_moves_to_the_new_owner() {
     let _level = FirstLevel::enter();
-    let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
+    let mut from = ledger_on_sale();
+    let mut to = TestLedger::new();
     [from.level, to.level] = [marquee_ledger::levels::AFTER_SALES; 2];
     let base = take_over(&from, &mut to);
     let late = buy(&mut from, "ann", &[3]);
@@ -244,7 +252,8 @@ fn a_failed_refund_of_a_conflict_is_retried_or_moves_to_the_new_owner() {
 fn the_rest_of_an_unconfirmed_refund_is_never_sent() {
     let _level = FirstLevel::enter();
     for act in [GatewayRefundState::Refunded, GatewayRefundState::DisputeLost] {
-        let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
+        let mut from = ledger_on_sale();
+        let mut to = TestLedger::new();
         [from.level, to.level] = [marquee_ledger::levels::TRANSACTIONS; 2];
         let base = take_over(&from, &mut to);
         let order = buy(&mut from, "ann", &[3]);
@@ -257,7 +266,8 @@ fn the_rest_of_an_unconfirmed_refund_is_never_sent() {
                 GatewayResult::Refund { refund: RefundId(0), result: Err(UNCONFIRMED_REFUND.to_owned()) };
             apply_step(&mut from, MigrationAction::Late { order, news }).unwrap();
         }
-        let (intent, name) = (format!("pi-{order}"), "part".to_owned());
+        let intent = format!("pi-{order}");
+        let name = "part".to_owned();
         let news = GatewayResult::AtGateway { intent, name, amount: 300, act };
         apply_step(&mut from, MigrationAction::Late { order, news }).unwrap();
 
@@ -282,9 +292,11 @@ fn the_rest_of_an_unconfirmed_refund_is_never_sent() {
 
 #[test]
 fn an_order_is_kept_if_its_seats_are_free() {
-    let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
+    let mut from = ledger_on_sale();
+    let mut to = TestLedger::new();
     let base = take_over(&from, &mut to);
-    let (free, taken) = (buy(&mut from, "ann", &[3, 4]), buy(&mut from, "bob", &[7]));
+    let free = buy(&mut from, "ann", &[3, 4]);
+    let taken = buy(&mut from, "bob", &[7]);
     let there = buy(&mut to, "cid", &[7]);
     apply_step(&mut from, MigrationAction::Yield { base }).unwrap();
     for order in [free, taken] {
@@ -307,7 +319,9 @@ fn an_order_is_kept_if_its_seats_are_free() {
         Err(Refusal::StaleStep)
     );
     record_verdict(&mut from, taken, ConflictVerdict::Refund).unwrap();
-    let (order, tickets, ground) = (there, Vec::new(), CancellingParty::Seller);
+    let order = there;
+    let tickets = Vec::new();
+    let ground = CancellingParty::Seller;
     to.apply_command(Command::CancelTickets { order, tickets, ground, reason: String::new(), by: None })
         .unwrap();
     assert_eq!(to.apply_with_key(9, 9, adopt).result, refused);
@@ -318,7 +332,8 @@ fn an_order_is_kept_if_its_seats_are_free() {
 
 #[test]
 fn pending_payments_are_completed_at_the_source() {
-    let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
+    let mut from = ledger_on_sale();
+    let mut to = TestLedger::new();
     let base = take_over(&from, &mut to);
     let paid = place_order(&mut from, "ann", &[0]);
     let given_up = place_order(&mut from, "bob", &[1]);
@@ -362,14 +377,17 @@ fn pending_payments_are_completed_at_the_source() {
 
 #[test]
 fn changed_order_is_resolved_as_left_or_same() {
-    let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
-    let (paid, cancelled) = (place_order(&mut from, "ann", &[0]), buy(&mut from, "bob", &[1]));
+    let mut from = ledger_on_sale();
+    let mut to = TestLedger::new();
+    let paid = place_order(&mut from, "ann", &[0]);
+    let cancelled = buy(&mut from, "bob", &[1]);
     let untouched = place_order(&mut from, "cid", &[2]);
     let base = take_over(&from, &mut to);
     for stage in [&mut from, &mut to] {
         stage.apply_command(fixture::capture_command(paid, 1_000)).unwrap();
     }
-    let (tickets, ground) = (Vec::new(), CancellingParty::Buyer);
+    let tickets = Vec::new();
+    let ground = CancellingParty::Buyer;
     let cancel =
         Command::CancelTickets { order: cancelled, tickets, ground, reason: String::new(), by: None };
     from.apply_command(cancel).unwrap();
@@ -396,7 +414,9 @@ fn changed_order_is_resolved_as_left_or_same() {
 
 #[test]
 fn migrating_venue_can_be_taken_over_at_a_later_epoch() {
-    let (mut from, mut to, mut third) = (ledger_on_sale(), TestLedger::new(), TestLedger::new());
+    let mut from = ledger_on_sale();
+    let mut to = TestLedger::new();
+    let mut third = TestLedger::new();
     let mut mover = migration_coordinator::TestCoordinator::start_attempt(&mut from, EPOCH, 9);
     mover.send_missing_rows(&from, &mut third).unwrap();
     from.apply_command(migration_command(EPOCH, MigrationAction::Depart { attempt: 1 })).unwrap();

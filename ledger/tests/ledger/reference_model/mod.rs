@@ -226,7 +226,9 @@ impl ModelOrder {
 
 impl ReferenceModel {
     pub(crate) fn new(hall: ModelHall, now_ms: u64, cancel_until_ms: u64) -> Self {
-        let (holds, orders, killed) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let holds = Vec::new();
+        let orders = Vec::new();
+        let killed = BTreeSet::new();
         Self {
             hall,
             now_ms,
@@ -408,7 +410,8 @@ impl ReferenceModel {
             TestAction::Accept { order, ticket, who, late } => {
                 self.apply_transfer_step(*order, *ticket, |hands| {
                     refuse_if(67, !hands.is_offered || *late > 0)?;
-                    (hands.is_offered, hands.holder) = (false, Some(Some(*who)));
+                    hands.is_offered = false;
+                    hands.holder = Some(Some(*who));
                     Ok(())
                 })
             }
@@ -422,7 +425,8 @@ impl ReferenceModel {
                     return Ok(ExpectedResponse::Treated(0));
                 }
                 let order = &mut self.orders[*number];
-                (order.counted, order.counted_for_holder) = (false, false);
+                order.counted = false;
+                order.counted_for_holder = false;
                 order.hands.iter_mut().filter_map(|hands| hands.holder.as_mut()).for_each(|who| *who = None);
                 if order.status == OrderStatus::AwaitingPayment {
                     self.holds[order.hold].counted = false;
@@ -514,7 +518,10 @@ impl ReferenceModel {
         let until_ms = self.now_ms + HOLD_MS;
         let total = places.iter().map(|place| place.1).sum();
         let told = places.iter().map(|place| place.0).collect();
-        let (extended, ordered_by, open, counted) = (false, None, true, true);
+        let extended = false;
+        let ordered_by = None;
+        let open = true;
+        let counted = true;
         self.holds.push(ModelHold { who, places, until_ms, extended, ordered_by, open, counted });
         ExpectedResponse::Held { places: told, total, until_ms }
     }
@@ -524,8 +531,11 @@ impl ReferenceModel {
         hold.ordered_by = Some(self.orders.len());
         hold.until_ms = hold.until_ms.max(self.now_ms + PAYMENT_MS);
         let tickets: Vec<_> = hold.places.iter().map(|place| (place.0, place.1, false)).collect();
-        let (status, captured, refunds) = (OrderStatus::AwaitingPayment, 0, Vec::new());
-        let (counted, counted_for_holder) = (true, hold.counted);
+        let status = OrderStatus::AwaitingPayment;
+        let captured = 0;
+        let refunds = Vec::new();
+        let counted = true;
+        let counted_for_holder = hold.counted;
         let hands = vec![TransferState::default(); tickets.len()];
         let order = ModelOrder {
             hold: number,

@@ -27,7 +27,8 @@ fn hold_across_performances(seats_cached_max: usize) -> TestLedger {
     stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
     let performances: Vec<_> = (0..10).map(|nth| PerformanceId::from_parts(2, fixture::VENUE, nth)).collect();
     for performance in &performances {
-        let (performance, terms) = (*performance, fixture::default_terms());
+        let performance = *performance;
+        let terms = fixture::default_terms();
         stage.apply_command(Command::OpenPerformance { performance, terms }).unwrap();
     }
     for seat in [0, 31, 32, 71] {
@@ -101,7 +102,8 @@ fn open_holds_per_holder_are_limited() {
     let mut stage = TestLedger::with_options(Options { holds_per_holder_max: 2, ..Options::default() });
     let layout = fixture::parse_layout(".....");
     stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
-    let (performance, terms) = (fixture::PERFORMANCE, fixture::default_terms());
+    let performance = fixture::PERFORMANCE;
+    let terms = fixture::default_terms();
     stage.apply_command(Command::OpenPerformance { performance, terms }).unwrap();
     let hold = |stage: &mut TestLedger, who: &str, seat| {
         let outcome = stage.apply_command(Command::Hold(fixture::hold_seats(who, &[seat])))?;
@@ -128,8 +130,8 @@ fn open_holds_per_holder_are_limited() {
 
 /// Opens a performance in a hall of its own, with two kills and a hold.
 fn open_with_kills_and_hold(stage: &mut TestLedger, venue: u32, number: u64) -> PerformanceId {
-    let (hall, performance) =
-        (HallId::from_parts(number, venue, 1), PerformanceId::from_parts(number, venue, 2));
+    let hall = HallId::from_parts(number, venue, 1);
+    let performance = PerformanceId::from_parts(number, venue, 2);
     let layout = fixture::parse_layout(".....");
     stage.apply_command(Command::DefineLayout { hall, version: 1, layout }).unwrap();
     let until_ms = fixture::SHOW_START_MS + 3_600_000;
@@ -200,7 +202,8 @@ fn delete_among_others(level: Level, others: usize, limit: u32, restarts: bool) 
         if restarts {
             stage.reopen();
         }
-        let (before, _attribution) = (counter.rows(), counter.enter());
+        let before = counter.rows();
+        let _attribution = counter.enter();
         let outcome = stage.apply_command(migration_command(1, MigrationAction::Forget { limit })).unwrap();
         rows_max = rows_max.max(counter.rows() - before);
         let is_gone = stage.ledger.migration_state(7).stage == MigrationPhase::Gone;

@@ -13,7 +13,8 @@ fn hold_past_limits(options: Options) -> TestLedger {
     stage.apply_command(Command::SetLimits(SMALL_LIMITS)).unwrap();
     let layout = fixture::parse_layout("..........");
     stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
-    let (performance, terms) = (fixture::PERFORMANCE, fixture::default_terms());
+    let performance = fixture::PERFORMANCE;
+    let terms = fixture::default_terms();
     stage.apply_command(Command::OpenPerformance { performance, terms }).unwrap();
     for seats in [&[0, 1, 2][..], &[0, 1], &[2], &[3], &[4]] {
         let id = u128::from(seats[0]) + 10 * seats.len() as u128;

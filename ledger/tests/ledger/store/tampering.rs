@@ -29,19 +29,22 @@ fn ledger_with_sales() -> TestLedger {
     stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
     let terms = marquee_ledger::catalog::terms::Terms { ticket_limit: 9, ..fixture::default_terms() };
     stage.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
-    let (seats, reason) = (vec![7], "broken".to_owned());
+    let seats = vec![7];
+    let reason = "broken".to_owned();
     stage.apply_command(Command::Kill { performance: PERFORMANCE, seats, reason }).unwrap();
     let count = Command::CountTurnover { performance: PERFORMANCE, clock: UtcOffsets::default(), limit: 9 };
     stage.apply_command(count).unwrap();
     stage.apply_command(Command::Hold(fixture::hold_seats("ann", &[0, 1]))).unwrap();
     for (who, seats, paid) in [("bob", [2, 3], false), ("cid", [4, 5], true)] {
-        let (hold, buyer) = (fixture::hold_seats(who, &seats), fixture::guest_buyer(who));
+        let hold = fixture::hold_seats(who, &seats);
+        let buyer = fixture::guest_buyer(who);
         let bought = stage.apply_command(Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
         let Ok(Outcome::Ordered { order, total, .. }) = bought else { panic!("{bought:?}") };
         if paid {
             stage.apply_command(fixture::capture_command(order, total.amount)).unwrap();
-            let (tickets, ground, reason) =
-                (vec![order.ticket(0)], CancellingParty::Seller, "wish".to_owned());
+            let tickets = vec![order.ticket(0)];
+            let ground = CancellingParty::Seller;
+            let reason = "wish".to_owned();
             stage.apply_command(Command::CancelTickets { order, tickets, ground, reason, by: None }).unwrap();
         }
     }

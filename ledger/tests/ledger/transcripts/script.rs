@@ -90,7 +90,9 @@ struct TranscriptRunner {
 
 impl Default for TranscriptRunner {
     fn default() -> Self {
-        let (stage, there, layout) = (TestLedger::new(), TestLedger::new(), fixture::parse_layout("."));
+        let stage = TestLedger::new();
+        let there = TestLedger::new();
+        let layout = fixture::parse_layout(".");
         Self { stage, there, layout, holds: Vec::new(), orders: Vec::new() }
     }
 }
@@ -160,13 +162,15 @@ impl TranscriptRunner {
                 Command::Announce { performance: PERFORMANCE, from_ms: START_MS + number(0) * 1_000 }
             }
             "count" => {
-                let (clock, limit) = (UtcOffsets(vec![(0, word(1).parse().unwrap_or(0))]), number(0) as u32);
+                let clock = UtcOffsets(vec![(0, word(1).parse().unwrap_or(0))]);
+                let limit = number(0) as u32;
                 Command::CountTurnover { performance: PERFORMANCE, clock, limit }
             }
             "seen" => Command::CountViews { performance: PERFORMANCE, views: number(0) as u32 },
             "withdraw" => Command::WithdrawPerformance { performance: PERFORMANCE },
             "kill" => {
-                let (seats, reason) = (parse_numbers(word(0)), "broken".to_owned());
+                let seats = parse_numbers(word(0));
+                let reason = "broken".to_owned();
                 Command::Kill { performance: PERFORMANCE, seats, reason }
             }
             "revive" => Command::Revive { performance: PERFORMANCE, seats: parse_numbers(word(0)) },
@@ -174,8 +178,8 @@ impl TranscriptRunner {
             "areas" => Command::Hold(fixture::hold_request(word(0), parse_areas(word(1)))),
             "best" => Command::Hold(fixture::hold_request(word(0), parse_best_available(&words[1..]))),
             "buy" => {
-                let (hold, buyer) =
-                    (fixture::hold_request(word(0), parse_seats(word(1))), parse_buyer(word(0)));
+                let hold = fixture::hold_request(word(0), parse_seats(word(1)));
+                let buyer = parse_buyer(word(0));
                 Command::Buy { hold, buyer, payment: fixture::sandbox_payment() }
             }
             "order" => Command::PlaceOrder(OrderRequest {
@@ -229,7 +233,8 @@ impl TranscriptRunner {
                 by: Some(AccountId(9)),
             }),
             "refund" => {
-                let (order, amount) = (self.parse_order_id(word(0)), word(1).parse().ok());
+                let order = self.parse_order_id(word(0));
+                let amount = word(1).parse().ok();
                 Command::RefundOrder { order, amount, reason: "sorry".to_owned(), by: None }
             }
             "refunded" | "refund-failed" => {
@@ -294,7 +299,8 @@ impl TranscriptRunner {
             Outcome::Done => String::new(),
             Outcome::Held(PlacedHold { hold, places, expires_at_ms, total, .. }) => {
                 self.holds.push(hold);
-                let (name, until) = (self.hold_name(hold), seconds_since_start(expires_at_ms));
+                let name = self.hold_name(hold);
+                let until = seconds_since_start(expires_at_ms);
                 format!("{name} keeps {} for {} until {until}", format_seats(&places), total.amount)
             }
             Outcome::Extended { expires_at_ms } => format!("until {}", seconds_since_start(expires_at_ms)),
@@ -330,7 +336,8 @@ impl TranscriptRunner {
         let Some(now) = self.stage.read(|reader| reader.availability(PERFORMANCE)).unwrap() else {
             return "no such performance".to_owned();
         };
-        let (mut rows, mut next) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut next = 0;
         for row in &self.layout.rows {
             let mut text = String::new();
             for seat in &row.seats {
@@ -503,7 +510,8 @@ fn format_migration_state(standing: MigrationState) -> String {
             format!("departed to {epoch}, attempt {}", copying.attempt)
         }
         migration::MigrationPhase::Arriving(arrival) => {
-            let (attempt, pieces) = (arrival.attempt, arrival.pieces);
+            let attempt = arrival.attempt;
+            let pieces = arrival.pieces;
             format!("arriving at {epoch}, attempt {attempt}, {pieces} pieces")
         }
         migration::MigrationPhase::Leaving => format!("leaving at {epoch}"),
@@ -568,7 +576,9 @@ fn parse_areas(list: &str) -> Selection {
 
 fn parse_best_available(words: &[&str]) -> Selection {
     let mut concessions = vec![0; words[0].parse().unwrap()];
-    let (mut section, mut category, mut accessible) = (None, None, false);
+    let mut section = None;
+    let mut category = None;
+    let mut accessible = false;
     for word in &words[1..] {
         match word.split_once('=').unwrap_or((word, "")) {
             ("children", n) => concessions.extend(vec![1; n.parse().unwrap()]),

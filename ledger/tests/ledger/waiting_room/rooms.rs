@@ -112,7 +112,8 @@ fn anonymizing_an_order_unlinks_it_from_the_owner_of_the_pass() {
     advance(&mut stage, 1);
     let pass = pass(&stage, 0);
     let buy = |who: &str, seat: u32| {
-        let (hold, buyer) = (fixture::hold_seats(who, &[seat]), fixture::guest_buyer(who));
+        let hold = fixture::hold_seats(who, &[seat]);
+        let buyer = fixture::guest_buyer(who);
         Command::Buy { hold, buyer, payment: fixture::sandbox_payment() }.with_pass(pass)
     };
     let bought = stage.apply_command(buy("ann", 0));
@@ -128,8 +129,10 @@ fn anonymizing_an_order_unlinks_it_from_the_owner_of_the_pass() {
 #[test]
 fn random_commands_match_a_model_across_restarts_and_a_venue_move() {
     for seed in 0..6 {
-        let (mut rng, mut stage) = (fastrand::Rng::with_seed(seed), ledger_with_room(START_MS));
-        let (mut threshold, mut is_paused) = (0, false);
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let mut stage = ledger_with_room(START_MS);
+        let mut threshold = 0;
+        let mut is_paused = false;
         let mut holds: Vec<(u64, String, PlacedHold)> = Vec::new();
         for step in 0..80 {
             stage.now_ms += 1_000;
@@ -156,7 +159,9 @@ fn random_commands_match_a_model_across_restarts_and_a_venue_move() {
                     stage.apply_command(release).unwrap();
                 }
                 _ => {
-                    let (place, count, who) = (rng.u64(..4), rng.usize(1..3), format!("g{step}"));
+                    let place = rng.u64(..4);
+                    let count = rng.usize(1..3);
+                    let who = format!("g{step}");
                     let is_free = |seat: &u32| {
                         let seat = marquee_ledger::command::SeatOrArea::Seat(*seat);
                         holds.iter().all(|(_, _, held)| held.places.iter().all(|priced| priced.place != seat))

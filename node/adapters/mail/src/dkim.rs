@@ -107,7 +107,8 @@ impl Signer {
     /// seconds.
     pub(super) fn sign(&self, letter: &[u8], now_s: u64) -> Result<Vec<u8>, String> {
         let end = letter.windows(4).position(|bytes| bytes == b"\r\n\r\n").ok_or("the e-mail has no body")?;
-        let (head, body) = (String::from_utf8_lossy(&letter[..end + 2]), &letter[end + 4..]);
+        let head = String::from_utf8_lossy(&letter[..end + 2]);
+        let body = &letter[end + 4..];
         let fields = parse_headers(&head);
         let is_there = |name: &&str| fields.iter().any(|(known, _value)| known == name);
         let names: Vec<&str> =
@@ -195,11 +196,15 @@ fn canonicalize_header(value: &str) -> String {
 /// Canonicalizes a body: collapses whitespace, and removes it at line ends along with trailing empty lines
 /// (RFC 6376, 3.4.4).
 fn canonicalize_body(body: &[u8]) -> Vec<u8> {
-    let (mut relaxed, mut blank, mut ends) = (Vec::with_capacity(body.len()), false, 0);
+    let mut relaxed = Vec::with_capacity(body.len());
+    let mut blank = false;
+    let mut ends = 0;
     let mut rest = body;
     while let Some((byte, after)) = rest.split_first() {
         if rest.starts_with(b"\r\n") {
-            (blank, ends, rest) = (false, ends + 1, &rest[2..]);
+            blank = false;
+            ends = ends + 1;
+            rest = &rest[2..];
             continue;
         }
         rest = after;
@@ -287,8 +292,8 @@ pub(super) mod tests {
     fn both_key_types_sign_and_tampering_is_detected() {
         for kind in [KeyKind::Ed25519, KeyKind::Rsa] {
             let signer = Signer::new("example.com", "marquee", &new_key(kind).unwrap()).unwrap();
-            let (record, signed) =
-                (signer.record(), signer.sign(SAMPLE_EMAIL.as_bytes(), 1_700_000_000).unwrap());
+            let record = signer.record();
+            let signed = signer.sign(SAMPLE_EMAIL.as_bytes(), 1_700_000_000).unwrap();
             assert!(signed.ends_with(SAMPLE_EMAIL.as_bytes()), "signing must not change the e-mail");
             assert!(is_signature_valid(&signed, &record), "{}", String::from_utf8_lossy(&signed));
             let signed = String::from_utf8(signed).unwrap();

@@ -267,7 +267,8 @@ impl Mailer {
         let mut left: Vec<&SmtpServer> = self.servers.iter().collect();
         let mut refusal = SmtpFailure::Server("no SMTP server is available".to_owned());
         loop {
-            let (now, mut next) = (Instant::now(), None::<Instant>);
+            let now = Instant::now();
+            let mut next = None::<Instant>;
             let free = left.iter().position(|server| match server.claim_send_slot(now) {
                 SendSlot::Now => true,
                 SendSlot::At(at) => {
@@ -313,7 +314,8 @@ impl Mailer {
     /// Callers should start no more sends than that, or urgent e-mails will queue behind them.
     pub async fn wait_for_capacity(&self) -> usize {
         loop {
-            let (now, mut back) = (Instant::now(), None::<Instant>);
+            let now = Instant::now();
+            let mut back = None::<Instant>;
             let room = self.servers.iter().map(|server| {
                 server.send_capacity(now).unwrap_or_else(|until| {
                     back = Some(back.map_or(until, |back| back.min(until)));
@@ -346,7 +348,8 @@ impl Mailer {
     /// the domain has recovered.
     #[must_use]
     pub fn domain_cooldown(&self, to: &str) -> Option<Duration> {
-        let (now, domain) = (Instant::now(), to.rsplit_once('@')?.1.to_ascii_lowercase());
+        let now = Instant::now();
+        let domain = to.rsplit_once('@')?.1.to_ascii_lowercase();
         self.domains.lock().get_mut(&domain)?.begin(now).err()
     }
 
@@ -474,7 +477,8 @@ mod tests {
         for (index, name) in
             ["The \"Globe\", Inc.", "東京 🎭", "Eve\nReply-To: <eve>"].into_iter().enumerate()
         {
-            let (id, reply_to) = (index.to_string(), Some("box office@".to_owned()));
+            let id = index.to_string();
+            let reply_to = Some("box office@".to_owned());
             let email = Email { id, reply_to, ..sample_email("zoe@example.org") };
             mailer.send_as(&email, Some(name)).await.unwrap();
             let caught = &catcher.messages()[0];
@@ -546,7 +550,8 @@ mod tests {
 
     #[tokio::test]
     async fn failover_neither_loses_nor_duplicates_emails() {
-        let (first, second) = (MockSmtpServer::start(17).await, MockSmtpServer::start(1_000).await);
+        let first = MockSmtpServer::start(17).await;
+        let second = MockSmtpServer::start(1_000).await;
         let post = Mailer::new(&mailer_options(&[first.url.clone(), second.url.clone()])).unwrap();
         assert_eq!(send_all(&post, 40).await, []);
         let id = |(_sender, letter): &(String, Vec<u8>)| {
@@ -572,7 +577,8 @@ mod tests {
     #[tokio::test]
     async fn rejection_that_is_not_about_the_recipient_fails_over_and_is_retried() {
         for (reply, is_outage) in [("550 5.4.5 Quota used up for today", true), ("550 Not allowed", false)] {
-            let (first, second) = (MockSmtpServer::start(0).await, MockSmtpServer::start(9).await);
+            let first = MockSmtpServer::start(0).await;
+            let second = MockSmtpServer::start(9).await;
             first.reject_with(reply);
             let both = Mailer::new(&mailer_options(&[first.url.clone(), second.url.clone()])).unwrap();
             assert_eq!(send_all(&both, 5).await, []);
@@ -642,7 +648,8 @@ mod tests {
 
     #[tokio::test]
     async fn rate_limited_server_overflows_to_next_server() {
-        let (slow, quick) = (MockSmtpServer::start(1_000).await, MockSmtpServer::start(1_000).await);
+        let slow = MockSmtpServer::start(1_000).await;
+        let quick = MockSmtpServer::start(1_000).await;
         let with_rate = |url: &str, per_second| ServerOptions {
             url: url.to_owned(),
             credentials: None,

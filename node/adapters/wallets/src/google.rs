@@ -96,10 +96,8 @@ impl GoogleWalletClient {
         logo_url: Option<&str>,
         now: Timestamp,
     ) -> Result<(), WalletError> {
-        let (class, path) = (
-            self.class_json(occasion, logo_url),
-            format!("{CLASS_RESOURCE}/{}", self.resource_id(&occasion.id)),
-        );
+        let class = self.class_json(occasion, logo_url);
+        let path = format!("{CLASS_RESOURCE}/{}", self.resource_id(&occasion.id));
         let known = self.call_api(Method::GET, &path, None, now).await?;
         if known.status == StatusCode::NOT_FOUND {
             return self.create_resource(CLASS_RESOURCE, &class, now).await;
@@ -126,8 +124,8 @@ impl GoogleWalletClient {
     /// # Errors
     /// Fails if Google rejects the request or does not respond.
     pub async fn write_object(&self, pass: &Pass, now: Timestamp) -> Result<(), WalletError> {
-        let (object, path) =
-            (self.object_json(pass), format!("{OBJECT_RESOURCE}/{}", self.resource_id(&pass.id)));
+        let object = self.object_json(pass);
+        let path = format!("{OBJECT_RESOURCE}/{}", self.resource_id(&pass.id));
         let answer = self.call_api(Method::PUT, &path, Some(&object), now).await?;
         if answer.status == StatusCode::NOT_FOUND {
             return self.create_resource(OBJECT_RESOURCE, &object, now).await;

@@ -97,7 +97,8 @@ async fn list_daily_summary_files(
 ) -> Result<axum::Json<DailySummaryBody>, Problem> {
     let summary =
         DailySummary::load(&context, grant.organization, &venue.venue_id, &period.period, &days).await?;
-    let (from, to) = (summary.from.to_string(), summary.to.to_string());
+    let from = summary.from.to_string();
+    let to = summary.to.to_string();
     let files = summary
         .into_files()?
         .into_iter()

@@ -455,7 +455,8 @@ async fn close_accounting_period(
     idempotency: IdempotencyKey,
     Json(form): Json<PeriodClosingForm>,
 ) -> Result<(StatusCode, axum::Json<AccountingPeriodBody>), Problem> {
-    let (key, through) = (idempotency.key(), form.through.as_deref());
+    let key = idempotency.key();
+    let through = form.through.as_deref();
     let seller = selected_organization(&headers).or(Some(grant.organization));
     let period = settlement::close_period(&context, key, id, seller, through, form.last_entry).await?;
     Ok((StatusCode::CREATED, axum::Json(AccountingPeriodBody::new(id, &period, true))))
@@ -499,7 +500,8 @@ fn write_off_bodies(sums: &BookSums) -> Vec<SettlementWriteOffBody> {
 
 impl JournalEntryBody {
     fn new(venue: &VenueBooks, page: &BooksPage, entry: &BookEntry) -> Self {
-        let (row, order) = (&entry.row, entry.row.order());
+        let row = &entry.row;
+        let order = entry.row.order();
         let day = |at_ms: u64| local_date(at_ms, &venue.zone).to_string();
         let lines = entry.lines().into_iter().map(|line| JournalLineBody {
             account: line.account.name(),

@@ -139,8 +139,10 @@ async fn enable_two_factor(
     idempotency: IdempotencyKey,
     Json(body): Json<EnrollmentForm>,
 ) -> Result<axum::Json<RecoveryCodesBody>, Problem> {
-    let (key, seed) = (idempotency.key(), idempotency.derive_secret("recovery codes"));
-    let (context, password) = (context.with_code(Some(&body.code)), Some(body.current_password));
+    let key = idempotency.key();
+    let seed = idempotency.derive_secret("recovery codes");
+    let context = context.with_code(Some(&body.code));
+    let password = Some(body.current_password);
     let recovery_codes = use_cases::enable_second_factor(&context, key, password, seed).await?;
     Ok(axum::Json(RecoveryCodesBody { recovery_codes }))
 }
@@ -175,7 +177,8 @@ async fn replace_recovery_codes(
     context: RequestContext,
     idempotency: IdempotencyKey,
 ) -> Result<axum::Json<RecoveryCodesBody>, Problem> {
-    let (key, seed) = (idempotency.key(), idempotency.derive_secret("recovery codes"));
+    let key = idempotency.key();
+    let seed = idempotency.derive_secret("recovery codes");
     let recovery_codes = use_cases::replace_recovery_codes(&context, key, seed).await?;
     Ok(axum::Json(RecoveryCodesBody { recovery_codes }))
 }

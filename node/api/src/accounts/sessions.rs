@@ -148,7 +148,8 @@ async fn sign_in(
     Json(body): Json<SignInForm>,
 ) -> Result<Response, Problem> {
     let is_known = |email: &str| cookies::is_known_browser(&app, &headers, email);
-    let (key, secret) = (idempotency.key(), idempotency.derive_secret("refresh token"));
+    let key = idempotency.key();
+    let secret = idempotency.derive_secret("refresh token");
     let code = body.code.as_deref().and_then(OneTimeCode::parse);
     let request = SessionRequest { key, secret, agent: user_agent(&headers), code };
     let step = authentication::sign_in(&context, request, &body.email, body.password, &is_known).await?;

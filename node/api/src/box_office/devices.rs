@@ -91,7 +91,8 @@ struct TillWorker<'a> {
 
 impl TillWorker<'_> {
     async fn run(mut self, worker: &Worker) {
-        let (replica, mut work) = (&self.app.replica, self.app.devices.work.subscribe());
+        let replica = &self.app.replica;
+        let mut work = self.app.devices.work.subscribe();
         loop {
             if !replica.sells_venue(self.till.partition()).unwrap_or(false) {
                 // The venue may return with another history.
@@ -109,10 +110,12 @@ impl TillWorker<'_> {
 
     /// Processes the pending jobs in order. A device that fails is skipped for the rest of the round.
     async fn process_jobs(&mut self, worker: &Worker) -> Result<(), Problem> {
-        let (app, till) = (self.app, self.till);
+        let app = self.app;
+        let till = self.till;
         let was_silent = std::mem::take(&mut self.troubles.is_signer_silent);
         self.troubles.printer = None;
-        let (mut first, mut is_all_printed) = (0, true);
+        let mut first = 0;
+        let mut is_all_printed = true;
         while let Some((number, job)) = tills::pending_device_jobs(&app.replica, till, first, 1)?.pop() {
             // Stop if this worker is shutting down. Otherwise the next leader could print the same jobs
             // again.

@@ -223,7 +223,8 @@ async fn list_office_performances(
     for OfferedPerformance { details, map, rules, remaining, admission, free } in offered {
         let performance = &details.performance;
         let list = PriceList { rules: &rules, ..performance.price_list() };
-        let (sale, now_ms) = (&performance.sale, context.replica().now_ms());
+        let sale = &performance.sale;
+        let now_ms = context.replica().now_ms();
         let add_ons = list.rules.add_ons.iter().map(|add_on| OfficeAddOn {
             key: add_on.key.clone(),
             name: add_on.name.clone(),

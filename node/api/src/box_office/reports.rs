@@ -160,7 +160,8 @@ async fn read_venue_report(
 ) -> Result<axum::Json<VenueReportBody>, Problem> {
     let PeriodReport { from, to, figures, .. } = venue_report::load(&context, id, &period).await?;
     let resellers = figures.resellers.iter().map(|(key, totals)| {
-        let ((name, office_id, seller_id, currency), balance) = (key.clone(), figures.reseller_balance(key));
+        let (name, office_id, seller_id, currency) = key.clone();
+        let balance = figures.reseller_balance(key);
         ResellerTotalsBody {
             office_id,
             name,

@@ -228,7 +228,8 @@ impl EventBody {
 
 impl NextPerformance {
     fn new(app: &App, index: &CatalogIndex, next: &Performance, now_ms: u64) -> Option<Self> {
-        let (venue, hall) = (index.venue(next.venue)?, index.hall(next.hall)?);
+        let venue = index.venue(next.venue)?;
+        let hall = index.hall(next.hall)?;
         let starts_at_ms = next.schedule.starts_at_ms;
         Some(Self {
             id: next.id.to_string(),
@@ -423,7 +424,8 @@ async fn list_event_performances(
 ) -> Result<Response, Problem> {
     EventBody::load_visible(&app, id, None, own)?;
     let after = page.decode_cursor::<(u64, PerformanceId)>()?;
-    let (from, to) = (parse_time_param("from", &query.from)?, parse_time_param("to", &query.to)?);
+    let from = parse_time_param("from", &query.from)?;
+    let to = parse_time_param("to", &query.to)?;
     let wants_planned = query.include_drafts == Some(true);
     let with_planned = wants_planned
         && Caller::authenticate(&mut request.into_parts().0, &app)
@@ -620,7 +622,8 @@ async fn delete_event(
     Query(query): Query<DeletionQuery>,
     key: IdempotencyKey,
 ) -> Result<StatusCode, Problem> {
-    let (version, with_performances) = (expected_version(if_match), query.with_performances == Some(true));
+    let version = expected_version(if_match);
+    let with_performances = query.with_performances == Some(true);
     CatalogWriter::for_grant(&app.replica, &grant)
         .delete_event(key.key(), id, version, with_performances)
         .await?;

@@ -341,9 +341,11 @@ impl PerformanceBody {
         with_hidden: bool,
     ) -> Option<Self> {
         let event = index.event_or_draft(performance.event)?;
-        let (venue, hall) = (index.venue(performance.venue)?, index.hall(performance.hall)?);
+        let venue = index.venue(performance.venue)?;
+        let hall = index.hall(performance.hall)?;
         let categories = &hall.map_summary(performance.seat_map_version)?.categories;
-        let (schedule, sale) = (performance.schedule, &performance.sale);
+        let schedule = performance.schedule;
+        let sale = &performance.sale;
         let is_cancelled = performance.status == PerformanceStatus::Cancelled;
         let price_form = |price: &Price| {
             Some(PriceForm {
@@ -498,8 +500,10 @@ impl PerformanceForm {
         known: Option<&Performance>,
         faults: &mut FieldFaults,
     ) -> Option<(PerformanceOffer, OfferTerms)> {
-        let (catalog, settings) = (app.replica.catalog_cache().read(), app.settings());
-        let (hall, selling) = (catalog.hall(hall)?, &settings.cluster.selling);
+        let catalog = app.replica.catalog_cache().read();
+        let settings = app.settings();
+        let hall = catalog.hall(hall)?;
+        let selling = &settings.cluster.selling;
         let zone = catalog.time_zone(hall.venue);
         let from_ms = known.map_or(app.now_ms(), |known| known.schedule.default_sale_start_ms());
         let times = self.to_times_form().to_schedule(&zone, from_ms, selling.sale_ends_before, faults);
@@ -686,7 +690,8 @@ async fn update_performance(
     let known = find_performance(&app, id)?;
     let (offer, terms) = validate_form(|faults| {
         check_key_unchanged(form.key.as_deref(), known.stamp.key.as_deref(), faults);
-        let (event, hall) = (known.event.to_string(), known.hall.to_string());
+        let event = known.event.to_string();
+        let hall = known.hall.to_string();
         for (pointer, written, is) in
             [("/event_id", &form.event_id, event), ("/hall_id", &form.hall_id, hall)]
         {

@@ -251,7 +251,8 @@ async fn list_venues(
             let place = location_filter(&app, &query.location, &query.radius_km)?;
             let words = matching::Query::new(non_empty_param(&query.q).unwrap_or_default());
             let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
-            let (now_ms, is_around) = (app.now_ms(), place.zip.is_some());
+            let now_ms = app.now_ms();
+            let is_around = place.zip.is_some();
             let seller = single_seller(&app.replica);
             let index = app.replica.catalog_cache().read();
             let ids = seller.map(|seller| index.storefront_venues(seller, now_ms));

@@ -78,7 +78,8 @@ async fn create_comps(
     let CompForm { seats, best_available, areas, email, name, reason } = form;
     let resolver = SeatResolver::for_published(&app, performance)?;
     let selection = resolver.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?;
-    let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
+    let key = idempotency.key();
+    let secret = guest_tokens::new_secret(&idempotency);
     let recipient = Contact::new(Some(email), name);
     let id =
         inventory::issue_comps(&context, key, secret, performance, selection, recipient, &reason).await?;

@@ -27,9 +27,12 @@ use crate::door::rules::GATES_MAX;
 use crate::box_office::fields::TEXT_CHARS_MAX;
 
 pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
-    let (name, name_or_none) = (non_blank_line(NAME_CHARS_MAX), optional_line(NAME_CHARS_MAX));
-    let (text, text_or_none) = (non_blank_line(TEXT_CHARS_MAX), optional_line(TEXT_CHARS_MAX));
-    let (minutes, cash) = (at_most(MINUTES_MAX), number_range(0..=PRICE_MAX));
+    let name = non_blank_line(NAME_CHARS_MAX);
+    let name_or_none = optional_line(NAME_CHARS_MAX);
+    let text = non_blank_line(TEXT_CHARS_MAX);
+    let text_or_none = optional_line(TEXT_CHARS_MAX);
+    let minutes = at_most(MINUTES_MAX);
+    let cash = number_range(0..=PRICE_MAX);
     let [booking, ticket, performance] =
         [OrderId::PREFIX, TicketId::PREFIX, PerformanceId::PREFIX].map(prefixed_id);
     let password = length_range(CHARS_MIN..=CHARS_MAX);

@@ -21,7 +21,8 @@ use super::{
 
 /// Returns the field constraints of each schema, by schema name.
 pub(super) fn organization_constraints() -> Vec<(&'static str, Value)> {
-    let (name, line) = (|| non_blank_line(TEXT_CHARS_MAX), || optional_line(TEXT_CHARS_MAX));
+    let name = || non_blank_line(TEXT_CHARS_MAX);
+    let line = || optional_line(TEXT_CHARS_MAX);
     let role = || one_of(MemberRole::ALL.map(MemberRole::name));
     let venues = || array_of(0..=MEMBER_VENUES_MAX, prefixed_id(VenueId::PREFIX));
     let program = one_of(AccountingProgram::ALL.iter().map(|program| program.name()));

@@ -87,7 +87,8 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "radius_km" => combine_constraints(json!({"type": "number"}), number_range(0.0..=RADIUS_KM_MAX)),
         "point" | "near" => {
             let degrees = |most: &str| format!(r"[+-]?({most}(\.0+)?|DEGREES(\.[0-9]+)?)");
-            let (lat, lon) = (degrees("90"), degrees("180"));
+            let lat = degrees("90");
+            let lon = degrees("180");
             let lat = lat.replace("DEGREES", "[0-8]?[0-9]");
             let lon = lon.replace("DEGREES", "(1[0-7][0-9]|[0-9]?[0-9])");
             matching_pattern(&format!("{lat},{lon}"), "40.7,-74.0")

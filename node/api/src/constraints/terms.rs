@@ -133,7 +133,8 @@ pub(super) fn add_base_terms_schemas(document: &mut Value) {
     }
     schemas["BaseTermsForm"]["properties"]["terms"]["$ref"] = reference("UntaxedTermsForm");
     for path in [routes::ORGANIZATION_TERMS.path, routes::VENUE_TERMS.path] {
-        let (item, schema) = (&mut document["paths"][path], json!({"$ref": reference("BaseTermsForm")}));
+        let item = &mut document["paths"][path];
+        let schema = json!({"$ref": reference("BaseTermsForm")});
         item["get"]["responses"]["200"]["content"]["application/json"]["schema"].clone_from(&schema);
         item["put"]["requestBody"]["content"]["application/json"]["schema"] = schema;
     }

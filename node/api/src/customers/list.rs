@@ -139,7 +139,8 @@ async fn list_customers(
     Query(filters): Query<AudienceParams>,
     page: Pagination,
 ) -> Result<axum::Json<CustomerListBody>, Problem> {
-    let (after, search) = (page.decode_cursor()?, truncate_search(&query.q));
+    let after = page.decode_cursor()?;
+    let search = truncate_search(&query.q);
     let audience = app.selling.audience(&grant, &filters)?;
     let mut scan = app.selling.scan_customers(&grant, &search, query.marketing_consent).within(audience);
     if !query.prefix {

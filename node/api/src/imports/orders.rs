@@ -158,10 +158,14 @@ async fn import_orders(
     Query(query): Query<OrderImportQuery>,
     RawBody(bytes): RawBody,
 ) -> Result<axum::Json<OrderImportResult>, Problem> {
-    let (deadline, seller, replica) =
-        (work_deadline(&context), grant.organization, context.replica().clone());
-    let (read_options, options) = (query.read_options()?, query.import_options());
-    let (request, upload, is_dry_run) = (format!("{grant:?} {read_options:?}"), bytes.clone(), query.dry_run);
+    let deadline = work_deadline(&context);
+    let seller = grant.organization;
+    let replica = context.replica().clone();
+    let read_options = query.read_options()?;
+    let options = query.import_options();
+    let request = format!("{grant:?} {read_options:?}");
+    let upload = bytes.clone();
+    let is_dry_run = query.dry_run;
     let key =
         run_blocking(move || Ok(blake3::Hasher::new().update(request.as_bytes()).update(&upload).finalize()))
             .await?;

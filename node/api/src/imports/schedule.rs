@@ -199,7 +199,8 @@ async fn import_file(
     let options = query.options()?;
     let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let (checked, mut hasher) = {
-        let (app, query) = (app.clone(), query.clone());
+        let app = app.clone();
+        let query = query.clone();
         run_blocking(move || {
             let mut hasher = Box::new(blake3::Hasher::new());
             hasher.update(&file).update(&[u8::from(query.update), u8::from(query.draft)]);
@@ -303,7 +304,9 @@ impl ImportQuery {
             (None, Some(_)) => return Err(invalid_parameter("prices", "also specify their currency")),
             (_, None) => None,
         };
-        let (event, hall, currency) = (self.event.clone(), self.hall.clone(), self.currency.clone());
+        let event = self.event.clone();
+        let hall = self.hall.clone();
+        let currency = self.currency.clone();
         Ok(ImportParams { venue: None, hall, event, currency, terms })
     }
 

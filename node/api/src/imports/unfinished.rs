@@ -32,7 +32,8 @@ impl UnfinishedImports {
     }
 
     pub(crate) fn insert(&self, key: Hash, file: OrderFile) {
-        let (shared, expires_at) = (Arc::clone(&self.0), Instant::now() + LIFETIME);
+        let shared = Arc::clone(&self.0);
+        let expires_at = Instant::now() + LIFETIME;
         let mut entries = self.0.lock();
         entries.push_front(Entry { key, file, expires_at });
         entries.truncate(FILES_MAX);
@@ -50,7 +51,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn files_are_cached_until_taken_replaced_or_expired() {
-        let (cache, keys) = (UnfinishedImports::default(), [1, 2, 3].map(|byte| blake3::hash(&[byte])));
+        let cache = UnfinishedImports::default();
+        let keys = [1, 2, 3].map(|byte| blake3::hash(&[byte]));
         for key in keys {
             cache.insert(key, OrderFile::default());
         }

@@ -93,7 +93,8 @@ pub(super) async fn set_placement_rule(
     Json(form): Json<PlacementRuleForm>,
 ) -> Result<axum::Json<ChangePlanBody>, Problem> {
     let operator = OperatorContext::authorize(&app, &caller)?;
-    let (view, region) = (&operator.view, form.region);
+    let view = &operator.view;
+    let region = form.region;
     let is_known = view.nodes().values().any(|node| node.facts.region == region)
         || app.settings().cluster.regions.keys().any(|known| known.as_str() == region)
         || view.placement_rules().rule(&region).is_some();

@@ -152,7 +152,8 @@ impl OperatorContext<'_> {
 
     /// Returns the venues of shared groups that have or may have an active waiting room, with a warning for each.
     async fn find_pinned_venues(&self) -> (BTreeSet<u32>, Vec<PlanStepBody>) {
-        let (context, view) = (self.app.replica.context(), &self.view);
+        let context = self.app.replica.context();
+        let view = &self.view;
         let mut groups: BTreeSet<GroupId> =
             view.placements().values().map(|placement| placement.group).collect();
         groups
@@ -163,7 +164,8 @@ impl OperatorContext<'_> {
         };
         let responses: Vec<_> =
             stream::iter(groups).map(fetch).buffered(MAX_CONCURRENT_QUERIES).collect().await;
-        let (mut pinned, mut warnings) = (BTreeSet::new(), Vec::new());
+        let mut pinned = BTreeSet::new();
+        let mut warnings = Vec::new();
         for (group, active) in responses {
             if let Some(active) = active {
                 warnings.extend(active.iter().map(|venue| waiting_room_warning(self.app, *venue, group)));

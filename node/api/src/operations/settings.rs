@@ -159,14 +159,17 @@ pub(super) async fn adopt_cluster_settings(
     Json(form): Json<SettingsAdoptionForm>,
 ) -> Result<axum::Json<ClusterSettingsBody>, Problem> {
     let operator = OperatorContext::authorize(&app, &caller)?;
-    let (store, net, view) = (require_store(&operator)?, operator.net, &operator.view);
+    let store = require_store(&operator)?;
+    let net = operator.net;
+    let view = &operator.view;
     let source = net.settings_source.get().ok_or_else(|| refusal("This node has no configuration file."))?;
     for node in view.members() {
         if let Some(state) = store.compare(net, view, node.id, net.belonging.node())
             && state.version == 0
             && !(form.force || state.differing_keys.is_empty() || view.offices().contains_key(&node.id))
         {
-            let (id, keys) = (node.id, state.differing_keys.join(", "));
+            let id = node.id;
+            let keys = state.differing_keys.join(", ");
             return Err(refusal(&format!("{id} has other values for {keys}. Add --force to replace them.")));
         }
     }
@@ -207,13 +210,16 @@ fn describe(operator: &OperatorContext<'_>, store: &SettingsStore) -> ClusterSet
 
 /// Logs and audits the keys of a change, but never its values.
 fn note_keys(operator: &OperatorContext<'_>, store: &SettingsStore, changed: &[String]) {
-    let (version, keys) = (store.version(), changed.join(", "));
+    let version = store.version();
+    let keys = changed.join(", ");
     note_change(None, format!("version {version}: {keys}"));
     tracing::info!(account = %operator.by.account, version, keys, "operator changed the cluster settings");
 }
 
 async fn wait_for_nodes(operator: &OperatorContext<'_>, store: &SettingsStore) {
-    let (net, version, deadline) = (operator.net, store.version(), Instant::now() + CONFIRMATION_TIMEOUT);
+    let net = operator.net;
+    let version = store.version();
+    let deadline = Instant::now() + CONFIRMATION_TIMEOUT;
     store.gossip(&net.gossip);
     let nodes: Vec<NodeId> = operator.view.members().map(|node| node.id).collect();
     for node in nodes {

@@ -116,10 +116,13 @@ pub(super) async fn list_signing_keys(
 }
 
 fn describe_keys(app: &App, kind: KeyKind) -> Vec<SigningKeyBody> {
-    let (ring, view, now_ms) = (key_ring(app, kind), app.replica.context().views.current(), app.now_ms());
+    let ring = key_ring(app, kind);
+    let view = app.replica.context().views.current();
+    let now_ms = app.now_ms();
     let mut keys = BTreeMap::new();
     for (number, public_key) in ring.public_keys(now_ms) {
-        let (activated_ms, expires_ms) = (Some(0), None);
+        let activated_ms = Some(0);
+        let expires_ms = None;
         keys.insert(
             number,
             SigningKeyRecord { kind, number, public_key, due_ms: 0, activated_ms, expires_ms },
@@ -207,7 +210,8 @@ pub(super) async fn retire_signing_key(
     Json(form): Json<KeyRetirementForm>,
 ) -> Result<axum::Json<KeyRetirementBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
-    let (kind, number) = (parse_kind(&form.kind)?, form.number);
+    let kind = parse_kind(&form.kind)?;
+    let number = form.number;
     app.replica.submit_directory(None, Command::RetireSigningKey { kind, number }).await??;
     tracing::info!(account = %by.account, kind = kind.name(), number, "operator retired a signing key");
     Ok(axum::Json(KeyRetirementBody { kind: form.kind, number }))

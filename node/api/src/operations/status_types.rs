@@ -305,7 +305,8 @@ use marquee_cluster::placement::planning::PlanWarning;
                 | PlanWarning::ComparesLater { group, .. }
                 | PlanWarning::Waits { group, .. } => Some(group.to_string()),
             };
-            let (kind, words) = (warning.kind().to_owned(), warning.describe(view));
+            let kind = warning.kind().to_owned();
+            let words = warning.describe(view);
             PlanStepBody { kind, words, group, from: None, to: None }
         };
         Self {

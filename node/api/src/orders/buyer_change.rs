@@ -44,8 +44,10 @@ pub(crate) struct BuyerChangeForm {
 impl BuyerChangeForm {
     pub(crate) fn into_edit(self) -> BuyerEdit {
         let mut edit = BuyerEdit::default();
-        (edit.name, edit.email) = (self.name, self.email);
-        (edit.leaves_account, edit.reason) = (self.leaves_account, self.reason);
+        edit.name = self.name;
+        edit.email = self.email;
+        edit.leaves_account = self.leaves_account;
+        edit.reason = self.reason;
         edit
     }
 }

@@ -280,7 +280,8 @@ async fn book_hold(
     // The headers would keep the request's read buffer allocated until the payment ends.
     drop(headers);
     let mut input = OrderInput::new(storefront.bookings_url());
-    (input.contact, input.marketing_consent) = (Contact::new(body.email, body.name), body.marketing_consent);
+    input.contact = Contact::new(body.email, body.name);
+    input.marketing_consent = body.marketing_consent;
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
     input.names = body.attendees;
     input.gift_cards = body.gift_cards;
@@ -319,18 +320,21 @@ async fn hold_and_book(
         return Err(Problem::not_found("performance"));
     }
     let mut input = OrderInput::new(storefront.bookings_url());
-    (input.contact, input.marketing_consent) = (Contact::new(body.email, body.name), body.marketing_consent);
+    input.contact = Contact::new(body.email, body.name);
+    input.marketing_consent = body.marketing_consent;
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
     input.campaign = validate_campaign(body.campaign.as_ref())?;
     input.names = body.attendees;
     input.gift_cards = body.gift_cards;
-    (input.method, input.gateway) = (Some(body.payment.method), body.payment.gateway);
+    input.method = Some(body.payment.method);
+    input.gateway = body.payment.gateway;
     let options =
         merge_options(HoldOptions::default(), body.promo_code.as_deref(), body.add_ons, body.donation)?
             .boxed();
     let DirectPurchaseForm { performance_id: performance, seats, best_available, areas, .. } = body;
     let selection = resolver.resolve_selection(&SeatSelectionBody { seats, best_available, areas })?;
-    let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
+    let key = idempotency.key();
+    let secret = guest_tokens::new_secret(&idempotency);
     let hold = HoldRequest { performance, holder: context.hold_owner(secret), selection, secret, options };
     let id = marquee_services::checkout::use_cases::buy(&context, key, hold, pass_from(&app, &headers, performance), input).await?;
     await_payment_and_respond(&app, id, &context, prefer).await
@@ -485,7 +489,8 @@ async fn download_tickets_pdf(
     context: RequestContext,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let (credentials, texts) = (context.credentials(), context.texts());
+    let credentials = context.credentials();
+    let texts = context.texts();
     let (stored, _role) = load_authorized_order(&app, id, &credentials)?;
     pdf::tickets_pdf_response(&app, &stored.order, None, &credentials, &query, texts).await
 }

@@ -251,8 +251,8 @@ struct OrganizationBody {
 
 impl OrganizationBody {
     fn new(context: &RequestContext, record: &Organization) -> Self {
-        let (profile, fee) =
-            (record.profile.clone(), fee_for(record, &context.settings().cluster.organizations));
+        let profile = record.profile.clone();
+        let fee = fee_for(record, &context.settings().cluster.organizations);
         let catalog = context.replica().catalog_cache().read();
         let extension = catalog.organizations().extension(record.id);
         let membership = record.memberships().find(|(id, _access)| Some(*id) == context.account_id());
@@ -309,7 +309,8 @@ async fn list_organizations(
     Query(filter): Query<OrganizationFilter>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<OrganizationBody>>, Problem> {
-    let (by, service) = (context.account()?, context.organizations());
+    let by = context.account()?;
+    let service = context.organizations();
     let unknown = || {
         Problem::new(kinds::INVALID_QUERY).detail("status: must be pending, active, suspended or declined")
     };

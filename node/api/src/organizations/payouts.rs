@@ -101,7 +101,8 @@ struct OnboardingQuery {
 )]
 async fn read_payouts(request: OrganizationRequest) -> Result<axum::Json<PayoutsBody>, Problem> {
     let status = payouts::check_payouts(&request.context, request.record.id).await?.name();
-    let (node, id) = (request.context.node(), request.record.id);
+    let node = request.context.node();
+    let id = request.record.id;
     let record = record_or_implicit(&node.replica().catalog_cache().read(), id);
     let origin = payouts::payout_origin(node, id);
     let created_by = Creators::load_one(node.replica(), origin.creator).await;

@@ -216,7 +216,8 @@ async fn set_access(
     access: Option<Membership>,
     query: &RevocationQuery,
 ) -> Result<StatusCode, Problem> {
-    let (member, revokes) = (member_in_path(request)?, query.revoke_credentials == Some(true));
+    let member = member_in_path(request)?;
+    let revokes = query.revoke_credentials == Some(true);
     team::set_access(&request.context, None, request.record.id, member, access, revokes).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -255,8 +256,8 @@ async fn create_invitation(
     let membership = parse_membership(&form.role, form.venues)?;
     let mut id = [0; 16];
     id.copy_from_slice(&key.derive_secret("invitation")[..16]);
-    let (id, expires_ms) =
-        (u128::from_be_bytes(id), request.context.replica().now_ms() + INVITATION_LIFETIME_MS);
+    let id = u128::from_be_bytes(id);
+    let expires_ms = request.context.replica().now_ms() + INVITATION_LIFETIME_MS;
     let mut body = InvitationBody::new(id, &email, &membership, expires_ms);
     body.url =
         use_cases::invite(&request.context, key.key(), request.record.id, id, email, membership).await?;

@@ -199,7 +199,8 @@ async fn list_pending_payments(
         None => app.replica.selling_groups(),
     };
     let after = Pagination::from_cursor(listed_max, query.cursor)?.decode_cursor()?;
-    let (replica, order_id) = (&app.replica, query.order_id);
+    let replica = &app.replica;
+    let order_id = query.order_id;
     let page_query = &PaymentPageQuery::new(order_id, before_ms, after.unwrap_or_default(), listed_max);
     let requests = groups.into_iter().map(|group| async move {
         let page = fetch_payment_page(replica, group, page_query).await;
@@ -211,7 +212,8 @@ async fn list_pending_payments(
         let calls = context.query(group, GatewayCallsQuery(orders)).await.unwrap_or_default();
         (group, page, calls)
     });
-    let (mut pages, mut unheard) = (Vec::new(), Vec::new());
+    let mut pages = Vec::new();
+    let mut unheard = Vec::new();
     let mut calls_by_order: BTreeMap<OrderId, Vec<GatewayCall>> = BTreeMap::new();
     for (group, page, calls) in join_all(requests).await {
         match page {

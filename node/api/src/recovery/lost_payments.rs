@@ -69,7 +69,8 @@ fn format_seats(app: &App, purchase: &Purchase) -> Option<Vec<String>> {
     if performance.seat_map_version != purchase.layout_version {
         return None;
     }
-    let (hall, texts) = (app.selling.seat_map(&performance).ok()?, Texts::for_language(Language::English));
+    let hall = app.selling.seat_map(&performance).ok()?;
+    let texts = Texts::for_language(Language::English);
     Some(purchase.seats.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)).collect())
 }
 
@@ -136,8 +137,10 @@ pub(crate) async fn recover_payment(
             "must be the id of a connected account, such as acct_1A2b3C",
         ));
     }
-    let (intent, rebooks) = (IntentId::new(form.intent.as_str()), form.action == RecoveryAction::Rebook);
-    let (gateway, account) = (app.selling.gateway_name(), form.account.as_deref());
+    let intent = IntentId::new(form.intent.as_str());
+    let rebooks = form.action == RecoveryAction::Rebook;
+    let gateway = app.selling.gateway_name();
+    let account = form.account.as_deref();
     if !rebooks && app.outbox.is_payment_adoptable(gateway, account, &intent).await.map_err(to_problem)? {
         let reason =
             Some("the archive has this booking; adopt or dismiss its discarded change first".to_owned());

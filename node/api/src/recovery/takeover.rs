@@ -192,7 +192,8 @@ impl OperatorContext<'_> {
         let asked = self.view.replicas(group).iter().map(|node| async move {
             // A node that is only slow may have the newest replica, and choosing another one would lose sales.
             let timeout = if self.net.is_alive(*node) { LEADER_TIMEOUT * 5 } else { LEADER_TIMEOUT };
-            let (request, deadline) = (RpcRequest::Query(GroupQuery::COPY_STATUS), Instant::now() + timeout);
+            let request = RpcRequest::Query(GroupQuery::COPY_STATUS);
+            let deadline = Instant::now() + timeout;
             let asked = context.home_client.send_to_node(*node, group, &request, deadline);
             let reply = tokio::time::timeout(timeout, asked).await.ok().flatten()?;
             parse_copy_status(*node, &reply)

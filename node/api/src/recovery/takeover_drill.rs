@@ -43,7 +43,8 @@ pub(crate) async fn run_takeover_drill(
     let deadline = Instant::now() + app.settings.limits.request_timeout.saturating_sub(DEADLINE_MARGIN);
     let venue = resolve_venue_number(&app, &name)?;
     let group = office.view.group_of_venue(venue);
-    let (lost, mut copies) = (NodeId(group.0), office.query_copy_positions(group).await);
+    let lost = NodeId(group.0);
+    let mut copies = office.query_copy_positions(group).await;
     let original = copies.remove(&lost);
     let (plan, by) = office.with_cluster_state(|situation| {
         let alive = situation.alive.iter().copied().filter(|node| *node != lost).collect();

@@ -130,7 +130,8 @@ impl OperatorContext<'_> {
 
     /// Fails if the group has a leader, or if a reachable replica could still save its venues or accounts.
     async fn check_group_is_lost(&self, group: GroupId) -> Result<(), Problem> {
-        let (context, view) = (self.app.replica.context(), &self.view);
+        let context = self.app.replica.context();
+        let view = &self.view;
         let record = view.groups().get(&group).ok_or_else(|| Problem::new(kinds::UNKNOWN_GROUP))?;
         let not_lost = |detail: String| Problem::new(kinds::GROUP_NOT_LOST).detail(detail);
         if group == DIRECTORY_GROUP {
@@ -177,7 +178,8 @@ impl OperatorContext<'_> {
     async fn finish_handovers(&self, group: GroupId) -> Result<(), Problem> {
         for placement in self.view.placements().values() {
             let Some(to) = placement.moving_to else { continue };
-            let (venue, epoch) = (placement.venue, placement.epoch + 1);
+            let venue = placement.venue;
+            let epoch = placement.epoch + 1;
             if placement.group != group || self.view.is_written_off(to) {
                 continue;
             }

@@ -254,7 +254,8 @@ async fn read_analytics(
 ) -> Result<axum::Json<AnalyticsBody>, Problem> {
     let named = parse_organizer(query.organizer.as_deref())?;
     let event = parse_id::<EventId>("event", query.event.as_deref())?;
-    let (from, to) = (parse_date_param("from", &query.from)?, parse_date_param("to", &query.to)?);
+    let from = parse_date_param("from", &query.from)?;
+    let to = parse_date_param("to", &query.to)?;
     let period = day_range(from, to)?;
     let currency =
         non_empty_param(&query.currency).map(|code| code.to_uppercase().parse::<Currency>()).transpose();

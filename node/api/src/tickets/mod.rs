@@ -293,7 +293,8 @@ async fn accept_transfer(
     idempotency: IdempotencyKey,
     Json(form): Json<AcceptTransferForm>,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    let (key, secret) = (idempotency.key(), guest_tokens::new_secret(&idempotency));
+    let key = idempotency.key();
+    let secret = guest_tokens::new_secret(&idempotency);
     context.ticket_token = guest_tokens::decode(&form.token);
     marquee_services::transfers::use_cases::accept_transfer(&context, key, secret, id, Contact::new(form.email, form.name)).await?;
     context.ticket_token = Some(secret);

@@ -219,7 +219,9 @@ async fn update_endpoint(
     Access(grant): Access,
     Json(patch): Json<EndpointPatchBody>,
 ) -> Result<axum::Json<EndpointBody>, Problem> {
-    let (id, url, kinds) = (parse_endpoint_id(&id)?, patch.url.as_deref(), patch.kinds.as_deref());
+    let id = parse_endpoint_id(&id)?;
+    let url = patch.url.as_deref();
+    let kinds = patch.kinds.as_deref();
     Ok(axum::Json(
         use_cases::update(&context, grant.organization, id, url, kinds, patch.enabled).await?.into(),
     ))

@@ -252,8 +252,9 @@ async fn request_renewal(
     peer: NodeId,
     address: SocketAddr,
 ) -> Result<(), JoinError> {
-    let (office, start, cluster) =
-        (net.belonging.node(), net.belonging.current_start(), net.identity.fingerprint());
+    let office = net.belonging.node();
+    let start = net.belonging.current_start();
+    let cluster = net.identity.fingerprint();
     let question = rpc::encode_message(&RenewalRequest {
         office,
         start,

@@ -103,7 +103,8 @@ mod tests {
         };
         let write =
             |range: Range<usize>| messages::Command::Write { shard: 0, messages: range.map(draft).collect() };
-        let (mut budget, now) = (Budget::default(), Instant::now());
+        let mut budget = Budget::default();
+        let now = Instant::now();
         assert!(budget.try_spend(&write(0..EMAILS_PER_WINDOW), now));
         let one_more = write(0..EMAILS_PER_WINDOW + 1);
         assert!(!budget.try_spend(&one_more, now));

@@ -146,7 +146,8 @@ impl GeoRouter {
         let mut nodes = self.nearest(origin);
         nodes.retain(|node| !node.candidate.addresses.is_empty());
         if nodes.is_empty() {
-            let (all, own_id) = (self.all_nodes(), self.local_node_id());
+            let all = self.all_nodes();
+            let own_id = self.local_node_id();
             let own = all.iter().find(|node| node.node == own_id && !node.addresses.is_empty());
             nodes.extend(own.map(|node| RankedNode { candidate: Arc::clone(node), distance_km: None }));
         }

@@ -81,7 +81,9 @@ impl ImageStore {
 
     async fn sync_with_catalog(self: &Arc<Self>) {
         let Some(net) = &self.net else { return };
-        let (mut seen, mut due, mut was_lacking) = (None, Instant::now(), 0);
+        let mut seen = None;
+        let mut due = Instant::now();
+        let mut was_lacking = 0;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let circumstances = Some(self.sync_inputs(net.live_peers()));
@@ -97,7 +99,9 @@ impl ImageStore {
                 if lacking == 0 { self.context.copy.read().images().references().count() } else { 0 };
             let pause =
                 FULL_SYNC_INTERVAL.max(SYNC_PAUSE_PER_IMAGE * u32::try_from(images).unwrap_or(u32::MAX));
-            (seen, due, was_lacking) = (circumstances, Instant::now() + pause, lacking);
+            seen = circumstances;
+            due = Instant::now() + pause;
+            was_lacking = lacking;
         }
     }
 
@@ -113,7 +117,8 @@ impl ImageStore {
     }
 
     fn missing_hashes(&self) -> io::Result<BTreeSet<ImageHash>> {
-        let (view, held) = (self.context.views.current(), self.local_groups());
+        let view = self.context.views.current();
+        let held = self.local_groups();
         let mut uses: Vec<_> = self.context.copy.read().images().references().collect();
         uses.extend(self.site_logo().map(|hash| (hash, SITE_LOGO_OWNER)));
         uses.retain(|(_hash, user)| owning_groups(&view, *user).any(|group| held.contains(&group)));

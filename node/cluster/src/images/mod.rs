@@ -159,7 +159,8 @@ impl ImageStore {
         let sends =
             status.voters.iter().map(|voter| tokio::spawn(Arc::clone(self).send(*voter, master.clone())));
         let mut sends: FuturesUnordered<_> = sends.collect();
-        let (mut copies, voters) = (0, status.voters.len());
+        let mut copies = 0;
+        let voters = status.voters.len();
         while let Some(is_kept) = sends.next().await {
             copies += usize::from(is_kept.unwrap_or(false));
             if 2 * copies > voters {
@@ -191,7 +192,8 @@ impl ImageStore {
     }
 
     fn referencing_groups(&self, hash: ImageHash) -> Vec<GroupId> {
-        let (view, index) = (self.context.views.current(), self.context.copy.read());
+        let view = self.context.views.current();
+        let index = self.context.copy.read();
         let site = (self.site_logo() == Some(hash)).then_some(SITE_LOGO_OWNER);
         index.images().owners(hash).chain(site).flat_map(|user| owning_groups(&view, user)).collect()
     }

@@ -86,7 +86,8 @@ impl ImageStore {
         groups: &[GroupId],
         others_max: usize,
     ) -> Option<Bytes> {
-        let (net, view) = (self.net.as_ref()?, self.context.views.current());
+        let net = self.net.as_ref()?;
+        let view = self.context.views.current();
         let mut peers = net.live_peers();
         let has_replica = |peer: &NodeId| groups.iter().any(|group| view.replicas(*group).contains(peer));
         peers.sort_by_cached_key(|peer| {

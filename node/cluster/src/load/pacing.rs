@@ -106,7 +106,8 @@ impl Pacer {
     /// Returns whether bulk work must yield to sales: for a few seconds after a check has noticed a new sale.
     #[must_use]
     pub fn is_selling(&self) -> bool {
-        let (now, mut selling_until) = (Instant::now(), self.selling_until.lock());
+        let now = Instant::now();
+        let mut selling_until = self.selling_until.lock();
         if self.has_sold.swap(false, Ordering::Relaxed) {
             *selling_until = Some(now + SELLING_PERIOD);
         }
@@ -193,7 +194,8 @@ mod tests {
 
     /// Submits `count` items at once, and returns the number of slices until the last one was admitted.
     async fn slices_for(pacer: &Pacer, lane: Lane, count: usize, cost: usize) -> u128 {
-        let (started, length) = (Instant::now(), if pacer.is_selling() { SELLING_SLICE } else { SLICE });
+        let started = Instant::now();
+        let length = if pacer.is_selling() { SELLING_SLICE } else { SLICE };
         join_all((0..count).map(|_item| pacer.admit(lane, cost))).await;
         started.elapsed().as_millis() / length.as_millis()
     }

@@ -61,7 +61,8 @@ mod tests {
 
     #[test]
     fn a_burst_is_a_rush_until_the_cooldown_ends_and_steady_sales_are_not() {
-        let (detector, start) = (RushDetector { rush_orders: 3, window: Mutex::default() }, Instant::now());
+        let detector = RushDetector { rush_orders: 3, window: Mutex::default() };
+        let start = Instant::now();
         for nth in 0..10 {
             detector.record_order(start + WINDOW * nth);
         }

@@ -190,7 +190,8 @@ pub async fn run_timeout_tuner(net: Arc<ClusterNetwork>, homes: impl Fn() -> Vec
             if replica.is_leader() && turns.0.get(&replica.id()).is_some_and(|turn| turn.has_backed_off) {
                 continue;
             }
-            let (others, now) = (other_voters(&replica, own), replica.group().timeouts());
+            let others = other_voters(&replica, own);
+            let now = replica.group().timeouts();
             let better = if others.is_empty() { None } else { net.pace.suggest_timeouts(now, &others) };
             let wait = CHANGE_STAGGER * change_position(&replica, own);
             if let Some(better) = turns.poll_due(replica.id(), now, better, wait) {
@@ -303,7 +304,8 @@ fn change_position(replica: &Replica, own: NodeId) -> u32 {
 }
 
 async fn apply_timeouts(net: &ClusterNetwork, replica: &Replica, better: Timeouts) {
-    let (id, group) = (replica.id(), replica.group());
+    let id = replica.id();
+    let group = replica.group();
     if replica.watch_leader().borrow().home == Some(net.belonging.node()) {
         // The rebalancer transfers leadership back after this node has changed its timeouts.
         let lags = group.replica_lags();
@@ -423,7 +425,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn replica_waits_for_the_others_before_shortening_again() {
-        let (group, mut turns) = (GroupId(1), ChangeScheduler::default());
+        let group = GroupId(1);
+        let mut turns = ChangeScheduler::default();
         let of = |reach| timeouts_for_round_trip(milliseconds(reach));
         let look = |turns: &mut ChangeScheduler, now, better| {
             turns.poll_due(group, of(now), Some(of(better)), CHANGE_STAGGER)
@@ -445,8 +448,8 @@ mod tests {
     #[test]
     fn follower_one_step_lower_tolerates_the_leaders_heartbeat() {
         for (lower, higher) in round_trip_steps().zip(round_trip_steps().skip(1)) {
-            let (beat, doubt) =
-                (timeouts_for_round_trip(higher).heartbeat, timeouts_for_round_trip(lower).election_min);
+            let beat = timeouts_for_round_trip(higher).heartbeat;
+            let doubt = timeouts_for_round_trip(lower).election_min;
             assert!(
                 beat * 9 / 8 < doubt,
                 "{lower:?} after {higher:?}: heartbeat every {beat:?}, election timeout {doubt:?}"

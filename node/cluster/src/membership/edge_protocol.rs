@@ -67,7 +67,8 @@ impl EdgeCredential {
     /// If the node is unreachable or rejects the credential.
     #[compile_once]
     pub async fn connect(&self, address: SocketAddr) -> io::Result<(EdgeUplink, EdgeAdmission)> {
-        let (authority, key) = (self.0.fingerprint(), EdgeKey::generate().map_err(io::Error::other)?);
+        let authority = self.0.fingerprint();
+        let key = EdgeKey::generate().map_err(io::Error::other)?;
         let request = CertificateRequest { edge_secret: self.0.secret().clone(), edge_key: key.public_key() };
         let response =
             send_join_request(address, authority, rpc::encode_message(&request), CONNECT_TIMEOUT).await;

@@ -209,7 +209,8 @@ impl ClusterMembership {
             Some(_) => None,
         };
         let identity = NodeIdentity::from_pem(&read_pem(files, &folder.join(NODE_CERT_FILE))?)?;
-        let (files, kept) = (files.clone(), Mutex::new(kept));
+        let files = files.clone();
+        let kept = Mutex::new(kept);
         Ok(Some(Self { folder, files, kept, writing: Mutex::default(), authority, identity }))
     }
 
@@ -335,7 +336,8 @@ impl ClusterMembership {
     ) -> Result<Self, MembershipFileError> {
         let folder = data_dir.join("cluster");
         if let Some(known) = Self::read_with(data_dir, files)? {
-            let (cluster, node) = (known.cluster_name().to_owned(), known.node());
+            let cluster = known.cluster_name().to_owned();
+            let node = known.node();
             return Err(MembershipFileError::Taken { path: folder, cluster, node });
         }
         let made = DirBuilder::new().recursive(true).mode(0o700).create(&folder);
@@ -464,7 +466,8 @@ impl ClusterMembership {
     /// # Errors
     /// If `cluster.json` cannot be read or written.
     pub fn save_own_name(data_dir: &Path, name: Option<&PeerName>) -> Result<(), MembershipFileError> {
-        let (folder, name) = (data_dir.join("cluster"), name.map(ToString::to_string));
+        let folder = data_dir.join("cluster");
+        let name = name.map(ToString::to_string);
         let Some(mut kept) = read_membership_file(&folder)? else { return Ok(()) };
         let own = kept.node;
         if kept.names.remove(&own) == name {
@@ -755,7 +758,8 @@ mod tests {
 
     #[test]
     fn joining_node_gets_a_certificate_from_the_same_ca() {
-        let (first, second) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let first = tempfile::tempdir().unwrap();
+        let second = tempfile::tempdir().unwrap();
         let founder = ClusterMembership::create_cluster(first.path(), "stage", DAY).unwrap();
         let pem = founder.authority().unwrap().to_pem();
         let joined = ClusterMembership::join_cluster(second.path(), &pem, NodeId(2), &[], DAY).unwrap();

@@ -102,7 +102,8 @@ mod tests {
     #[test]
     fn proof_is_bound_to_one_cluster_and_token() {
         let folder = tempfile::tempdir().unwrap();
-        let (cluster, other) = (Fingerprint([1; 32]), Fingerprint([2; 32]));
+        let cluster = Fingerprint([1; 32]);
+        let other = Fingerprint([2; 32]);
         let [token, second] = [cluster, cluster].map(|of| JoinToken::generate(of).unwrap());
         let proof = JoinKey::open(folder.path()).unwrap().sign_token(&token);
         let key = proof.verify(cluster, &token.secret_hash());

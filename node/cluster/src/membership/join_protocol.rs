@@ -173,7 +173,8 @@ async fn request_membership(
     let folder = &settings.storage.data_dir;
     let files = SecretFiles::from_settings(&settings.storage).or_plain();
     if let Some(known) = ClusterMembership::read_with(folder, &files)? {
-        let (cluster, node) = (known.cluster_name().to_owned(), known.node());
+        let cluster = known.cluster_name().to_owned();
+        let node = known.node();
         return Err(MembershipFileError::Taken { path: folder.clone(), cluster, node }.into());
     }
     let group = match settings.node.group {
@@ -228,11 +229,15 @@ async fn request_membership(
 /// Serves join requests, and certificate requests of confined box offices and edge nodes. Node certificates are
 /// valid for the configured time, or for `lifetime` without settings. A confined node serves none of these.
 pub fn serve_join_requests(net: &ClusterNetwork, replica: Replica, keys: KeyFolder, lifetime: Duration) {
-    let (belonging, quic) = (Arc::clone(&net.belonging), Arc::clone(&net.quic));
+    let belonging = Arc::clone(&net.belonging);
+    let quic = Arc::clone(&net.quic);
     let source = Arc::clone(&net.settings_source);
     net.switch.on_stream(TrafficKind::Join, move |from, stream| {
-        let (replica, belonging, keys) = (replica.clone(), Arc::clone(&belonging), keys.clone());
-        let (quic, source) = (Arc::clone(&quic), Arc::clone(&source));
+        let replica = replica.clone();
+        let belonging = Arc::clone(&belonging);
+        let keys = keys.clone();
+        let quic = Arc::clone(&quic);
+        let source = Arc::clone(&source);
         tokio::spawn(async move {
             let Some(authority) = belonging.authority() else { return };
             let lifetime =
@@ -345,7 +350,8 @@ async fn admit_node(
     violation: Option<String>,
 ) -> Result<JoinResponse, String> {
     let JoinRequest { secret, facts, group, proof, .. } = request;
-    let (token, name) = (secret.hash(), facts.name.clone());
+    let token = secret.hash();
+    let name = facts.name.clone();
     let checked = |proof: JoinProof| {
         proof
             .verify(issuer.authority.fingerprint(), &token)

@@ -345,7 +345,8 @@ impl ClusterNetwork {
     }
 
     fn spawn_certificate_renewal(&self) {
-        let (belonging, identity) = (Arc::clone(&self.belonging), Arc::clone(&self.identity));
+        let belonging = Arc::clone(&self.belonging);
+        let identity = Arc::clone(&self.identity);
         let mut lifetime = self.certificate_lifetime.subscribe();
         self.spawn(async move {
             let issue = |validity| {
@@ -403,11 +404,13 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
 
     /// Starts the tasks that announce this node's run id and persist the run ids of its peers.
     fn spawn_restart_tracking(&self, views: Arc<SharedDirectoryView>) {
-        let (belonging, mut met) = (Arc::clone(&self.belonging), self.quic.peer_starts().watch());
+        let belonging = Arc::clone(&self.belonging);
+        let mut met = self.quic.peer_starts().watch();
         self.spawn(record_start_seen(Arc::clone(&self.belonging), self.membership.clone()));
         self.spawn(advance_start_numbers(Arc::clone(&self.belonging), self.gossip.clone()));
         let secret = gossip_secret(&belonging);
-        let (quic, mut told) = (Arc::clone(&self.quic), self.gossip.watch_values());
+        let quic = Arc::clone(&self.quic);
+        let mut told = self.gossip.watch_values();
         self.spawn(async move {
             loop {
                 for (node, said) in told.borrow_and_update().iter() {
@@ -457,7 +460,8 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
     /// Keeps the transport's peer addresses in sync with the directory, drops removed nodes, and persists the
     /// addresses for the next start.
     fn spawn_address_sync(&self, views: Arc<SharedDirectoryView>) {
-        let (belonging, transport) = (Arc::clone(&self.belonging), Arc::clone(&self.transport));
+        let belonging = Arc::clone(&self.belonging);
+        let transport = Arc::clone(&self.transport);
         let membership = self.membership.clone();
         self.spawn(async move {
             let mut changes = views.subscribe();
@@ -689,7 +693,9 @@ mod tests {
 
     #[test]
     fn gossip_with_a_wrong_mac_is_ignored() {
-        let (secret, node, key) = (SecretKey::new([1; 32]), NodeId(1), "rate-limits");
+        let secret = SecretKey::new([1; 32]);
+        let node = NodeId(1);
+        let key = "rate-limits";
         let valid = prepend_mac(&secret, node, key, "a report");
         assert_eq!(strip_valid_mac(&secret, node, key, &valid), Some("a report"));
         for invalid in [

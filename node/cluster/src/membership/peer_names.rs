@@ -58,7 +58,8 @@ pub async fn run_name_resolution(net: Arc<ClusterNetwork>) {
 /// Blocks the thread.
 #[must_use]
 pub fn resolve_peers(membership: &ClusterMembership, timeout: Duration) -> Vec<(NodeId, SocketAddr)> {
-    let (started, mut peers) = (Instant::now(), membership.peers());
+    let started = Instant::now();
+    let mut peers = membership.peers();
     for batch in peers.chunks_mut(LOOKUPS_MAX).take_while(|_batch| started.elapsed() < timeout) {
         let pending: Vec<_> =
             batch.iter().map(|(peer, _stored)| membership.advertised_name(*peer).map(start_lookup)).collect();
@@ -135,7 +136,8 @@ fn advance_lookups(net: &ClusterNetwork, lookups: &mut BTreeMap<NodeId, Lookup>)
     }
     let mut due = Vec::new();
     for (peer, registered) in net.belonging.peers() {
-        let (name, lookup) = (net.belonging.advertised_name(peer), lookups.entry(peer).or_default());
+        let name = net.belonging.advertised_name(peer);
+        let lookup = lookups.entry(peer).or_default();
         if lookup.pending.is_some() || lookup.started.is_some_and(|at| at.elapsed() < RETRY_INTERVAL) {
             continue;
         }
@@ -152,7 +154,8 @@ fn advance_lookups(net: &ClusterNetwork, lookups: &mut BTreeMap<NodeId, Lookup>)
     let running = lookups.values().filter(|lookup| lookup.pending.is_some()).count();
     for (_started, peer, registered) in due.into_iter().take(LOOKUPS_MAX.saturating_sub(running)) {
         let lookup = lookups.entry(peer).or_default();
-        (lookup.started, lookup.registered) = (Some(Instant::now()), Some(registered));
+        lookup.started = Some(Instant::now());
+        lookup.registered = Some(registered);
         lookup.pending = lookup.name.clone().map(start_lookup);
     }
 }

@@ -73,7 +73,8 @@ impl Transport for DelayedTransport {
     }
 
     fn send_datagram(&self, to: NodeId, kind: TrafficKind, payload: Bytes) {
-        let (near, delay) = (Arc::clone(&self.near), self.delay(to));
+        let near = Arc::clone(&self.near);
+        let delay = self.delay(to);
         if delay.is_zero() {
             return near.send_datagram(to, kind, payload);
         }
@@ -90,7 +91,8 @@ impl Transport for DelayedTransport {
         payload: Bytes,
         deadline: Duration,
     ) -> BoxFuture<'static, Result<(), TransportError>> {
-        let (near, delay) = (Arc::clone(&self.near), self.delay(to));
+        let near = Arc::clone(&self.near);
+        let delay = self.delay(to);
         async move {
             tokio::time::sleep(delay).await;
             near.send_message(to, kind, payload, deadline).await
@@ -104,7 +106,8 @@ impl Transport for DelayedTransport {
         kind: TrafficKind,
         deadline: Duration,
     ) -> BoxFuture<'static, Result<DuplexStream, TransportError>> {
-        let (opening, delay) = (self.near.open(to, kind, deadline), self.delay(to));
+        let opening = self.near.open(to, kind, deadline);
+        let delay = self.delay(to);
         async move {
             let DuplexStream { sender, receiver } = opening.await?;
             if delay.is_zero() {

@@ -129,8 +129,8 @@ pub(super) async fn read_source_state(origin: &SnapshotSource, venue: u32) -> Re
         let snapshot = origin.snapshot()?;
         let ledger = snapshot.ledger()?;
         let catalog = snapshot.catalog();
-        let (counter, stamp) =
-            (catalog.last_id_counter()?, snapshot.index()? + catalog.change_stamp_offset()?);
+        let counter = catalog.last_id_counter()?;
+        let stamp = snapshot.index()? + catalog.change_stamp_offset()?;
         let manifest = Manifest { items: catalog.manifest(venue)?, counter, stamp };
         Ok(SourceState { digest: ledger.venue_digest(venue)?, departure: ledger.handover_point()?, manifest })
     };

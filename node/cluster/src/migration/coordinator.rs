@@ -87,13 +87,15 @@ impl<'h> MoveCoordinator<'h> {
         venue: u32,
         (epoch, to): (u64, GroupId),
     ) -> Self {
-        let (known, level_there) = (DestinationState::default(), Level::FIRST);
+        let known = DestinationState::default();
+        let level_there = Level::FIRST;
         Self { replica, origin, venue, epoch, to, attempt: 0, pieces: 0, known, level_there }
     }
 
     /// Moves the venue, resuming from wherever an earlier attempt stopped.
     pub(super) async fn run(mut self) -> Result<(), MoveError> {
-        let (venue, moves) = (self.venue, &self.replica.context().moves);
+        let venue = self.venue;
+        let moves = &self.replica.context().moves;
         let is_owned_there = match self.copy_and_hand_over().await {
             Err(
                 rejection @ MoveError::Refused(
@@ -433,13 +435,16 @@ impl<'h> MoveCoordinator<'h> {
     }
 
     fn take_ledger_piece(&self, of: &mut Batch) -> RowBatch {
-        let (rows, answers) = (std::mem::take(&mut of.rows), std::mem::take(&mut of.answers));
+        let rows = std::mem::take(&mut of.rows);
+        let answers = std::mem::take(&mut of.answers);
         RowBatch::new(self.attempt, self.pieces, rows, answers, of.through)
     }
 
     /// Records the finished move in the directory.
     pub(super) async fn record_in_directory(&self) -> Result<(), MoveError> {
-        let (venue, epoch, to) = (self.venue, self.epoch, self.to);
+        let venue = self.venue;
+        let epoch = self.epoch;
+        let to = self.to;
         loop {
             let finish = directory::Command::FinishMove { venue, epoch, to };
             match self.replica.submit_directory(None, finish).await {

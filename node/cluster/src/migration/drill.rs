@@ -129,7 +129,8 @@ impl FailoverDrill {
         )
         .await?;
 
-        let (began, base) = (Instant::now(), office.snapshot()?.ledger()?.handover_point()?);
+        let began = Instant::now();
+        let base = office.snapshot()?.ledger()?.handover_point()?;
         takeover::transfer_venue(
             office,
             &SnapshotSource::from_fixed_snapshot(office)?,
@@ -154,7 +155,8 @@ impl FailoverDrill {
         let ended = self.conflicts().await?.into_iter().zip(listed);
         let conflicts: Vec<_> = ended.map(|((conflict, _ended), (_open, order))| (conflict, order)).collect();
 
-        let (here, there) = (audit_ledger(office).await?, audit_ledger(heir).await?);
+        let here = audit_ledger(office).await?;
+        let there = audit_ledger(heir).await?;
         let mut violations = find_ownership_conflicts(&[
             ("the box office".to_owned(), &here),
             ("its successor".to_owned(), &there),
@@ -196,7 +198,8 @@ impl FailoverDrill {
     /// Returns single-ticket selections for each performance whose sale has not ended.
     fn seat_selections(&self) -> Result<Vec<(PerformanceId, Selection)>, DrillError> {
         let state = self.office.snapshot()?;
-        let (ledger, items) = (state.ledger()?, state.catalog().manifest(self.venue)?);
+        let ledger = state.ledger()?;
+        let items = state.catalog().manifest(self.venue)?;
         let mut wishes = Vec::new();
         for (name, _hash) in items.into_iter().filter(|(name, _hash)| name.kind == RecordKind::Performance) {
             let id = PerformanceId(name.id);
@@ -258,7 +261,8 @@ async fn sell_ticket(
     (performance, selection): &(PerformanceId, Selection),
     number: u128,
 ) -> Result<bool, DrillError> {
-    let (holder, secret) = (Holder::Guest(number), Secret(number));
+    let holder = Holder::Guest(number);
+    let secret = Secret(number);
     let hold = HoldRequest {
         performance: *performance,
         holder,
@@ -266,9 +270,11 @@ async fn sell_ticket(
         secret,
         options: None,
     };
-    let (email, name) = (format!("drill-{number}@example.invalid"), format!("Drill {number}"));
+    let email = format!("drill-{number}@example.invalid");
+    let name = format!("Drill {number}");
     let buyer = Buyer { account: None, email, name, language: String::new() };
-    let (gateway, method) = ("drill".to_owned(), "drill".to_owned());
+    let gateway = "drill".to_owned();
+    let method = "drill".to_owned();
     let payment = PaymentChoice {
         gateway,
         method,
@@ -294,7 +300,8 @@ async fn sell_ticket(
 }
 
 async fn audit_ledger(replica: &Replica) -> Result<Report, DrillError> {
-    let (state, namespace) = (replica.snapshot()?, replica.id().table_prefix());
+    let state = replica.snapshot()?;
+    let namespace = replica.id().table_prefix();
     let auditing = move || audit(state.parts_journal().0, &namespace, &mut |_progress| {});
     Ok(tokio::task::spawn_blocking(auditing).await??)
 }

@@ -95,7 +95,8 @@ pub fn next_step(group: GroupId, placement: Placement, standing: MigrationState)
 /// Returns the next action for a venue that was taken over from `group`, or `None` if no takeover applies.
 fn step_after_takeover(group: GroupId, placement: Placement, standing: MigrationState) -> Option<NextStep> {
     let seizure = placement.unreconciled_takeover().filter(|seizure| seizure.from == group)?;
-    let (at, epoch) = (standing.epoch, seizure.epoch);
+    let at = standing.epoch;
+    let epoch = seizure.epoch;
     match standing.stage {
         // The venue may be in the middle of an abandoned move.
         MigrationPhase::Owned | MigrationPhase::Copied(_) | MigrationPhase::Departed(_) if at < epoch => {
@@ -216,7 +217,8 @@ use marquee_ledger::operations::migration::SourceProgress;
         let taken = |placement: Placement, from| Placement { seizure: Some(seizure(from, 5)), ..placement };
         let copying = SourceProgress { from: 0, attempt: 3, since: 9 };
         let arrival = DestinationProgress { attempt: 1, pieces: 0, through: 0, digest: Digest::default() };
-        let (lost, settle) = (NextStep::Yield { epoch: 5, base }, NextStep::Reconcile { epoch: 5 });
+        let lost = NextStep::Yield { epoch: 5, base };
+        let settle = NextStep::Reconcile { epoch: 5 };
         let under_way = taken(placement_in(LOCAL_GROUP, 4, Some(OTHER_GROUP)), LOCAL_GROUP);
         let over = taken(placement_in(OTHER_GROUP, 5, None), LOCAL_GROUP);
         let back = taken(placement_in(LOCAL_GROUP, 6, None), LOCAL_GROUP);

@@ -117,7 +117,8 @@ impl<E> VenueResolver<'_, E> {
     }
 
     fn delete_copy(&mut self, group: GroupId, state: MigrationState) -> Result<(), E> {
-        let (limit, mut epoch) = (DELETE_BATCH_SIZE, state.epoch);
+        let limit = DELETE_BATCH_SIZE;
+        let mut epoch = state.epoch;
         let delete = match state.stage {
             MigrationPhase::Arriving(_) => MigrationAction::Discard { limit },
             MigrationPhase::Departed(_) => MigrationAction::Forget { limit },
@@ -151,7 +152,8 @@ impl<E> VenueResolver<'_, E> {
         let other = states.iter().map(|(group, _state)| *group).find(|group| *group != owner);
         while placement.moving_to.is_some() || placement.group != owner || placement.epoch < epoch_min {
             let next = if placement.group == owner { other.unwrap_or(DIRECTORY_GROUP) } else { owner };
-            let (to, epoch) = (placement.moving_to.unwrap_or(next), placement.epoch + 1);
+            let to = placement.moving_to.unwrap_or(next);
+            let epoch = placement.epoch + 1;
             let end = match to == owner {
                 true => directory::Command::FinishMove { venue, epoch, to },
                 false => directory::Command::AbortMove { venue, epoch },

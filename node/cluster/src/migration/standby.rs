@@ -141,8 +141,8 @@ use marquee_ledger::operations::migration::Digest;
             (1, MigrationPhase::Owned, None, false),
             (3, MigrationPhase::Gone, None, false),
         ] {
-            let (query, state) =
-                (ArrivalQuery { venue: 1, epoch: 3, copied_through }, MigrationState { epoch, stage });
+            let query = ArrivalQuery { venue: 1, epoch: 3, copied_through };
+            let state = MigrationState { epoch, stage };
             assert_eq!(query.is_satisfied_by(state), expected, "{query:?} in {state:?}");
         }
     }

@@ -245,7 +245,8 @@ impl TakeoverAttempt<'_> {
     }
 
     async fn restart(&self) -> Result<(), MoveError> {
-        let (venue, epoch) = (self.placement.venue, self.seizure.epoch);
+        let venue = self.placement.venue;
+        let epoch = self.seizure.epoch;
         self.coordinator(SnapshotSource::from_fixed_snapshot(self.replica)?).discard_at_destination().await?;
         self.submit_to_directory(directory::Command::SeizeAgain { venue, epoch }).await
     }

@@ -61,7 +61,8 @@ struct TestGroup {
 impl TestGroup {
     fn new(group: u64) -> Self {
         let state = Database::builder().create_with_backend(redb::backends::InMemoryBackend::new()).unwrap();
-        let (group, news) = (GroupId(group), Arc::<ChangeCollector>::default());
+        let group = GroupId(group);
+        let news = Arc::<ChangeCollector>::default();
         let audience = Subscribers {
             revocations: Arc::<Revocations>::default(),
             listeners: Vec::new(),
@@ -94,7 +95,8 @@ impl TestGroup {
     fn apply_encoded(&mut self, command: bytes::Bytes) -> Answer {
         self.index += 1;
         let at = EntryPosition { index: self.index, now_ms: 1_800_000_000_000, level: self.level };
-        let (write, mut answers) = (self.state.begin_write().unwrap(), Vec::new());
+        let write = self.state.begin_write().unwrap();
+        let mut answers = Vec::new();
         self.machine.apply(&write, at, &[command], &mut answers).unwrap();
         write.commit().unwrap();
         self.machine.committed();
@@ -129,7 +131,8 @@ impl TestGroup {
     fn manifest(&self) -> Manifest {
         let state = self.snapshot();
         let catalog = catalog::Snapshot::new(&state, &self.group.table_prefix());
-        let (items, counter) = (catalog.manifest(VENUE).unwrap(), catalog.last_id_counter().unwrap());
+        let items = catalog.manifest(VENUE).unwrap();
+        let counter = catalog.last_id_counter().unwrap();
         Manifest { items, counter, stamp: self.change_stamp() }
     }
 
@@ -158,7 +161,8 @@ impl TestGroup {
     fn handover_step(&self, number: u64, rows: Vec<RowUpdate>) -> MigrationAction {
         let state = self.snapshot();
         let ledger = marquee_ledger::store::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
-        let (digest, departure) = (ledger.venue_digest(VENUE).unwrap(), ledger.handover_point().unwrap());
+        let digest = ledger.venue_digest(VENUE).unwrap();
+        let departure = ledger.handover_point().unwrap();
         MigrationAction::Settle(Cutover {
             last: RowBatch::new(1, number, rows, Vec::new(), None),
             digest,
@@ -210,7 +214,8 @@ fn is_refused(answer: &Result<Outcome, Refusal>, by: &marquee_ledger::Refusal) -
 /// Returns a source group with a venue that has two halls, an empty destination group, the venue and its main
 /// hall.
 fn source_and_destination() -> (TestGroup, TestGroup, CreatedEntity, CreatedEntity) {
-    let (mut from, to) = (TestGroup::new(2), TestGroup::new(3));
+    let mut from = TestGroup::new(2);
+    let to = TestGroup::new(3);
     let create = Action::CreateVenue {
         number: Some(VENUE),
         key: Some("house".to_owned()),
@@ -232,7 +237,8 @@ fn source_and_destination() -> (TestGroup, TestGroup, CreatedEntity, CreatedEnti
 fn replica_that_missed_a_venues_arrival_cannot_supply_its_takeover() {
     let (creator, lagging, _venue, _hall) = source_and_destination();
     let has_venue = |replica: &TestGroup, epoch: u64, is_published: bool| {
-        let (state, prefix) = (replica.snapshot(), replica.group.table_prefix());
+        let state = replica.snapshot();
+        let prefix = replica.group.table_prefix();
         let ledger = marquee_ledger::store::read::Reader::open(&state, &prefix).unwrap();
         let catalog = catalog::Snapshot::new(&state, &prefix);
         let placement = directory::Placement { epoch, ..directory::Placement::initial(VENUE, replica.group) };
@@ -359,7 +365,8 @@ fn catalog_idempotency_records_move_with_the_venue() {
     let answers =
         marquee_ledger::store::command_log::venue_answers(&from.snapshot(), &table, VENUE, 0, 0, usize::MAX).unwrap();
     assert!(!answers.is_empty());
-    let (items, manifest) = (from.catalog_items(), Some(from.manifest()));
+    let items = from.catalog_items();
+    let manifest = Some(from.manifest());
     let step = catalog::migration::CatalogMigrationStep { ledger, items, manifest, answers };
     to.apply_action(None, Action::Transfer(Box::new(step))).unwrap();
     assert_eq!(to.apply_action(Some(4), rename), Ok(first), "a retry must return the original response");
@@ -389,7 +396,8 @@ fn yielded_venue_rejects_writes_and_is_not_published() {
 
     // It is not published after a restart either, and the differences can be listed until its rows are
     // deleted.
-    let (state, mut all) = (from.state.begin_write().unwrap(), Vec::new());
+    let state = from.state.begin_write().unwrap();
+    let mut all = Vec::new();
     catalog::Catalog::new(&from.group.table_prefix()).open(&state, &mut all).unwrap();
     assert_eq!(all, []);
     drop(state);
@@ -410,7 +418,8 @@ fn yielded_venue_rejects_writes_and_is_not_published() {
 fn frozen_venue_is_not_republished_with_newer_stamps() {
     let (mut from, mut to, venue, _main) = source_and_destination();
     let told_anew = |from: &TestGroup| {
-        let (state, mut all) = (from.state.begin_write().unwrap(), Vec::new());
+        let state = from.state.begin_write().unwrap();
+        let mut all = Vec::new();
         catalog::Catalog::new(&from.group.table_prefix()).open(&state, &mut all).unwrap();
         let snapshot = from.snapshot();
         let published =
@@ -484,8 +493,9 @@ fn read_holdings(groups: &[TestGroup]) -> BTreeMap<GroupId, GroupHoldings> {
 #[test]
 fn restore_resolves_a_move_from_any_combination_of_stages() {
     for combination in 0..12_usize {
-        let (source_stage, has_settled, is_recorded) =
-            (combination / 4, combination & 2 != 0, combination & 1 != 0);
+        let source_stage = combination / 4;
+        let has_settled = combination & 2 != 0;
+        let is_recorded = combination & 1 != 0;
         let (mut from, mut to, ..) = source_and_destination();
         from.apply_step(MigrationAction::Prepare, Vec::new(), None).unwrap();
         to.apply_step(MigrationAction::Await { attempt: 1 }, Vec::new(), None).unwrap();

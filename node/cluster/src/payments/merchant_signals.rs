@@ -41,7 +41,8 @@ impl MerchantSignals {
 
     /// Counts a rejection that is not the buyer's fault.
     pub fn count_rejection(&self, account: Option<&str>) {
-        let (account, mut rejections) = (account.unwrap_or(OPERATOR_ACCOUNT), self.rejections.lock());
+        let account = account.unwrap_or(OPERATOR_ACCOUNT);
+        let mut rejections = self.rejections.lock();
         let count = rejections.get(account).map_or(0, |(count, _at)| *count);
         rejections.insert(account.to_owned(), (count + 1, Instant::now()));
     }

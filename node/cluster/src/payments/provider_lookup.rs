@@ -95,7 +95,8 @@ pub(crate) struct KnownProviders {
 impl KnownProviders {
     /// Records the node's own settings, and completes them.
     pub(crate) fn configure(&mut self, cluster: &mut Cluster) {
-        (self.mail, self.payments) = (cluster.mail.clone(), cluster.payments.clone());
+        self.mail = cluster.mail.clone();
+        self.payments = cluster.payments.clone();
         self.complete(cluster);
     }
 
@@ -193,7 +194,8 @@ async fn refresh(context: &NodeContext) -> Result<(), Failure> {
         fetch(context).await?
     };
     if previous.as_ref() != Some(&fetched) {
-        let (records, record) = (LocalRecords::of_node(context), fetched.clone());
+        let records = LocalRecords::of_node(context);
+        let record = fetched.clone();
         let stored = tokio::task::spawn_blocking(move || records.write(RECORD, &record)).await;
         if let Err(error) = stored.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
             tracing::warn!(%error, "failed to store the cluster's providers; the next start looks them up again");

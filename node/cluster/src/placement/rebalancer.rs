@@ -154,7 +154,8 @@ impl GroupRebalancer {
     /// Raises the group to this node's feature level, if every node that has or may get a replica supports
     /// it.
     async fn raise_feature_level(&mut self, view: &DirectoryView) -> Result<(), Failure> {
-        let (replica, level) = (&self.replica, self.replica.max_feature_level());
+        let replica = &self.replica;
+        let level = self.replica.max_feature_level();
         replica.raise_to_served_level().await?;
         if replica.group().level() >= level {
             return Ok(());
@@ -182,7 +183,8 @@ impl GroupRebalancer {
     /// Makes this node the preferred leader of a solo group that it leads in place of a removed node. Only a restore
     /// produces that state.
     async fn adopt_if_restored(&self, record: &GroupRecord, view: &DirectoryView) {
-        let (group, node) = (record.id, self.peers.own());
+        let group = record.id;
+        let node = self.peers.own();
         let is_removed =
             view.nodes().get(&record.preferred).is_some_and(|old| old.status == NodeStatus::Removed);
         if record.kind != GroupKind::Solo

@@ -57,7 +57,8 @@ pub(crate) fn enforce_rule(
     // The preferred leader stays, unless it is outside a local region and the group can change its leader.
     let first = usize::from(rule == PlacementRule::Spread || group.kind == GroupKind::Solo);
     for index in first..replicas.len() {
-        let (old, current) = (replicas[index], &*replicas);
+        let old = replicas[index];
+        let current = &*replicas;
         let is_better = |new: NodeId| match rule {
             PlacementRule::Local => !permits_replica(view, group.id, old),
             PlacementRule::Spread => {

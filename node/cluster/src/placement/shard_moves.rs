@@ -52,7 +52,8 @@ impl DeliveriesInFlight {
     /// Returns a guard. Take it before reading the queue, and keep it until the results are committed.
     #[must_use]
     pub fn begin(&self) -> DeliveryGuard {
-        let (mut guards, count) = (self.0.lock(), Arc::new(()));
+        let mut guards = self.0.lock();
+        let count = Arc::new(());
         guards.retain(|guard| Arc::strong_count(guard) > 1);
         guards.push(Arc::clone(&count));
         DeliveryGuard { _count: count }
@@ -175,7 +176,8 @@ pub fn commands_after_restore(groups: &BTreeMap<GroupId, GroupHoldings>) -> Vec<
     let step = |shard, epoch, step| Command::Shards(shards::Command { shard, epoch, step });
     let mut commands = Vec::new();
     if let Some(moving) = map.moving.filter(|moving| has_owner(moving.shard)) {
-        let (epoch, owner) = (map.epoch, map.group(moving.shard));
+        let epoch = map.epoch;
+        let owner = map.group(moving.shard);
         if owner == moving.to && groups.contains_key(&moving.from) {
             commands.push((moving.from, step(moving.shard, epoch, Step::Release)));
         }
@@ -218,7 +220,8 @@ impl ShardSteps<'_> {
     }
 
     async fn copy_and_switch(&self, to: GroupId) -> Result<(), MoveError> {
-        let (here, started) = (self.replica.id(), Instant::now());
+        let here = self.replica.id();
+        let started = Instant::now();
         let prepare = Step::Prepare { level: self.replica.group().level().0 };
         let mut there = self.submit(to, prepare.clone()).await?;
         while there.phase == ShardPhase::Deleting && started.elapsed() < PREPARE_TIMEOUT {
@@ -248,14 +251,16 @@ impl ShardSteps<'_> {
         if (own.epoch, own.phase) != (self.epoch, ShardPhase::Frozen) {
             return Err(shards::Refusal::Outdated.into());
         }
-        let (snapshot, owner) = (Arc::clone(&scan.snapshot), shards::journal_owner(self.shard));
+        let snapshot = Arc::clone(&scan.snapshot);
+        let owner = shards::journal_owner(self.shard);
         let since_ms = self.replica.now_ms().saturating_sub(ANSWER_AGE_MAX_MS);
         let answers = run_blocking(move || {
             let (state, journal) = snapshot.parts_journal();
             Ok(venue_answers(state, &journal, owner, 0, since_ms, ANSWERS_MAX)?)
         });
         let mut next = Some(ShardBatch { answers: answers.await?, ..ShardBatch::default() });
-        let (mut number, mut digest) = (0, [0; 32]);
+        let mut number = 0;
+        let mut digest = [0; 32];
         while let Some(batch) = next {
             digest = batch.extend_digest(&digest);
             self.submit(to, Step::Store { attempt, number, batch }).await?;
@@ -280,7 +285,8 @@ impl ShardSteps<'_> {
     async fn delete_rows(&self) -> Result<(), MoveError> {
         let scan = Scan::new(self.replica, RowReader::for_deletion, self.shard)?;
         // The steps are rejected unless this snapshot is from the current deletion.
-        let (here, attempt) = (self.replica.id(), scan.snapshot.shards()?.get(self.shard).attempt);
+        let here = self.replica.id();
+        let attempt = scan.snapshot.shards()?.get(self.shard).attempt;
         while let Some(ShardBatch { table, rows, .. }) = scan.next_batch().await? {
             let keys = rows.into_iter().map(|(key, _value)| key).collect();
             self.submit(here, Step::Delete { attempt, table, keys }).await?;
@@ -303,7 +309,8 @@ impl Scan {
     }
 
     async fn next_batch(&self) -> Result<Option<ShardBatch>, Failure> {
-        let (snapshot, reader) = (Arc::clone(&self.snapshot), Arc::clone(&self.reader));
+        let snapshot = Arc::clone(&self.snapshot);
+        let reader = Arc::clone(&self.reader);
         run_blocking(move || Ok(reader.lock().next_batch(snapshot.transaction())?)).await
     }
 }
@@ -326,7 +333,8 @@ mod tests {
 
     #[test]
     fn cleanup_follows_the_directory_only_after_the_move_has_ended() {
-        let (g1, g2) = (DIRECTORY_GROUP, GroupId(2));
+        let g1 = DIRECTORY_GROUP;
+        let g2 = GroupId(2);
         let ended = ShardMap { epoch: 1, ..ShardMap::default() };
         let moving = ShardMap { moving: Some(ShardMove { shard: 5, from: g1, to: g2 }), ..ended.clone() };
         let stale = ShardMap::default();
@@ -350,7 +358,8 @@ mod tests {
 
     #[test]
     fn restore_unfreezes_the_owner_only_if_its_copy_is_complete() {
-        let (g1, g2) = (DIRECTORY_GROUP, GroupId(2));
+        let g1 = DIRECTORY_GROUP;
+        let g2 = GroupId(2);
         let step = |group, step| (group, Command::Shards(shards::Command { shard: 5, epoch: 1, step }));
         let end = |owner| {
             (

@@ -312,7 +312,8 @@ impl PublicCache {
 
     /// Publishes the status of a waiting room to all nodes, once for each of its performances.
     pub(crate) fn publish_room(&self, group: GroupId, update: &StatusUpdate) {
-        let (body, (term, _index, at_ms)) = (encode(update), update.version);
+        let body = encode(update);
+        let (term, _index, at_ms) = update.version;
         for performance in &update.status.performances {
             self.rooms.store(*performance, update.clone(), true);
             if let Some(feed) = self.feed.get() {
@@ -540,7 +541,8 @@ impl FeedSink for PublicCache {
                 }
                 (kind::SESSION_ROLES, Some(session)) => {
                     if let Some((until_ms, bits)) = decode::<(u64, u8)>(body) {
-                        let (session, roles) = (SessionId(session), Roles::from_token_bits(bits));
+                        let session = SessionId(session);
+                        let roles = Roles::from_token_bits(bits);
                         self.revocations
                             .replace_roles(SessionRoles { session, roles, until_ms }, (self.now_ms)());
                     }

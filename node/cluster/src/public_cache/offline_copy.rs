@@ -152,9 +152,11 @@ pub(crate) async fn prepare_for_step(replica: &Replica, step: &MigrationStep) {
 
 /// Returns whether the feed has delivered a move, the earlier events and organizations, and the source's catalog.
 fn has_received_move(replica: &Replica, venue: u32, epoch: u64) -> bool {
-    let (view, feed) = (replica.context().views.current(), replica.context().spread.feed());
+    let view = replica.context().views.current();
+    let feed = replica.context().spread.feed();
     let (Some(placement), Some(feed)) = (view.placements().get(&venue), feed) else { return false };
-    let (heads, object) = (feed.heads(), feed.object(&feed_key(kind::PLACEMENT, venue.into())));
+    let heads = feed.heads();
+    let object = feed.object(&feed_key(kind::PLACEMENT, venue.into()));
     let is_complete = heads.contains_key(&placement.group)
         && object.is_some_and(|object| heads.get(&DIRECTORY_GROUP) >= Some(&object.version));
     placement.epoch >= epoch || (placement.moving_to.is_some() && is_complete)
@@ -173,7 +175,8 @@ async fn try_save(replica: &Replica) -> io::Result<()> {
 /// Routes a venue to this box office as soon as its ledger owns it. The source can no longer sell it, and the
 /// directory's record of the finished move may not arrive before the box office goes offline.
 fn finish_arrivals(replica: &Replica) -> Result<(), Failure> {
-    let (views, group) = (&replica.context().views, replica.id());
+    let views = &replica.context().views;
+    let group = replica.id();
     let view = views.current();
     for placement in view.placements().values() {
         if placement.moving_to == Some(group) && placement.takeover_in_progress().is_none() {
@@ -194,7 +197,8 @@ fn finish_arrivals(replica: &Replica) -> Result<(), Failure> {
 
 /// Returns the venues that the group owns, is receiving, or runs a branch of.
 fn served_venues(replica: &Replica) -> Result<BTreeSet<u32>, Failure> {
-    let (view, group) = (replica.context().views.current(), replica.id());
+    let view = replica.context().views.current();
+    let group = replica.id();
     let branches = replica.snapshot()?.ledger()?.hosted_branches(group.0 as u32)?;
     let mut venues: BTreeSet<u32> = branches.iter().map(|(branch, _name)| branch.venue()).collect();
     let placements = view.placements().values();
@@ -211,7 +215,8 @@ fn is_in_scope(key: &FeedKey, venues: &BTreeSet<u32>) -> bool {
 /// Adds the events and organizations of the venues and performances among `keys`.
 fn needed_keys(cache: &PublicCache, mut keys: BTreeSet<FeedKey>) -> BTreeSet<FeedKey> {
     let catalog = cache.copy.read();
-    let (mut events, mut owners) = (BTreeSet::new(), BTreeSet::new());
+    let mut events = BTreeSet::new();
+    let mut owners = BTreeSet::new();
     for key in &keys {
         match (key.kind, id_from_key(key)) {
             (kind::VENUE, Some(id)) => {

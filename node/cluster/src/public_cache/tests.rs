@@ -57,7 +57,8 @@ fn venue_change(id: VenueId, name: &str) -> PublicChange {
 fn venues_of_a_written_off_group_leave_the_catalog() {
     let copy = Arc::<CatalogCache>::default();
     let spread = PublicCache::new(Arc::clone(&copy), Arc::default(), Arc::default(), Arc::new(|| 0));
-    let (id, lost) = (VenueId::from_parts(1, 7, 1), GroupId(3));
+    let id = VenueId::from_parts(1, 7, 1);
+    let lost = GroupId(3);
     spread.committed(lost, vec![(20, venue_change(id, "Fox"))], &PublicExtensions::default());
     assert!(copy.read().venue(id).is_some());
     let record =
@@ -73,7 +74,8 @@ fn moved_venue_is_not_treated_as_deleted() {
     let copy = Arc::<CatalogCache>::default();
     let spread = PublicCache::new(Arc::clone(&copy), Arc::default(), Arc::default(), Arc::new(|| 0));
     let id = VenueId::from_parts(1, 7, 1);
-    let (before, after) = (GroupId(2), GroupId(3));
+    let before = GroupId(2);
+    let after = GroupId(3);
     spread.committed(before, vec![(20, venue_change(id, "Fox"))], &PublicExtensions::default());
 
     // This node was down while the venue moved. It first gets a much later snapshot of the old group. The new
@@ -178,7 +180,8 @@ fn organization_travels_with_its_extension_and_earlier_versions_still_decode_it(
     use marquee_state::organizations::{Organization, OrganizationExtension};
 
     let record = Organization::implicit(OrganizationId(7), "Fox".to_owned());
-    let (mut extension, mut extensions) = (OrganizationExtension::default(), PublicExtensions::default());
+    let mut extension = OrganizationExtension::default();
+    let mut extensions = PublicExtensions::default();
     extension.api_key_creators.insert(AccountId(8), AccountId(9));
     extensions.set_organization(&record, extension.clone());
     let change = PublicChange::Catalog(catalog::Change::Organization(Arc::new(record.clone())));
@@ -251,7 +254,8 @@ fn box_office_group_cannot_grant_roles() {
     let confine = PublicChange::Directory(directory::Change::Office(Arc::new(office)));
     cache.committed(DIRECTORY_GROUP, vec![(5, confine)], &PublicExtensions::default());
 
-    let (session, roles) = (SessionId(1), Roles::default().with(Role::Operator));
+    let session = SessionId(1);
+    let roles = Roles::default().with(Role::Operator);
     let claims = Claims { account: AccountId(1), session, roles: Roles::default(), expires_ms: 10 };
     let grant = || vec![(7, PublicChange::SessionRoles(SessionRoles { session, roles, until_ms: 10 }))];
     cache.committed(GroupId(3), grant(), &PublicExtensions::default());

@@ -49,7 +49,9 @@ impl ReadQuery for RemainingWorkQuery {
     const READS_MANY: bool = true;
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let (ledger, messages, group) = (state.ledger()?, state.messages(), replica.id());
+        let ledger = state.ledger()?;
+        let messages = state.messages();
+        let group = replica.id();
         let holdings = GroupHoldings::read(state.transaction(), group, 1)?;
         let has_venues = holdings.venues.values().any(|venue| !matches!(venue.stage, MigrationPhase::Gone));
         let (due, next_due_ms) = messages.phone_messages().due_messages(replica.now_ms(), 1)?;

@@ -48,7 +48,8 @@ pub async fn run_repair_worker(replica: Replica, gossip: Gossip) {
 }
 
 async fn report_and_repair(worker: &Worker, replica: &Replica, gossip: &Gossip) {
-    let (parted, split) = (diverged_gossip_key(replica.id()), no_majority_gossip_key(replica.id()));
+    let parted = diverged_gossip_key(replica.id());
+    let split = no_majority_gossip_key(replica.id());
     let mut seen = BTreeSet::new();
     loop {
         match replica.group().metrics().standing {
@@ -111,11 +112,13 @@ async fn repair_orders(replica: &Replica, leftover: &DivergedState) -> Result<bo
         pause_sales(replica, leftover, venue).await?;
     }
     for (order, owed) in repairs {
-        let (id, status) = (order.id, order.status);
+        let id = order.id;
+        let status = order.status;
         let request = match owed {
             RepairAction::Nothing => continue,
             RepairAction::Order { layout_version } => {
-                let (body, secret) = (id.0 ^ IDEMPOTENCY_KEY_SALT, order.secret.0);
+                let body = id.0 ^ IDEMPOTENCY_KEY_SALT;
+                let secret = order.secret.0;
                 let key = Some(RequestKey { id: body ^ secret.rotate_left(64), body });
                 let lost = OrderImport { order, layout_version, keeps_day: true };
                 Request { key, command: Command::Restore(Box::new(lost)) }
@@ -446,7 +449,8 @@ use marquee_ledger::orders::order::Ticket;
 
     #[test]
     fn only_valid_tickets_that_cannot_be_restored_pause_sales() {
-        let (mut till_sale, mut partly_canceled) = (order("paid"), order("paid"));
+        let mut till_sale = order("paid");
+        let mut partly_canceled = order("paid");
         marquee_ledger::box_office::till::COUNTER_GATEWAY.clone_into(&mut till_sale.choice.gateway);
         partly_canceled.tickets.extend(order("back").tickets);
         assert!(!is_sale_lost(&till_sale, &action_for_known_order(&till_sale, &till_sale)));
@@ -475,7 +479,8 @@ use marquee_ledger::orders::order::Ticket;
             let twin = twin.map(order);
             let mut order = order(here);
             if is_free {
-                (order.payment, order.total) = (PaymentStatus::Free, 0);
+                order.payment = PaymentStatus::Free;
+                order.total = 0;
             }
             let owed = action_for_missing_order(&order, answered, twin.as_ref(), 1);
             assert_eq!(owed, expected, "{here}, free: {is_free}, answered: {answered}, twin: {twin:?}");

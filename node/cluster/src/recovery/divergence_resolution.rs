@@ -55,7 +55,8 @@ pub async fn reconcile(
 
 /// Notifies one replica. Returns whether it had a divergence to resolve, or `None` if it did not answer.
 async fn notify_replica(context: &NodeContext, group: GroupId, node: NodeId, right: NodeId) -> Option<bool> {
-    let (request, deadline) = (RpcRequest::Reconcile { right }, Instant::now() + REPLY_TIMEOUT);
+    let request = RpcRequest::Reconcile { right };
+    let deadline = Instant::now() + REPLY_TIMEOUT;
     let asked = context.home_client.send_to_node(node, group, &request, deadline);
     let reply = timeout(REPLY_TIMEOUT, asked).await.ok()??;
     let Reply::Answer(answer) = &reply else {

@@ -30,7 +30,8 @@ impl Replica {
         if self.is_leader() {
             return true;
         }
-        let (view, node) = (self.context().views.current(), self.context().home_client.local_node());
+        let view = self.context().views.current();
+        let node = self.context().home_client.local_node();
         let Some(record) = view.groups().get(&self.id()) else { return !view.is_written_off(self.id()) };
         let members = self.group().members();
         let is_standby = record.kind == GroupKind::Solo && members.learners.contains(&node);
@@ -40,7 +41,8 @@ impl Replica {
     /// Returns whether this is the node's own group, and the directory no longer assigns it to the node.
     #[must_use]
     pub fn is_replaced(&self) -> bool {
-        let (view, node) = (self.context().views.current(), self.context().home_client.local_node());
+        let view = self.context().views.current();
+        let node = self.context().home_client.local_node();
         let is_elsewhere =
             view.groups().get(&self.id()).is_some_and(|record| !record.replicas.contains(&node));
         self.id().0 == node.0 && !self.is_leader() && (is_elsewhere || view.is_written_off(self.id()))

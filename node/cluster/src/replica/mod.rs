@@ -143,7 +143,8 @@ impl Replica {
         let machine = GroupStateMachine::new(id, ledger, audience).with_max_level(level_max);
         let ahead_ms = machine.clock_offset_ms();
         let seat_counter = machine.seat_counter();
-        let (ahead, now_ms) = (Arc::clone(&ahead_ms), group.clock);
+        let ahead = Arc::clone(&ahead_ms);
+        let now_ms = group.clock;
         group.clock = Arc::new(move || now_ms().saturating_add(ahead.load(Ordering::Acquire)));
         let group = match founds {
             true => Group::open_or_create(store, &network, group, machine).await?,
@@ -354,7 +355,8 @@ impl Replica {
     async fn propose(&self, command: &Command) -> Result<Answer, Failure> {
         let again = command.may_repeat();
         crate::audit_notes::note_command();
-        let (context, encoded) = (&self.0.context, command.encode());
+        let context = &self.0.context;
+        let encoded = command.encode();
         let partition = command.partition();
         // Most commands are local, and need not allocate the much larger future that forwards them.
         if self.leads(context.owning_group(partition, self.0.id)) {
@@ -549,7 +551,8 @@ impl Replica {
     /// Returns the group's status as this replica sees it.
     #[must_use]
     pub fn status(&self) -> GroupStatus {
-        let (metrics, members) = (self.0.group.metrics(), self.0.group.members());
+        let metrics = self.0.group.metrics();
+        let members = self.0.group.members();
         let stalled_ms = u64::try_from(self.0.group.stalled_for().as_millis()).ok();
         let stalled_ms = stalled_ms.filter(|ms| *ms > crate::rpc::COMMIT_STALL_MS_MAX);
         GroupStatus {
@@ -652,7 +655,8 @@ impl Replica {
     /// If reading the state fails.
     pub fn publish_all(&self) -> Result<(), Failure> {
         let snapshot = self.snapshot()?;
-        let (all, catalog) = (snapshot.public_changes()?, snapshot.catalog());
+        let all = snapshot.public_changes()?;
+        let catalog = snapshot.catalog();
         let read_map = |hall, version| catalog.seat_map(hall, version);
         let spread = &self.0.context.spread;
         let stamp = snapshot.index()? + catalog.change_stamp_offset()?;
@@ -699,7 +703,8 @@ impl Replica {
     /// # Errors
     /// If there is no response.
     pub async fn reset_time_to_clock(&self) -> Result<u64, Failure> {
-        let (ahead_ms, limits) = (self.time_ahead_ms(), self.current_limits());
+        let ahead_ms = self.time_ahead_ms();
+        let limits = self.current_limits();
         // Write the entry even if nothing changes, to record the time of the confirmation.
         let limits = Limits { ahead_ms: limits.ahead_ms + ahead_ms, ..limits };
         let command = marquee_ledger::Command::SetLimits(limits);

@@ -44,7 +44,8 @@ pub async fn run_dead_leader_detector(net: Arc<ClusterNetwork>, context: Arc<Nod
 /// Returns the leader and its term, if its heartbeat is overdue and its lease still delays an election.
 fn overdue_leader(replica: &Replica, own: NodeId) -> Option<(NodeId, u64)> {
     let group = replica.group();
-    let (timeouts, silence) = (group.timeouts(), group.leader_silence()?);
+    let timeouts = group.timeouts();
+    let silence = group.leader_silence()?;
     let has_lease = silence < timeouts.election_max || group.is_lease_extended();
     if silence < timeouts.heartbeat * 3 / 2 || !has_lease {
         return None;

@@ -287,7 +287,8 @@ mod tests {
         struct EarlierEnvelope {
             wait_ms: u64,
         }
-        let (request, traces) = (RpcRequest::WhoIsHome, vec![(OrderId(u128::MAX), "trace".to_owned())]);
+        let request = RpcRequest::WhoIsHome;
+        let traces = vec![(OrderId(u128::MAX), "trace".to_owned())];
         let sent = Envelope { group: GroupId(3), wait_ms: 70, request, vote: None, traces };
         let frame = encode_message(&sent);
         assert_eq!(decode_message::<EarlierEnvelope>(&frame).unwrap().wait_ms, 70);

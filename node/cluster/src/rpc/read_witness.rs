@@ -61,7 +61,8 @@ mod tests {
 
     #[tokio::test]
     async fn witness_serves_only_the_first_barrier_of_its_own_group() {
-        let (group, vote) = (GroupId(7), ObservedVote { leader: NodeId(1), term: 5 });
+        let group = GroupId(7);
+        let vote = ObservedVote { leader: NodeId(1), term: 5 };
         let witness = Some(ReadWitness { group, node: NodeId(2), vote });
         assert_eq!(scope(witness, async { (take(group), take(group)) }).await, (witness, None));
         assert_eq!(scope(witness, async { take(GroupId(8)) }).await, None);

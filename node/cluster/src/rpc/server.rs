@@ -68,7 +68,8 @@ fn serve_with_filter(switch: &Dispatcher, local: Arc<dyn LocalHandler>, gate: Ar
             tracing::warn!(%from, "rejected a peer request: too many concurrent requests");
             return;
         };
-        let (local, gate) = (Arc::clone(&local), Arc::clone(&gate));
+        let local = Arc::clone(&local);
+        let gate = Arc::clone(&gate);
         tokio::spawn(async move {
             if let Err(error) = handle_stream(&*local, &*gate, from, stream).await {
                 tracing::debug!(%from, %error, "stream of a peer request failed");

@@ -20,7 +20,8 @@ impl SettingsStore {
     /// Applies each new version, until dropped. After each attempt, `report` gets whether this node cannot apply it.
     #[compile_once]
     pub async fn follow_directory(&self, replica: &Replica, gossip: &Gossip, report: &(dyn Fn(bool) + Sync)) {
-        let (mut refresh_at, mut problem) = (Instant::now(), None::<String>);
+        let mut refresh_at = Instant::now();
+        let mut problem = None::<String>;
         loop {
             if Instant::now() >= refresh_at
                 || self.is_behind(gossip)

@@ -186,7 +186,8 @@ impl LocalCopy {
 
     /// Returns the keys that were added, changed or removed in the file and now differ from the cluster's.
     pub(super) fn edited_keys(&self, file: &FileSettings) -> Vec<String> {
-        let (Revision { values, history, .. }, mut edited) = (&self.revision, Vec::new());
+        let Revision { values, history, .. } = &self.revision;
+        let mut edited = Vec::new();
         for (key, FileDigest { written, content }) in &file.digests {
             let is_unchanged = match (&self.baseline, content) {
                 (Some(baseline), Some(_)) => baseline.get(key).is_some_and(|known| known.content == *content),

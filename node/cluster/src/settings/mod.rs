@@ -301,7 +301,8 @@ impl SettingsStore {
 
     /// Returns the directory's revision, after writing to it what only this node has.
     async fn current_revision(&self, replica: &Replica) -> Result<Option<Revision>, SettingsError> {
-        let (copy, is_file_pending) = (self.copy(), self.is_file_pending());
+        let copy = self.copy();
+        let is_file_pending = self.is_file_pending();
         let known = copy.as_ref().filter(|_copy| !is_file_pending).map(|copy| copy.revision.stamp);
         let (stamp, fetched) = self.fetch(replica.context(), known).await?;
         let Some(copy) = copy else {
@@ -333,7 +334,8 @@ impl SettingsStore {
             }
             if needs_commit || values != revision.values {
                 revision.add_to_history(&file.values);
-                (revision.values, needs_commit) = (values, true);
+                revision.values = values;
+                needs_commit = true;
             }
         }
         if needs_commit {
@@ -410,7 +412,8 @@ impl SettingsStore {
 
     /// Stores a revision, and puts it into effect if it is new.
     fn install(&self, context: &NodeContext, revision: Revision) -> Result<(), SettingsError> {
-        let (stamp, known) = (revision.stamp, self.copy().map(|copy| copy.revision.stamp));
+        let stamp = revision.stamp;
+        let known = self.copy().map(|copy| copy.revision.stamp);
         let resolved = (known != Some(stamp)).then(|| self.resolve(context, &revision.values)).transpose()?;
         self.save(context, revision)?;
         self.is_file_pending.store(false, Ordering::Release);

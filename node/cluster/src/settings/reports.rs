@@ -67,7 +67,8 @@ impl SettingsStore {
 
     /// Returns whether a running peer reports a later version.
     pub(super) fn is_behind(&self, gossip: &Gossip) -> bool {
-        let (gossip, own) = (Arc::clone(&gossip.watch_values().borrow()), self.version());
+        let gossip = Arc::clone(&gossip.watch_values().borrow());
+        let own = self.version();
         gossip
             .values()
             .filter_map(|values| values.get(VERSION_GOSSIP_KEY)?.parse::<u64>().ok())

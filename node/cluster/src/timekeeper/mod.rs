@@ -182,7 +182,8 @@ impl Timekeeper {
     /// Checks the clock against the time of the last log entry, for use when no peer is available. If the
     /// clock is far ahead, writes are blocked until an operator confirms it.
     pub fn check_without_peers(&self) {
-        let (now_ms, last_ms) = (self.now_ms(), self.last_entry_ms.load(Ordering::Acquire));
+        let now_ms = self.now_ms();
+        let last_ms = self.last_entry_ms.load(Ordering::Acquire);
         let is_far = last_ms > 0 && now_ms.saturating_sub(last_ms) > MAX_CLOCK_JUMP_MS;
         self.timing.send_replace(if is_far { ClockStatus::Doubted } else { ClockStatus::Sure });
         if is_far {
@@ -347,7 +348,8 @@ mod tests {
     ) -> (Arc<Timekeeper>, Arc<Dispatcher>) {
         let elapsed_ms = tokio_clock();
         let clock: Clock = Arc::new(move || hour * 3_600_000 + elapsed_ms());
-        let (keeper, switch) = (Timekeeper::new(Arc::clone(&clock), true), Dispatcher::new());
+        let keeper = Timekeeper::new(Arc::clone(&clock), true);
+        let switch = Dispatcher::new();
         serve_time(&switch, clock);
         let transport: Arc<dyn Transport> = network.join(NodeId(node), Arc::clone(&switch));
         tokio::spawn(run_clock_sync(Arc::clone(&keeper), transport, move || vec![NodeId(peer)]));

@@ -96,7 +96,10 @@ impl TraceContext {
 /// Checks the format `version-traceid-parentid-flags`. A version above 00 may append further fields.
 fn is_valid_traceparent(text: &[u8]) -> bool {
     let Some((known, rest)) = text.split_at_checked(TRACEPARENT_BYTES) else { return false };
-    let (version, trace_id, parent_id, flags) = (&known[..2], &known[3..35], &known[36..52], &known[53..]);
+    let version = &known[..2];
+    let trace_id = &known[3..35];
+    let parent_id = &known[36..52];
+    let flags = &known[53..];
     let is_hex = |field: &[u8]| field.iter().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'));
     let is_zero = |field: &[u8]| field.iter().all(|digit| *digit == b'0');
     [known[2], known[35], known[52]] == [b'-'; 3]
@@ -117,7 +120,8 @@ fn is_valid_request_id(id: &[u8]) -> bool {
 fn next_ids() -> [[u8; 8]; 2] {
     static NEXT: AtomicU64 = AtomicU64::new(0);
     static SEEDS: LazyLock<u128> = LazyLock::new(|| u128::from_be_bytes(random_bytes()));
-    let (seeds, number) = (*SEEDS, NEXT.fetch_add(1, Ordering::Relaxed));
+    let seeds = *SEEDS;
+    let number = NEXT.fetch_add(1, Ordering::Relaxed);
     [seeds as u64, (seeds >> 64) as u64].map(|seed| {
         // Each step is reversible, so different numbers give different ids.
         let id = seed.wrapping_add(number).wrapping_mul(0x9e37_79b9_7f4a_7c15);
@@ -169,7 +173,8 @@ mod tests {
 
     #[test]
     fn request_id_is_replaced_unless_it_is_safe_to_log() {
-        let (longest, too_long) = ("a".repeat(64), "a".repeat(65));
+        let longest = "a".repeat(64);
+        let too_long = "a".repeat(65);
         for (id, is_kept) in [(&*longest, true), (&*too_long, false), ("", false), ("a\"b", false)] {
             assert_eq!(TraceContext::new(None, Some(id.as_bytes())).request_id() == id, is_kept, "{id}");
         }

@@ -148,7 +148,8 @@ mod tests {
 
     #[tokio::test]
     async fn charge_finds_the_request_before_and_after_the_order_id_is_known() {
-        let (traces, trace) = (OrderTraces::default(), Some(TraceContext::new(None, None)));
+        let traces = OrderTraces::default();
+        let trace = Some(TraceContext::new(None, None));
         let requests = async {
             let pending = traces.begin_order(Secret(1));
             assert_eq!(traces.resolve(OrderId(1), Secret(1)), trace);
@@ -163,7 +164,8 @@ mod tests {
 
     #[test]
     fn old_orders_are_forgotten() {
-        let (mut tables, trace) = (Tables::default(), TraceContext::new(None, None));
+        let mut tables = Tables::default();
+        let trace = TraceContext::new(None, None);
         for order in 0..=2 * GENERATION_LEN as u128 {
             tables.insert(OrderId(order), trace.clone());
         }

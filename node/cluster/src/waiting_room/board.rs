@@ -96,7 +96,8 @@ impl RoomBoard {
             update.version >= cached.version || (is_confirmed && cached.received.elapsed() > STALE_AFTER)
         });
         if is_newer {
-            let (status, now) = (Arc::new(update.status), Instant::now());
+            let status = Arc::new(update.status);
+            let now = Instant::now();
             statuses.insert(
                 performance,
                 CachedStatus { version: update.version, status, received: now, checked: now },
@@ -207,7 +208,8 @@ pub async fn ask_leader_briefly(context: &NodeContext, here: GroupId, query: Roo
 }
 
 async fn ask_leader(context: &NodeContext, here: GroupId, query: RoomQuery) -> Result<(), Failure> {
-    let (board, performance) = (&context.spread.rooms, query.performance);
+    let board = &context.spread.rooms;
+    let performance = query.performance;
     let update = context.query_venue(here, performance.partition(), &query).await?;
     match update {
         Some(update) => board.store(performance, *update, true),

@@ -168,9 +168,11 @@ pub fn is_gate_active(replica: &Replica, performance: PerformanceId) -> bool {
 /// If storage fails.
 pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -> Result<Verdict, Failure> {
     let performance = request.performance;
-    let (state, now_ms) = (replica.snapshot()?, replica.now_ms());
+    let state = replica.snapshot()?;
+    let now_ms = replica.now_ms();
     let pass = request.pass.and_then(|text| key.verify_pass(text));
-    let (context, id) = (replica.context(), (replica.id(), performance.0));
+    let context = replica.context();
+    let id = (replica.id(), performance.0);
     // Under overload, thousands of requests see the same snapshot, and only the first needs to read the ledger.
     let is_selling = |active: &ActiveRoom| {
         active.unscheduled.as_ref().is_some_and(|room| room.selling_in == Some(state.id()))
@@ -213,7 +215,8 @@ fn is_gateway_busy(replica: &Replica) -> bool {
 
 /// Starts an unscheduled room, unless the performance has a room.
 fn start_room(replica: &Replica, performance: PerformanceId, sale: Sale, now_ms: u64) -> Result<(), Failure> {
-    let (context, id) = (replica.context(), (replica.id(), performance.0));
+    let context = replica.context();
+    let id = (replica.id(), performance.0);
     let is_gateway_busy = is_gateway_busy(replica);
     let mut rooms = context.rooms.active.lock();
     if rooms.contains_key(&id) {
@@ -241,9 +244,10 @@ fn check_unscheduled_room(
     pass: Option<RoomPass>,
     now_ms: u64,
 ) -> Verdict {
-    let (context, id) = (replica.context(), (replica.id(), performance.0));
-    let (is_overloaded, is_gateway_busy) =
-        (should_start_room(replica, performance), is_gateway_busy(replica));
+    let context = replica.context();
+    let id = (replica.id(), performance.0);
+    let is_overloaded = should_start_room(replica, performance);
+    let is_gateway_busy = is_gateway_busy(replica);
     let mut rooms = context.rooms.active.lock();
     let Some(ActiveRoom { unscheduled: Some(unscheduled), published: Some(status), .. }) = rooms.get_mut(&id)
     else {
@@ -332,7 +336,8 @@ mod tests {
     #[test]
     fn new_clients_get_only_the_admissions_that_nobody_claims() {
         for (claimed_per_second, expected) in [(0, 10_000_usize), (600, 4_000), (1_000, 0)] {
-            let (mut spare, mut taken) = (SpareAdmissions { balance: 0.0, refilled_ms: 0 }, 0);
+            let mut spare = SpareAdmissions { balance: 0.0, refilled_ms: 0 };
+            let mut taken = 0;
             for now_ms in 0..10_000 {
                 spare.refill(1_000.0, now_ms);
                 if now_ms.is_multiple_of(1_000) {

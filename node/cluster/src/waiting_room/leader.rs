@@ -273,7 +273,8 @@ fn activate_scheduled_rooms(replica: &Replica) -> Result<(), Failure> {
 }
 
 fn due_rooms(replica: &Replica) -> Vec<(u128, PerformanceId)> {
-    let (group, now_ms) = (replica.id(), replica.now_ms());
+    let group = replica.id();
+    let now_ms = replica.now_ms();
     let active = replica.context().rooms.active.lock();
     let rooms = active.range((group, 0)..=(group, u128::MAX));
     let due = rooms.filter(|(_key, room)| room.is_due(now_ms));
@@ -302,7 +303,8 @@ fn plan_step(replica: &Replica, id: u128, performance: PerformanceId) -> Result<
     let Some((StatusUpdate { status, .. }, room)) = read_status(replica, &replica.snapshot()?, query)? else {
         return Ok(None);
     };
-    let (context, now_ms) = (replica.context(), replica.now_ms());
+    let context = replica.context();
+    let now_ms = replica.now_ms();
     let is_overloaded = should_start_room(replica, performance);
     let mut rooms = context.rooms.active.lock();
     let unscheduled_rooms = count_unscheduled(&rooms);
@@ -333,7 +335,9 @@ fn plan_step(replica: &Replica, id: u128, performance: PerformanceId) -> Result<
 fn publish_if_changed(replica: &Replica, id: u128, performance: PerformanceId) -> Result<(), Failure> {
     let query = RoomQuery { performance, report: None };
     let read = read_status(replica, &replica.snapshot()?, query)?;
-    let (context, key, now_ms) = (replica.context(), (replica.id(), id), replica.now_ms());
+    let context = replica.context();
+    let key = (replica.id(), id);
+    let now_ms = replica.now_ms();
     let mut rooms = context.rooms.active.lock();
     let Some((update, _room)) = read else {
         rooms.remove(&key);
@@ -361,7 +365,8 @@ fn read_status(
     state: &Snapshot,
     RoomQuery { performance, report }: RoomQuery,
 ) -> Result<Option<(StatusUpdate, WaitingRoom)>, Failure> {
-    let (ledger, now_ms) = (state.ledger()?, replica.now_ms());
+    let ledger = state.ledger()?;
+    let now_ms = replica.now_ms();
     let migration = ledger.migration_state(performance.partition())?;
     if !migration.is_selling() {
         return Ok(None);

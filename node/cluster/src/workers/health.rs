@@ -108,7 +108,8 @@ impl Health {
     }
 
     pub(super) const fn clear(&mut self) {
-        (self.errors, self.streak) = (0, None);
+        self.errors = 0;
+        self.streak = None;
     }
 
     fn extend_streak(&mut self, length_min: u32, is_of_items: bool) {

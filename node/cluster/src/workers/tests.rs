@@ -81,7 +81,8 @@ async fn a_loop_that_exits_after_each_success_is_restarted_and_reported() {
 
 #[tokio::test(start_paused = true)]
 async fn an_exit_after_the_stop_token_is_cancelled_is_expected() {
-    let (workers, stopping) = (Workers::default(), CancellationToken::new());
+    let workers = Workers::default();
+    let stopping = CancellationToken::new();
     let worker = workers.register(None, "test").with_stop_token(stopping.clone());
     worker.run(|| async { stopping.cancel() }).await;
     assert_eq!(workers.statuses()[0].restarts, 0);
@@ -158,7 +159,8 @@ async fn a_follower_skips_leader_rounds() {
 #[tokio::test(start_paused = true)]
 async fn a_drain_finishes_the_round_in_progress_and_starts_no_other() {
     for (is_shutdown, round) in [(true, SECOND), (false, 10 * DRAIN_TIMEOUT)] {
-        let (fixture, finished) = (Fixture::new(), Arc::new(AtomicU32::new(0)));
+        let fixture = Fixture::new();
+        let finished = Arc::new(AtomicU32::new(0));
         let counter = Arc::clone(&finished);
         let _task = fixture.spawn(move |worker| {
             let counter = Arc::clone(&counter);
@@ -192,7 +194,8 @@ async fn a_stuck_round_does_not_block_a_shutdown() {
 /// and finished.
 fn spawn_slow_sender(fixture: &Fixture) -> (Arc<[AtomicU32; 2]>, AbortOnDropHandle<()>) {
     let counts = Arc::<[AtomicU32; 2]>::default();
-    let (worker, sends) = (fixture.worker.clone().sending_messages(), Arc::clone(&counts));
+    let worker = fixture.worker.clone().sending_messages();
+    let sends = Arc::clone(&counts);
     let task = tokio::spawn(async move {
         loop {
             let _busy = worker.begin_work().await;

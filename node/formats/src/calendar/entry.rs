@@ -98,7 +98,8 @@ impl<'e> EntryReader<'e> {
         entry: &'e CalendarEntry<'e>,
         intake: &mut ImportBuilder<'_>,
     ) -> Result<(), LineError<'e>> {
-        let (clocks, summary) = (&self.context.clocks, entry.summary());
+        let clocks = &self.context.clocks;
+        let summary = entry.summary();
         if self.is_other_event(entry) {
             let words = format!("{} is a different event and was skipped", QuotedText(summary));
             intake.add_note(&position(entry.start, "SUMMARY"), words);
@@ -152,10 +153,12 @@ impl<'e> EntryReader<'e> {
         first: DateTime,
         intake: &mut ImportBuilder<'_>,
     ) -> Result<(), LineError<'e>> {
-        let (clocks, uid) = (&self.context.clocks, entry.uid());
+        let clocks = &self.context.clocks;
+        let uid = entry.uid();
         let zone = resolve_time_zone(start, &start.value, clocks).map_err(|words| (start, words))?;
         let to_ms = |date: DateTime| to_unix_ms(start, &format_like(start, date), clocks);
-        let (mut instants, mut days) = (BTreeSet::new(), BTreeSet::new());
+        let mut instants = BTreeSet::new();
+        let mut days = BTreeSet::new();
         for (line, text) in entry.values("EXDATE") {
             match (to_unix_ms(line, text, clocks), Date::strptime("%Y%m%d", text)) {
                 (Ok(at_ms), _) => _ = instants.insert(at_ms),
@@ -261,7 +264,9 @@ impl<'e> EntryReader<'e> {
     /// Returns the occurrence of an entry that does not recur. If it overrides a date of a series, it has that
     /// date's key, in whichever time zone `RECURRENCE-ID` is written.
     fn single_occurrence(&self, entry: &CalendarEntry<'_>, line: usize, at_ms: u64) -> Occurrence {
-        let (clocks, uid, original) = (&self.context.clocks, entry.uid(), entry.property("RECURRENCE-ID"));
+        let clocks = &self.context.clocks;
+        let uid = entry.uid();
+        let original = entry.property("RECURRENCE-ID");
         let literal_key = occurrence_key(uid, original.map(|line| line.value.as_str()));
         let key = original.and_then(|original| {
             let start = self.series_starts.get(uid)?;
@@ -295,10 +300,8 @@ impl<'e> EntryReader<'e> {
                 (Err(_), Some(found)) => {
                     let old = &stored[found.stored];
                     if found.is_guess {
-                        let (from, to) = (
-                            format_long(&format_local_time(old.at_ms, &clocks.venue)),
-                            format_long(&starts_at),
-                        );
+                        let from = format_long(&format_local_time(old.at_ms, &clocks.venue));
+                        let to = format_long(&starts_at);
                         let words =
                             format!("the series no longer includes {from}; assuming that it moved to {to}");
                         intake.add_note(&position(date.line, "DTSTART"), words);

@@ -193,7 +193,8 @@ fn parse_entries(lines: &[ContentLine]) -> Vec<CalendarEntry<'_>> {
 /// Unfolds and parses all lines. Fails with the number of the line that exceeds `values_max` properties and parameters.
 fn parse_lines(text: &str, values_max: usize) -> Result<Vec<ContentLine>, usize> {
     let mut folded = text.lines().zip(1_usize..).peekable();
-    let (mut lines, mut values_left) = (Vec::new(), values_max);
+    let mut lines = Vec::new();
+    let mut values_left = values_max;
     while let Some((first, number)) = folded.next() {
         let mut unfolded = first.to_owned();
         while let Some((rest, _number)) = folded.next_if(|(line, _number)| line.starts_with([' ', '\t'])) {
@@ -253,7 +254,8 @@ fn is_same_title(title: &str, other: &str) -> bool {
 
 /// Returns whether one title contains the other, ignoring case and accents.
 fn is_similar_title(title: &str, other: &str) -> bool {
-    let (title, other) = (fold(title), fold(other));
+    let title = fold(title);
+    let other = fold(other);
     !other.is_empty() && (title.contains(&other) || other.contains(&title))
 }
 

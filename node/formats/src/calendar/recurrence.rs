@@ -67,7 +67,8 @@ pub(crate) fn expand_rule(
     if rule.len() > RULE_BYTES_MAX {
         return Err(format!("the recurrence rule is longer than {RULE_BYTES_MAX} bytes"));
     }
-    let (mut count, mut until) = (None, None);
+    let mut count = None;
+    let mut until = None;
     let mut read = RecurrenceRule {
         pace: Frequency::Daily,
         interval: 1,
@@ -259,7 +260,8 @@ mod tests {
 
     #[test]
     fn endless_rule_is_expanded_for_a_year_from_today() {
-        let (start, today) = ("2001-04-01T20:00".parse().unwrap(), Date::constant(2030, 1, 1));
+        let start = "2001-04-01T20:00".parse().unwrap();
+        let today = Date::constant(2030, 1, 1);
         let expansion = expand_rule("FREQ=DAILY", start, today, false, &|_date, _until| true).unwrap();
         assert_eq!((expansion.dates[0].date(), expansion.dates.len()), (today, 367));
         assert!(expansion.horizon_note().unwrap().contains("up to 2031-01-02"));

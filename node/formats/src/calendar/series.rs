@@ -78,7 +78,8 @@ pub(super) fn match_occurrences(
 
 /// Returns `key`, with a suffix if a performance that has moved to another date already has it.
 pub(super) fn unused_key(key: &str, used: &BTreeSet<&str>) -> String {
-    let (mut unused, mut copy) = (key.to_owned(), 1);
+    let mut unused = key.to_owned();
+    let mut copy = 1;
     while used.contains(unused.as_str()) {
         copy += 1;
         unused = format!("{key}~{copy}");
@@ -128,7 +129,8 @@ impl Matcher<'_> {
     }
 
     fn match_nearby(&mut self) {
-        let (occurrences, stored) = (self.occurrences, self.stored);
+        let occurrences = self.occurrences;
+        let stored = self.stored;
         let available = stored.iter().enumerate().filter(|(nth, _old)| !self.taken.contains(nth));
         let mut available: BTreeSet<(&str, u64, usize)> =
             available.map(|(nth, old)| (series_of(&old.key), old.at_ms, nth)).collect();
@@ -136,7 +138,8 @@ impl Matcher<'_> {
             (0..occurrences.len()).filter(|nth| self.matches[*nth].is_none()).collect();
         unmatched.sort_by_key(|nth| occurrences[*nth].at_ms);
         for nth in unmatched {
-            let (uid, at_ms) = (occurrences[nth].uid.as_str(), occurrences[nth].at_ms);
+            let uid = occurrences[nth].uid.as_str();
+            let at_ms = occurrences[nth].at_ms;
             let reach_ms = WEEK_MS - CLOCK_CHANGE_MS - 1;
             let nearby = (uid, at_ms.saturating_sub(reach_ms), 0)..=(uid, at_ms + reach_ms, usize::MAX);
             let earliest = available.range(nearby).next().copied();

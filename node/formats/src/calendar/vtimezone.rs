@@ -20,7 +20,9 @@ struct ZoneTransition {
 /// looked up in the time zone databases instead.
 pub(super) fn parse_time_zones(lines: &[ContentLine]) -> BTreeMap<String, TimeZone> {
     let mut zones = BTreeMap::new();
-    let (mut name, mut winter, mut summer) = (None, None, None);
+    let mut name = None;
+    let mut winter = None;
+    let mut summer = None;
     let mut open: Vec<&ContentLine> = Vec::new();
     for line in lines {
         match (line.name.as_str(), line.value.to_ascii_uppercase().as_str()) {
@@ -91,7 +93,8 @@ fn build_time_zone(winter: &ZoneTransition, summer: Option<&ZoneTransition>) -> 
     let mut posix = String::new();
     for (name, offset) in [("AAA", offset), ("BBB", summer.offset?)] {
         // POSIX offsets are positive west of UTC.
-        let (sign, offset) = (if offset > 0 { "-" } else { "" }, offset.unsigned_abs());
+        let sign = if offset > 0 { "-" } else { "" };
+        let offset = offset.unsigned_abs();
         write!(posix, "{name}{sign}{}:{:02}:{:02}", offset / 3_600, offset / 60 % 60, offset % 60).ok()?;
     }
     TimeZone::posix(&format!("{posix},{},{}", summer.rule.as_ref()?, winter.rule.as_ref()?)).ok()

@@ -206,7 +206,8 @@ impl CsvParser<'_> {
     }
 
     fn read_row(&mut self, record: &StringRecord, at: u64, intake: &mut ImportBuilder<'_>) {
-        let (fields, columns) = (record.len(), self.header.len());
+        let fields = record.len();
+        let columns = self.header.len();
         let status = self.field(record, STATUS_COLUMN);
         if self.is_totals_row(record) {
             intake.add_note(&file_position(at, ""), "skipped a totals row");
@@ -281,8 +282,8 @@ impl CsvParser<'_> {
         intake: &mut ImportBuilder<'_>,
     ) {
         let at = told_at.line as u64;
-        let (event, hall) =
-            (self.resolve_event(title, at, intake).ok(), self.resolve_hall(record, at, intake).ok());
+        let event = self.resolve_event(title, at, intake).ok();
+        let hall = self.resolve_hall(record, at, intake).ok();
         let named = ["id", "key"]
             .into_iter()
             .find_map(|name| intake.find_scheduled_performance(self.field(record, name)));
@@ -314,7 +315,8 @@ impl CsvParser<'_> {
             return Err(words);
         }
         if cells.overrides_time_column() && self.told.insert("two times") {
-            let (start, time) = (QuotedText(cells.start), QuotedText(self.field(record, TIME_COLUMN)));
+            let start = QuotedText(cells.start);
+            let time = QuotedText(self.field(record, TIME_COLUMN));
             intake.add_note(
                 &file_position(at, TIME_COLUMN),
                 format!("the start is {start}, so {time} is ignored; the same applies to similar rows"),

@@ -30,7 +30,8 @@ impl<'r> StartTimeCells<'r> {
     /// Returns an error message for cells that are invalid even though their [text](Self::combined_text) might parse.
     pub fn validation_error(self, hand: ConventionDetector, zone: &TimeZone) -> Option<String> {
         if self.has_conflicting_dates(zone) {
-            let (start, date) = (QuotedText(self.start), QuotedText(self.date));
+            let start = QuotedText(self.start);
+            let date = QuotedText(self.date);
             return Some(format!("{start} and {date} are different days: correct one, or remove its column"));
         }
         let (day, time) = self.date_and_time();
@@ -105,7 +106,8 @@ mod tests {
             ("", "2027-05-08", Some("19:30:00.000"), "", "2027-05-08 19:30:00.000"),
             ("", "2027-05-08", Some("19:30:00-04:00"), "", "2027-05-08 19:30:00-04:00"),
         ] {
-            let (cells, mut hand) = (StartTimeCells { start, date, time }, ConventionDetector::default());
+            let cells = StartTimeCells { start, date, time };
+            let mut hand = ConventionDetector::default();
             hand.add_sample(other_line);
             let found =
                 cells.validation_error(hand, &york).unwrap_or_else(|| format!("{}.", cells.combined_text()));

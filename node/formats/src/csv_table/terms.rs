@@ -58,7 +58,8 @@ impl CsvParser<'_> {
             let choice = builder.resolve_price_list(performance.event, list);
             patch.price_list = Some(choice.map_err(|detail| (PRICE_LIST_COLUMN, detail))?);
         }
-        let (cells, stated_currency) = (self.price_cells(record), self.field(record, "currency"));
+        let cells = self.price_cells(record);
+        let stated_currency = self.field(record, "currency");
         if cells.is_empty() {
             if !stated_currency.is_empty() && patch.price_scope == PriceScope::Listed {
                 patch.set_currency(stated_currency);

@@ -366,7 +366,8 @@ fn informal_date_time_to_iso(text: &str, habits: DateTimeConventions) -> Result<
 /// Converts the text after a date to an ISO 8601 time, with its offset if it has one.
 fn informal_time_to_iso(rest: &str, habits: DateTimeConventions) -> Result<String, ParseDateTimeError> {
     // A `T` separator implies machine-generated input, with a 24-hour clock and real offsets.
-    let (is_of_program, rest) = (rest.starts_with('T'), strip_time_prefix(rest));
+    let is_of_program = rest.starts_with('T');
+    let rest = strip_time_prefix(rest);
     if !is_of_program && time_of_day::is_time_range(rest) {
         return Err(ParseDateTimeError::Span(excerpt(rest)));
     }

@@ -2,7 +2,8 @@ use super::*;
 
 #[test]
 fn common_formats_are_normalized() {
-    let (day, month) = (Some(DayMonthOrder::DayFirst), Some(DayMonthOrder::MonthFirst));
+    let day = Some(DayMonthOrder::DayFirst);
+    let month = Some(DayMonthOrder::MonthFirst);
     for (text, order, read) in [
         ("06.02.2027 12:00", None, "2027-02-06T12:00"),
         ("6.2.27, 19:30 Uhr", month, "2027-02-06T19:30"),

@@ -86,7 +86,8 @@ impl<'t> ParsedTime<'t> {
     /// Resolves the time. `counts_to_24` is whether the author is known to use the 24-hour clock.
     pub(super) fn resolve(self, counts_to_24: bool) -> Result<Time, ParseDateTimeError> {
         if self.may_be_evening && !counts_to_24 {
-            let (hour, minute) = (self.time.hour(), self.time.minute());
+            let hour = self.time.hour();
+            let minute = self.time.minute();
             let [morning, evening] = [hour, hour + 12].map(|hour| format!("{hour:02}:{minute:02}"));
             return Err(ParseDateTimeError::MorningOrEvening { text: excerpt(self.text), morning, evening });
         }
@@ -114,14 +115,17 @@ pub(super) fn split_utc_offset(text: &str) -> (&str, String) {
         ["UTC", "GMT", "Z"].into_iter().find_map(|name| text.strip_suffix(name)).map(str::trim_end)
     }
     let numbered = text.rfind(['+', '-']).and_then(|at| {
-        let (time, sign, digits) = (text[..at].trim_end(), &text[at..=at], &text[at + 1..]);
+        let time = text[..at].trim_end();
+        let sign = &text[at..=at];
+        let digits = &text[at + 1..];
         // These are not offsets: `20:00 +12` is an age rating, and `01:00 +1` means the next day.
         if digits.len() <= 2 && before_utc(time).is_none() && time.matches(':').count() < 2 {
             return None;
         }
         let packed = || digits.split_at_checked(2).filter(|_parts| digits.len() == 4);
         let (hours, minutes) = digits.split_once(':').or_else(packed).unwrap_or((digits, "0"));
-        let (hours, minutes) = (hours.parse::<u8>().ok()?, minutes.parse::<u8>().ok()?);
+        let hours = hours.parse::<u8>().ok()?;
+        let minutes = minutes.parse::<u8>().ok()?;
         Some((before_utc(time).unwrap_or(time), format!("{sign}{hours:02}:{minutes:02}")))
     });
     numbered.or_else(|| Some((before_utc(text)?, "Z".to_owned()))).unwrap_or((text, String::new()))

@@ -152,7 +152,8 @@ impl BlockCategories {
         palette: &PriceCategoryKeys,
         faults: &mut FieldFaults,
     ) -> Self {
-        let (mut by_row, mut by_seat) = (BTreeMap::new(), BTreeMap::new());
+        let mut by_row = BTreeMap::new();
+        let mut by_seat = BTreeMap::new();
         for (nth, priced) in form.price_rows.iter().enumerate() {
             let at = format!("{pointer}/price_rows/{nth}");
             let category = find_category(&at, &priced.price_category, usual, palette, faults);
@@ -276,7 +277,8 @@ fn seat_number(form: &BlockForm, place: u32, count: u32) -> u32 {
 /// Returns the coordinates of the seat at distance `along` to the right of its row's center.
 fn seat_position(form: &BlockForm, row: usize, along: f64) -> (f64, f64) {
     let facing = form.facing.to_radians();
-    let (ahead, right) = ((facing.sin(), -facing.cos()), (facing.cos(), facing.sin()));
+    let ahead = (facing.sin(), -facing.cos());
+    let right = (facing.cos(), facing.sin());
     let back = form.row_gap * row as f64;
     let [x, y] = form.at;
     if form.curve == 0.0 {

@@ -28,8 +28,8 @@ pub(super) fn check(
     let mut told = 0;
     for (row, (section, placed)) in rows.iter().enumerate() {
         for (seat, own) in placed.seats.iter().enumerate() {
-            let (column, line) =
-                ((own.x / SEAT_DISTANCE_MIN).floor() as i64, (own.y / SEAT_DISTANCE_MIN).floor() as i64);
+            let column = (own.x / SEAT_DISTANCE_MIN).floor() as i64;
+            let line = (own.y / SEAT_DISTANCE_MIN).floor() as i64;
             let near = (-1..=1)
                 .flat_map(|dx| (-1..=1).map(move |dy| (column.saturating_add(dx), line.saturating_add(dy))));
             let other = near.filter_map(|cell| grid.get(&cell)).flatten().find(|(row, seat)| {

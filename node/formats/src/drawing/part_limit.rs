@@ -56,7 +56,9 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for PartList<T> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Vec<T>, A::Error> {
-        let (mut parts, mut count, mut seats) = (Vec::new(), 0, 0);
+        let mut parts = Vec::new();
+        let mut count = 0;
+        let mut seats = 0;
         while let Some(part) = list.next_element::<T>()? {
             count += 1 + (self.count_nested)(&part);
             if count > PARTS_MAX {

@@ -84,8 +84,10 @@ use marquee_ledger::catalog::layout::SeatKind::Companion;
     };
     for row in rows.iter_mut().filter(|row| names.contains(&row.label)) {
         if let [first, second, .., before_last, last] = row.seats.as_mut_slice() {
-            (first.kind, second.kind, before_last.kind, last.kind) =
-                (Accessible, Companion, Companion, Accessible);
+            first.kind = Accessible;
+            second.kind = Companion;
+            before_last.kind = Companion;
+            last.kind = Accessible;
         }
     }
 }
@@ -142,7 +144,8 @@ fn direction_vector(degrees: f64) -> [f64; 2] {
 /// Builds the block of seats for one straight section on the side of the field that lies in `direction`, in
 /// degrees. `part` is the index of the section on that side, from left to right as seen from the field.
 fn side_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, part: u32) -> BlockForm {
-    let (out, along) = (direction_vector(direction), direction_vector(direction + 90.0));
+    let out = direction_vector(direction);
+    let along = direction_vector(direction + 90.0);
     let is_upper_or_lower = direction % 180.0 == 0.0;
     let (length, depth, parts) = if is_upper_or_lower {
         (straight[0], straight[1], form.sides[0])
@@ -165,7 +168,8 @@ fn side_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, 
 /// Builds the wedge-shaped block of seats for one corner section. The corner is the next one clockwise from
 /// the side that lies in `direction`.
 fn corner_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, part: u32) -> BlockForm {
-    let (side, next) = (direction_vector(direction), direction_vector(direction + 90.0));
+    let side = direction_vector(direction);
+    let next = direction_vector(direction + 90.0);
     let focus = [0, 1].map(|axis: usize| form.at[axis] + (side[axis] + next[axis]) * straight[axis] / 2.0);
     let angle = 90.0 / f64::from(form.corners);
     let middle = direction + (f64::from(part) + 0.5) * angle;

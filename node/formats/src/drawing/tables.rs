@@ -51,7 +51,8 @@ pub(super) fn lay_out_tables(
             return rows;
         }
         // There are at most `LABELS_MAX` tables.
-        let (column, line) = (nth as u32 % form.columns, nth as u32 / form.columns);
+        let column = nth as u32 % form.columns;
+        let line = nth as u32 / form.columns;
         let x = form.at[0] + form.gap[0] * f64::from(column);
         let y = form.at[1] + form.gap[1] * f64::from(line);
         let chair = |chair: u32| {
@@ -61,7 +62,8 @@ pub(super) fn lay_out_tables(
                 1 if accessible.contains(name) => SeatKind::Companion,
                 _ => SeatKind::Standard,
             };
-            let (x, y) = (x + form.radius * sin, y - form.radius * cos);
+            let x = x + form.radius * sin;
+            let y = y - form.radius * cos;
             PlacedSeat {
                 number: (chair + 1).to_string(),
                 x,

@@ -200,7 +200,8 @@ fn split_decimal(text: &str) -> Option<(String, &str)> {
 pub fn format_for_input(amount: i64, currency: Currency) -> String {
     let digits = decimal_places(currency.code());
     let unit = 10_u64.pow(digits);
-    let (sign, amount) = (if amount < 0 { "-" } else { "" }, amount.unsigned_abs());
+    let sign = if amount < 0 { "-" } else { "" };
+    let amount = amount.unsigned_abs();
     match amount % unit {
         0 => format!("{sign}{}", amount / unit),
         part => format!("{sign}{}.{part:0width$}", amount / unit, width = digits as usize),

@@ -122,7 +122,8 @@ impl PartialTermsForm {
     /// Builds the form with the fields that are set.
     #[must_use]
     pub fn from_terms(terms: &PartialTerms) -> Self {
-        let (rules, fields) = (terms.sales_rules(None), terms.fields());
+        let rules = terms.sales_rules(None);
+        let fields = terms.fields();
         let all = Self::from_rules(RulesForm::from_rules(&rules, rules.tax, None), &terms.limits);
         let has = |field: TermsField| fields.contains(&field);
         let in_units =

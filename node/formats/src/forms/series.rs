@@ -128,8 +128,8 @@ impl SeriesForm {
     }
 
     fn expand_days(&self, faults: &mut FieldFaults) -> Option<Vec<Date>> {
-        let (from, until) =
-            (parse_date_field("/from", &self.from, faults), parse_date_field("/until", &self.until, faults));
+        let from = parse_date_field("/from", &self.from, faults);
+        let until = parse_date_field("/until", &self.until, faults);
         let weekdays: Vec<Weekday> =
             self.weekdays.iter().filter_map(|word| datetime::parse_weekday(word)).collect();
         if weekdays.is_empty() {
@@ -137,7 +137,8 @@ impl SeriesForm {
         }
         let except = datetime::parse_dates(&self.except, None).into_iter();
         let except: BTreeSet<Date> = except.filter_map(|day| faults.ok_or_record("/except", day)).collect();
-        let (from, until) = (from?, until?);
+        let from = from?;
+        let until = until?;
         if until < from {
             faults.add("/until", "must not be before the first day");
             return None;
@@ -180,7 +181,8 @@ pub fn interval_times(
         faults.add("/every_minutes", format!("must be between {least} and {most} minutes"));
         return None;
     }
-    let (first, last) = (first?, last?);
+    let first = first?;
+    let last = last?;
     if last < first {
         faults.add("/last_time", "must not be before the first time");
         return None;

@@ -115,7 +115,8 @@ pub fn lost_charge_warnings(
         None => current.fields(),
     };
     let is_lost = |field: TermsField| own.contains(&field) && resolved.source(field) == TermsSource::Default;
-    let (before, after) = (current.sales_rules(None), resolved.terms.sales_rules(resolved.venue_tax));
+    let before = current.sales_rules(None);
+    let after = resolved.terms.sales_rules(resolved.venue_tax);
     let mut warnings = Vec::new();
     if is_lost(TermsField::Fees) && after.fees.is_empty() {
         for fee in &before.fees {
@@ -178,7 +179,8 @@ impl<'c> Checker<'c> {
 
     fn check_amounts(&mut self, rules: &SalesRules) {
         let dollar = self.terms.currency.map_or(0, dollar_in_minor_units);
-        let (price_max, highest) = (PRICE_DOLLARS_MAX * dollar, self.prices.last().copied());
+        let price_max = PRICE_DOLLARS_MAX * dollar;
+        let highest = self.prices.last().copied();
         if let Some(highest) = highest.filter(|highest| *highest > price_max) {
             self.add_amount("terms-warning-price-high", TermsField::Prices, "", highest);
         }
@@ -211,7 +213,9 @@ impl<'c> Checker<'c> {
     }
 
     fn check_tier_end(&mut self, tiers: &[Tier], index: usize) {
-        let (tier, schedule, terms) = (&tiers[index], self.context.schedule, self.terms);
+        let tier = &tiers[index];
+        let schedule = self.context.schedule;
+        let terms = self.terms;
         let starts_at_ms = schedule.map_or(DISTANT_START_MS, |schedule| schedule.starts_at_ms);
         let opens_ms =
             schedule.filter(|schedule| !schedule.is_planned()).map(|schedule| schedule.on_sale_from_ms);

@@ -54,7 +54,8 @@ impl<'s> ErrorCollector<'s> {
 
     /// Records a JSON syntax error.
     pub(super) fn add_syntax_error(&mut self, source: usize, error: &serde_json::Error) {
-        let (line, column) = (error.line(), error.column());
+        let line = error.line();
+        let column = error.column();
         let words = error.to_string();
         let words = words.strip_suffix(&format!(" at line {line} column {column}")).unwrap_or(&words);
         self.push(source, TextPosition { line, column }, "", format!("invalid JSON: {words}"));

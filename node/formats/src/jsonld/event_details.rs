@@ -42,11 +42,9 @@ pub(super) fn read(
         // An exported text may itself contain an entity.
         said.filter(|said| said != before).map_or_else(|| before.clone(), |said| decode_html_entities(&said))
     };
-    let (description, host, language) = (
-        text("description", &before.description),
-        text("organizer", &before.host),
-        text("inLanguage", &before.language),
-    );
+    let description = text("description", &before.description);
+    let host = text("organizer", &before.host);
+    let language = text("inLanguage", &before.language);
     let mut names = |name: &str, before: &Vec<String>| {
         node.get(name).map_or_else(|| before.clone(), |node| read_names(&node, before, faults))
     };

@@ -323,7 +323,8 @@ pub(super) fn all_day_date(node: &JsonNode<'_>) -> Option<String> {
         let text = datetime::normalize_date_time(node.get(name)?.value.as_str()?, None);
         text.trim_end_matches('Z').parse::<DateTime>().ok()
     };
-    let (start, end) = (written("startDate")?, written("endDate")?);
+    let start = written("startDate")?;
+    let end = written("endDate")?;
     (start.time() == Time::midnight() && (end.hour(), end.minute()) == (23, 59))
         .then(|| start.date().to_string())
 }
@@ -595,7 +596,8 @@ fn read_price(offer: &JsonNode<'_>, is_only: bool, faults: &mut FieldFaults) -> 
     if let Some(node) = offer.get("price") {
         return Some((node.pointer.clone(), node.text(faults)?));
     }
-    let (low, high) = (offer.get("lowPrice"), offer.get("highPrice"));
+    let low = offer.get("lowPrice");
+    let high = offer.get("highPrice");
     match (low, high) {
         (Some(low), None) if is_only => Some((low.pointer.clone(), low.text(faults)?)),
         (Some(low), Some(high)) if low.value == high.value => Some((low.pointer.clone(), low.text(faults)?)),

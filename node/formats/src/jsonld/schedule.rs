@@ -47,7 +47,8 @@ pub(super) fn expand(
     venue: &TimeZone,
     now_ms: u64,
 ) -> Result<(BTreeSet<String>, Vec<String>), String> {
-    let (mut starts, mut notes) = (BTreeSet::new(), Vec::new());
+    let mut starts = BTreeSet::new();
+    let mut notes = Vec::new();
     for schedule in schedules {
         let zone = schedule.zone.as_ref().unwrap_or(venue);
         let is_until = |date: DateTime, until: &str| date.strftime("%Y%m%d").to_string().as_str() <= until;
@@ -57,7 +58,8 @@ pub(super) fn expand(
         if expansion.dates.is_empty() {
             notes.push("a schedule in eventSchedule has no dates".to_owned());
         }
-        let (mut days, mut instants) = (BTreeSet::new(), BTreeSet::new());
+        let mut days = BTreeSet::new();
+        let mut instants = BTreeSet::new();
         for text in &schedule.exceptions {
             if text.contains(':') {
                 instants.insert(datetime::parse_instant_ms(text, zone)?);
@@ -94,7 +96,8 @@ fn parse_schedule(node: &JsonNode<'_>, event: &JsonNode<'_>) -> Result<Schedule,
             .ok_or_else(|| format!("{} is not a time zone", QuotedText(&name)))
     });
 
-    let (weekdays, weeks) = (texts(node, "byDay"), texts(node, "byMonthWeek"));
+    let weekdays = texts(node, "byDay");
+    let weeks = texts(node, "byMonthWeek");
     if weekdays.len().max(weeks.len()) > ITEMS_MAX
         || weekdays.iter().chain(&weeks).any(|text| text.len() > DAY_BYTES_MAX)
         || (weekdays.is_empty() && !weeks.is_empty())

@@ -13,7 +13,8 @@ pub(super) fn read_trailer_url(screening: &JsonNode<'_>) -> Option<String> {
     let trailer = screening.get("workPresented")?.get("trailer")?.one_or_many().first()?.value;
     let named = [Some(trailer), trailer.get("url"), trailer.get("embedUrl"), trailer.get("contentUrl")];
     named.into_iter().filter_map(|value| value?.as_str()).find_map(|address| {
-        let (mut address, mut faults) = (address.to_owned(), FieldFaults::default());
+        let mut address = address.to_owned();
+        let mut faults = FieldFaults::default();
         validation::validate_trailer(&mut address, &mut faults);
         (faults.finish().is_ok() && !address.is_empty()).then_some(address)
     })

@@ -164,7 +164,8 @@ fn sample_performance() -> Performance {
 #[test]
 fn export_conforms_to_schema_org() {
     let vocabulary = load_vocabulary();
-    let (event, performance) = (sample_event(), sample_performance());
+    let event = sample_event();
+    let performance = sample_performance();
     let copy = CatalogCache::default();
     let rating = Change::Rating(event.id, RatingSummary { counts: [0, 0, 1, 2, 3] });
     copy.publish([Change::Venue(Arc::new(sample_venue())), Change::Event(Arc::new(event.clone())), rating]);

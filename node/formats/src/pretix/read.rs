@@ -165,7 +165,8 @@ fn read_size(size: &JsonNode<'_>, faults: &mut FieldFaults) -> Option<[f64; 2]> 
         }
         Some(side)
     };
-    let (width, height) = (side("width"), side("height"));
+    let width = side("width");
+    let height = side("height");
     Some([width?, height?])
 }
 
@@ -179,7 +180,8 @@ fn read_position(node: &JsonNode<'_>, faults: &mut FieldFaults) -> Option<[f64; 
         }
         Some(length)
     };
-    let (x, y) = (axis("x"), axis("y"));
+    let x = axis("x");
+    let y = axis("y");
     Some([x?, y?])
 }
 
@@ -552,7 +554,9 @@ impl PlanParser {
             .require("position", faults)
             .and_then(|node| read_position(&node, faults))
             .map(|at| add_points(origin, at));
-        let (number, category, at) = (number?, category?, at?);
+        let number = number?;
+        let category = category?;
+        let at = at?;
         let radius = radius.unwrap_or(DEFAULT_SEAT_RADIUS);
         self.seats.push(SeatCircle { at, radius, pointer: seat.pointer.clone() });
         Some(SeatForm {
@@ -727,8 +731,10 @@ fn read_outline(area: &JsonNode<'_>, origin: [f64; 2], faults: &mut FieldFaults)
     } else {
         // Older plans store width and height directly on the area.
         let of = area.get("rectangle").or_else(|| area.get("width").map(|_sides| area.clone()))?;
-        let (width, height) = (length(&of, "width"), length(&of, "height"));
-        let (width, height) = (width?, height?);
+        let width = length(&of, "width");
+        let height = length(&of, "height");
+        let width = width?;
+        let height = height?;
         vec![[0.0, 0.0], [width, 0.0], [width, height], [0.0, height]]
     };
     let turn = area.get("rotation").and_then(|node| node.number(faults)).unwrap_or_default().to_radians();

@@ -107,8 +107,10 @@ fn plan_round_trips() {
 fn row_label_templates_are_applied() {
     let mut plan = sample_plan();
     let rows = plan["zones"][0]["rows"].as_array_mut().unwrap();
-    (rows[0]["row_label"], rows[0]["seat_label"]) = (json!("Table %s"), json!("Chair %s"));
-    (rows[1]["row_label"], rows[1]["seat_label"]) = (json!("Row %s"), json!("Platz %s"));
+    rows[0]["row_label"] = json!("Table %s");
+    rows[0]["seat_label"] = json!("Chair %s");
+    rows[1]["row_label"] = json!("Row %s");
+    rows[1]["seat_label"] = json!("Platz %s");
     let read = read(&plan).unwrap();
     let labels: Vec<_> = read.map.rows.iter().map(|row| row.label.as_str()).collect();
     assert_eq!(labels, ["Table A", "B", "1"]);

@@ -12,8 +12,11 @@ const UPLOAD_ROWS_MAX: usize = 250_000;
 /// Returns the line number and a message for the first row that exceeds a limit.
 pub(super) fn check(text: &str, delimiter: u8, is_upload: bool) -> Result<(), (u64, String)> {
     let mut reader = ReaderBuilder::new().delimiter(delimiter).build();
-    let (mut rest, mut cell) = (text.as_bytes(), vec![0; VALUE_BYTES_MAX + 1]);
-    let (mut rows, mut columns, mut has_values) = (0, 0, false);
+    let mut rest = text.as_bytes();
+    let mut cell = vec![0; VALUE_BYTES_MAX + 1];
+    let mut rows = 0;
+    let mut columns = 0;
+    let mut has_values = false;
     loop {
         let line = reader.line();
         let (result, consumed_bytes, cell_bytes) = reader.read_field(rest, &mut cell);
@@ -37,7 +40,8 @@ pub(super) fn check(text: &str, delimiter: u8, is_upload: bool) -> Result<(), (u
         }
         if is_row_end {
             rows += usize::from(has_values);
-            (columns, has_values) = (0, false);
+            columns = 0;
+            has_values = false;
         }
         if is_upload && rows > UPLOAD_ROWS_MAX {
             return Err((line, format!("the file has more than {UPLOAD_ROWS_MAX} rows: split it")));

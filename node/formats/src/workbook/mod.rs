@@ -140,7 +140,8 @@ pub fn read(bytes: &[u8], kind: TableKind) -> Result<Table, String> {
     if let Some(path) = find_path(&links, "styles") {
         read_styles(package.read(path)?, &mut context)?;
     }
-    let (mut chosen, mut text_bytes) = (None, 0);
+    let mut chosen = None;
+    let mut text_bytes = 0;
     for (nth, entry) in sheets.iter().enumerate().filter(|(_nth, entry)| !entry.is_hidden) {
         let link = links.iter().find(|link| link.id == entry.relationship && link.kind == "worksheet");
         let Some(link) = link else { continue };
@@ -162,7 +163,8 @@ pub fn read(bytes: &[u8], kind: TableKind) -> Result<Table, String> {
         let others = others.map(|(_nth, entry)| {
             format!("{}{}", QuotedText(&entry.name), if entry.is_hidden { " (hidden)" } else { "" })
         });
-        let (name, others) = (QuotedText(&sheets[chosen].name), others.collect::<Vec<_>>().join(", "));
+        let name = QuotedText(&sheets[chosen].name);
+        let others = others.collect::<Vec<_>>().join(", ");
         table.notes.insert(0, (1, format!("read the sheet {name} and left out {others}")));
     }
     Ok(table)
@@ -238,8 +240,11 @@ fn read_shared_strings(
 }
 
 fn read_styles(xml: Option<Part<'_>>, context: &mut CellContext) -> Result<(), String> {
-    let (mut custom, mut struck_fonts) = (BTreeMap::new(), Vec::<bool>::new());
-    let (mut in_formats, mut in_styles, mut in_fonts) = (false, false, false);
+    let mut custom = BTreeMap::new();
+    let mut struck_fonts = Vec::<bool>::new();
+    let mut in_formats = false;
+    let mut in_styles = false;
+    let mut in_fonts = false;
     walk(xml, &mut |event| {
         match event {
             Xml::Open(b"numFmts", _) => in_formats = true,
@@ -308,7 +313,8 @@ impl CellText {
         if std::mem::take(&mut self.struck_bytes) > 0 && text.trim().is_empty() {
             return STRUCK.to_owned();
         }
-        let (mut decoded, mut rest) = (String::new(), text.as_str());
+        let mut decoded = String::new();
+        let mut rest = text.as_str();
         while let Some((before, after)) = rest.split_once("_x") {
             decoded.push_str(before);
             let digits = after.get(..5).and_then(|escape| escape.strip_suffix('_'));

@@ -65,7 +65,8 @@ impl NumberFormat {
 
     /// Parses the section of a format code that applies to positive numbers.
     pub(super) fn parse(code: &str) -> Self {
-        let (mut symbols, mut labels) = (String::new(), [String::new(), String::new()]);
+        let mut symbols = String::new();
+        let mut labels = [String::new(), String::new()];
         let mut letters = code.chars().take(CODE_CHARS_MAX);
         while let Some(letter) = letters.next() {
             let mut literal = String::new();

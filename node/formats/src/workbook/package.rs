@@ -87,7 +87,8 @@ pub(super) fn walk(
     visit: &mut dyn FnMut(Xml<'_>) -> Result<(), String>,
 ) -> Result<(), String> {
     let Some(xml) = xml else { return Ok(()) };
-    let (mut reader, mut token) = (Reader::from_reader(BufReader::new(xml).take(0)), Vec::new());
+    let mut reader = Reader::from_reader(BufReader::new(xml).take(0));
+    let mut token = Vec::new();
     reader.config_mut().expand_empty_elements = true;
     let mut depth = 0_usize;
     loop {

@@ -21,15 +21,19 @@ pub const NO_RESULT: &str = "(formula without a saved result)";
 /// Converts a worksheet to CSV.
 pub(super) fn read(xml: Part<'_>, context: &CellContext, kind: TableKind) -> Result<Table, String> {
     let mut grid = Grid { bytes_max: kind.sheet_bytes_max, cells_max: kind.cells_max, ..Grid::default() };
-    let (mut cell, mut text) = (Cell::default(), CellText::default());
-    let (mut row, mut column, mut is_hidden) = (0_usize, 0_usize, false);
+    let mut cell = Cell::default();
+    let mut text = CellText::default();
+    let mut row = 0_usize;
+    let mut column = 0_usize;
+    let mut is_hidden = false;
     let mut has_conditional_format = false;
     walk(Some(xml), &mut |event| {
         text.feed(event)?;
         match event {
             Xml::Open(b"row", tag) => {
                 row = attribute(tag, "r").and_then(|row| row.parse().ok()).unwrap_or(row.saturating_add(1));
-                (column, is_hidden) = (0, is_true(attribute(tag, "hidden").as_deref()));
+                column = 0;
+                is_hidden = is_true(attribute(tag, "hidden").as_deref());
             }
             Xml::Open(b"c", tag) => {
                 let reference = attribute(tag, "r").and_then(|reference| parse_reference(&reference));
@@ -174,7 +178,8 @@ impl Grid {
     fn into_table(mut self) -> Table {
         // Growing would copy the text while the cells are still in memory. Any value may need two quotes.
         let bytes = self.text.0.len() + self.rows.len() * self.width + 2 * self.values;
-        let (mut csv, mut line) = (String::with_capacity(bytes), 1);
+        let mut csv = String::with_capacity(bytes);
+        let mut line = 1;
         for (row, mut cells) in std::mem::take(&mut self.rows) {
             let struck = cells.iter().filter(|cell| self.text.get(cell) == STRUCK).count();
             let is_skipped = struck == cells.iter().filter(|cell| cell.start < cell.end).count();

@@ -15,7 +15,8 @@ fn read(bytes: &[u8]) -> Result<Table, String> {
 fn build(properties: &str, strings: &str, sheets: &[(&str, &str)]) -> Vec<u8> {
     let link =
         |id: &str, kind: &str| format!(r#"<Relationship Id="{id}" Type="t/{kind}" Target="{id}.xml"/>"#);
-    let (mut list, mut links) = (String::new(), link("strings", "sharedStrings") + &link("styles", "styles"));
+    let mut list = String::new();
+    let mut links = link("strings", "sharedStrings") + &link("styles", "styles");
     let mut parts = Vec::new();
     for (nth, (state, xml)) in sheets.iter().enumerate() {
         list += &format!(r#"<x:sheet name="S{nth}" state="{state}" r:id="s{nth}"/>"#);

@@ -185,7 +185,8 @@ fn has_arbitrary_query(app: &App, uri: &Uri) -> bool {
 }
 
 async fn respond(front: &GroupServer, key: PageKey, request: &Parts) -> Option<Response> {
-    let (app, language) = (&front.app, key.language);
+    let app = &front.app;
+    let language = key.language;
     let is_shared = key.region.is_none() && !cookies::has_own_except(&request.headers, &[]);
     let is_overloaded = app.replica.context().load.is_shedding(WorkClass::Browsing);
     let ttl = if is_overloaded { OVERLOAD_PAGE_TTL } else { PAGE_TTL };
@@ -269,7 +270,8 @@ impl CachedPage {
 impl PageKey {
     /// Returns `None` unless a guest requests a public page that this node can render.
     fn for_request(app: &App, request: &Request) -> Option<Self> {
-        let (uri, headers) = (request.uri(), request.headers());
+        let uri = request.uri();
+        let headers = request.headers();
         let found = routing::find_route(request.method(), uri.path())?;
         let url = uri.path_and_query()?.as_str();
         if found.route.policy().caching != Caching::Guests
@@ -294,7 +296,9 @@ impl PageKey {
             true => Some(SaleState::read(app, headers, found.id?.parse().ok()?)?),
             false => None,
         };
-        let (mut region, mut entered, mut index_generation) = (None, None, 0);
+        let mut region = None;
+        let mut entered = None;
+        let mut index_generation = 0;
         if found.is(&routes::PAGE_EVENTS)
             || found.is(&routes::PAGE_SEARCH)
             || found.is(&routes::PAGE_STOREFRONT_SEARCH)

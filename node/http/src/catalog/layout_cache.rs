@@ -93,7 +93,8 @@ impl HallLayoutCache {
                 ([(header::CACHE_CONTROL, SHORT_CACHE_CONTROL)], has.respond(&tag, || ())).into_response()
             );
         }
-        let (replica, key) = (app.replica.clone(), (id, hall.version, version, form));
+        let replica = app.replica.clone();
+        let key = (id, hall.version, version, form);
         // Serialization is slow, so run it on the blocking pool.
         let write = run_blocking(move || {
             let map = replica.seat_map(id, version)?.ok_or_else(|| Problem::new(kinds::UNKNOWN_SEAT_MAP))?;

@@ -109,10 +109,8 @@ async fn authenticate_cookies(
     headers: &HeaderMap,
     changed: &mut Vec<HeaderValue>,
 ) -> Result<Option<Claims>, Problem> {
-    let (access, refresh) = (
-        cookies::get(headers, cookies::ACCESS_TOKEN_COOKIE),
-        cookies::get(headers, cookies::REFRESH_TOKEN_COOKIE),
-    );
+    let access = cookies::get(headers, cookies::ACCESS_TOKEN_COOKIE);
+    let refresh = cookies::get(headers, cookies::REFRESH_TOKEN_COOKIE);
     if access.is_none() && refresh.is_none() {
         return Ok(None);
     }

@@ -85,8 +85,10 @@ impl EdgeCache {
         if !may_use_cache(&request) {
             return fetch(request).await;
         }
-        let (url, headers) = (url_key(&request), request.headers().clone());
-        let (mut expired, mut guard) = (None, None);
+        let url = url_key(&request);
+        let headers = request.headers().clone();
+        let mut expired = None;
+        let mut guard = None;
         // The first wait may only reveal the `Vary` header, and the second fetches this request's variant.
         for may_wait in [true, true, false] {
             let vary = self.vary.get(&url);
@@ -164,7 +166,8 @@ impl EdgeCache {
                 (headers, old.body.clone())
             }
             _ if parts.status == StatusCode::OK && shared_lifetime_s(&parts.headers).is_some() => {
-                let (mut chunks, mut bytes) = (body.into_data_stream(), Vec::new());
+                let mut chunks = body.into_data_stream();
+                let mut bytes = Vec::new();
                 while let Some(chunk) = chunks.next().await {
                     bytes.extend_from_slice(&chunk.map_err(|_interrupted| Problem::new(kinds::NOT_HOME))?);
                     if bytes.len() > BODY_BYTES_MAX {
@@ -348,8 +351,8 @@ mod tests {
             ("vary", "Accept-Language, cookie"),
             ("etag", "\"1\""),
         ]);
-        let (german, french): (Headers, Headers) =
-            (&[("accept-language", "de")], &[("accept-language", "fr")]);
+        let german: Headers = &[("accept-language", "de")];
+        let french: Headers = &[("accept-language", "fr")];
         let responses =
             futures_util::future::join_all([german, french, german, french].map(|of| edge.get(of))).await;
         let bodies: Vec<Bytes> = responses.into_iter().map(|(_status, body)| body).collect();

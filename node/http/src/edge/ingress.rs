@@ -60,7 +60,8 @@ pub async fn serve_edges(front: GroupServer, servers: Arc<GroupServers>) {
 
 /// Serves one connection until it closes, its certificate expires or its credential is revoked.
 async fn serve_edge(app: App, mut edge: EdgeConnection, service: impl HttpService) {
-    let (views, credential) = (&app.replica.context().views, edge.credential());
+    let views = &app.replica.context().views;
+    let credential = edge.credential();
     let mut changes = views.subscribe();
     let lifetime = edge.expires_at().duration_since(SystemTime::now()).unwrap_or_default();
     let mut expiry = std::pin::pin!(tokio::time::sleep(lifetime));

@@ -113,7 +113,8 @@ impl Edge {
         let admission = ConnectionAdmission::new(balancers, move |client| {
             edge.rate_limiter.acquire_connection_slot(client)
         });
-        let (service, stopping) = (build_service(Arc::clone(&self)), self.stopping.clone());
+        let service = build_service(Arc::clone(&self));
+        let stopping = self.stopping.clone();
         tokio::select! {
             () = server::serve_service(listener, tls, service, &self.limits, admission, &self.connections, stopping) => {}
             () = self.upstream.maintain() => {}

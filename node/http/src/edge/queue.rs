@@ -152,7 +152,8 @@ impl EdgeQueues {
         let Room { update, visitors, requested } = rooms.get_mut(&id)?;
         *requested = Instant::now();
         let (RoomUpdate { key, status, now_ms }, received) = update.as_ref()?;
-        let (key, now_ms) = (QueueKey::from_bytes(*key), now_ms + received.elapsed().as_millis() as u64);
+        let key = QueueKey::from_bytes(*key);
+        let now_ms = now_ms + received.elapsed().as_millis() as u64;
         let token = match form.token {
             Some(text) => key.verify_token(&text).filter(|token| token.room == status.room)?,
             None if status.settings.require_account || has_credentials(headers) => return None,
@@ -228,7 +229,8 @@ pub(super) async fn serve_report(app: App, body: Body) -> Response {
 async fn relay_report(app: &App, body: Body) -> Option<RoomUpdate> {
     let body = axum::body::to_bytes(body, MESSAGE_BYTES_MAX).await.ok()?;
     let query: RoomQuery = rpc::decode_message(&body)?;
-    let (context, id) = (app.replica.context(), query.performance);
+    let context = app.replica.context();
+    let id = query.performance;
     // A confined box office that lacks its venue's secret signs tokens with a key of its own.
     if app.is_remote_box_office(context.views.current().group_of_venue(id.partition())) {
         return None;

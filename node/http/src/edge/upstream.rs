@@ -206,7 +206,8 @@ mod tests {
 
     #[test]
     fn writes_are_resent_only_with_an_idempotency_key() {
-        let (plain, mut keyed) = (HeaderMap::new(), HeaderMap::new());
+        let plain = HeaderMap::new();
+        let mut keyed = HeaderMap::new();
         keyed.insert("idempotency-key", HeaderValue::from_static("1"));
         assert!(may_resend(&Method::GET, &plain) && may_resend(&Method::POST, &keyed));
         assert!(!may_resend(&Method::POST, &plain) && !may_resend(&Method::DELETE, &plain));

@@ -198,7 +198,8 @@ fn parse_json_within<T: DeserializeOwned>(bytes: &[u8], limits: JsonLimits) -> R
 }
 
 fn json_error_problem(error: &serde_json::Error, pointer: String) -> Problem {
-    let (line, column) = (error.line(), error.column());
+    let line = error.line();
+    let column = error.column();
     if error.is_data() {
         let words = error.to_string();
         // Strip the position from the message, because the pointer, line and column have their own fields.

@@ -107,7 +107,8 @@ pub fn visitor_campaign(app: &App, headers: &HeaderMap, performance: Performance
     let cookie = BASE64URL_NOPAD.decode(cookies::get(headers, CAMPAIGN_COOKIE)?.as_bytes()).ok()?;
     let mut lines = str::from_utf8(&cookie).ok()?.split('\n');
     let mut segments = lines.next()?.split('/').skip(1);
-    let (section, id) = (segments.next()?, segments.next().unwrap_or_default());
+    let section = segments.next()?;
+    let id = segments.next().unwrap_or_default();
     let catalog = app.replica.catalog_cache().read();
     let landing_page = match section {
         "s" => Resource::Organization(catalog.seller_by_slug(id)?),

@@ -86,7 +86,8 @@ impl FromRequestParts<App> for Pagination {
         let Query(query) = Query::<PaginationQuery>::from_request_parts(parts, app).await?;
         let limit = query.limit.unwrap_or(DEFAULT_PAGE_SIZE);
         if !PAGE_SIZE_RANGE.contains(&limit) {
-            let (least, most) = (PAGE_SIZE_RANGE.start(), PAGE_SIZE_RANGE.end());
+            let least = PAGE_SIZE_RANGE.start();
+            let most = PAGE_SIZE_RANGE.end();
             return Err(Problem::new(kinds::INVALID_QUERY)
                 .detail(format!("limit: {limit} is not a number from {least} to {most}")));
         }

@@ -199,7 +199,9 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn concurrent_requests_share_a_fetch_that_starts_after_they_arrive() {
-        let (maps, asked, id) = (RemoteSeatMapCache::default(), AtomicU32::new(0), PerformanceId(7));
+        let maps = RemoteSeatMapCache::default();
+        let asked = AtomicU32::new(0);
+        let id = PerformanceId(7);
         let none = HeaderMap::new();
         let first = async { body_text(maps.get(id, &none, |_| slow_leader_response(&asked)).await).await };
         let later = (0..50).map(|_| async {
@@ -215,7 +217,9 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn matching_etag_gives_304_and_unavailable_leader_gives_stale_map() {
-        let (maps, asked, id) = (RemoteSeatMapCache::default(), AtomicU32::new(0), PerformanceId(7));
+        let maps = RemoteSeatMapCache::default();
+        let asked = AtomicU32::new(0);
+        let id = PerformanceId(7);
         let mut client = HeaderMap::new();
         maps.get(id, &client, |_| slow_leader_response(&asked)).await;
         client.insert(header::IF_NONE_MATCH, HeaderValue::from_static("\"0\", \"2\""));
@@ -246,7 +250,9 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn waiting_clients_share_a_failed_fetch_and_later_ones_do_not_wait() {
-        let (maps, asked, id) = (RemoteSeatMapCache::default(), AtomicU32::new(0), PerformanceId(7));
+        let maps = RemoteSeatMapCache::default();
+        let asked = AtomicU32::new(0);
+        let id = PerformanceId(7);
         let none = HeaderMap::new();
         // Returns the status and the virtual seconds waited by each of three simultaneous clients.
         let crowd = || {

@@ -149,7 +149,9 @@ impl SeatMapCache {
         if let Some(known) = self.geometries.get(&version) {
             return Ok(known);
         }
-        let (selling, templates, key) = (selling.clone(), self.templates.clone(), version.clone());
+        let selling = selling.clone();
+        let templates = self.templates.clone();
+        let key = version.clone();
         let encode = move || {
             let map = selling.seat_map(&performance)?;
             let json = cached_template(&templates, &map).render_geometry(&version, &prices);

@@ -212,7 +212,8 @@ fn encode_seats(hall: &HallMap) -> (Vec<u8>, Vec<usize>) {
 }
 
 fn encode_area(hall: &HallMap, index: u16) -> (Vec<u8>, Vec<u8>) {
-    let (mut before, mut after) = (Vec::new(), Vec::new());
+    let mut before = Vec::new();
+    let mut after = Vec::new();
     if let Some((area, section)) = hall.area(index) {
         before.extend_from_slice(b"{\"id\":");
         write_value(&mut before, &hall.id_prefix().area_id(index).to_string());

@@ -41,7 +41,8 @@ impl<I: AsyncRead + Unpin> AsyncRead for HeaderTimeout<I> {
         let awaited = this.connection.awaited_http1_request();
         let read = Pin::new(&mut this.stream).poll_read(context, buffer);
         if read.is_ready() && awaited != this.request {
-            (this.request, this.timer) = (awaited, None);
+            this.request = awaited;
+            this.timer = None;
         } else if read.is_pending() && awaited.is_some() && awaited == this.request {
             let timer = this.timer.get_or_insert_with(|| Box::pin(tokio::time::sleep(this.timeout)));
             ready!(timer.as_mut().poll(context));

@@ -55,12 +55,14 @@ impl App {
     /// Checks the certificate that a client gets for each of the listener's names, and for a box office's staff URL.
     #[must_use]
     pub fn name_coverage(&self) -> NameCoverage {
-        let (http, ListenerNames { shared, mut own }) = (&self.settings.http, self.listener_names());
+        let http = &self.settings.http;
+        let ListenerNames { shared, mut own } = self.listener_names();
         if !self.is_behind_http_proxy() {
             own.extend(staff_host(&self.replica, self.geo.local_node_id()));
         }
         let accepts_any_name = http.tls.is_some() && self.is_behind_http_proxy();
-        let (mut coverage, mut validities) = (NameCoverage::default(), Vec::<Range<Timestamp>>::new());
+        let mut coverage = NameCoverage::default();
+        let mut validities = Vec::<Range<Timestamp>>::new();
         for name in shared.into_iter().chain(own) {
             let certificate = self.public_certificate.for_host(&name);
             let certificate = certificate.filter(|certificate| accepts_any_name || certificate.covers(&name));

@@ -69,7 +69,8 @@ pub(super) struct TrackedBody {
 
 impl ConnectionTracker {
     pub(crate) fn new(limit: usize) -> Self {
-        let (target, epoch) = (limit - limit.div_ceil(10), Instant::now());
+        let target = limit - limit.div_ceil(10);
+        let epoch = Instant::now();
         Self { open: Arc::default(), target, next_id: 0, epoch, next_scan: epoch }
     }
 

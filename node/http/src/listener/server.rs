@@ -69,9 +69,10 @@ pub async fn serve(
 ) {
     let app = front.app.clone();
     let service = request_pipeline::build_service(front, servers);
-    let (open, stopping) = (&app.replica.context().load.connections, app.stopping.clone());
-    let (balancers, shared) =
-        (app.replica.context().settings().http.proxy_protocol_from.clone(), Arc::clone(&app.shared));
+    let open = &app.replica.context().load.connections;
+    let stopping = app.stopping.clone();
+    let balancers = app.replica.context().settings().http.proxy_protocol_from.clone();
+    let shared = Arc::clone(&app.shared);
     let admission =
         ConnectionAdmission::new(balancers, move |client| shared.limits.acquire_connection_slot(client));
     serve_service(listener, tls, service, &app.settings.limits, admission, open, stopping).await;
@@ -120,8 +121,10 @@ pub(crate) async fn serve_service(
             let Some(admitted) = admission.admit(stream, peer.ip(), is_tls) else { continue };
             Either::Right(std::future::ready(Some(admitted)))
         };
-        let (service, acceptor) = (service.clone(), acceptor.clone());
-        let (head_timeout, stopping) = (limits.header_timeout, stopping.clone());
+        let service = service.clone();
+        let acceptor = acceptor.clone();
+        let head_timeout = limits.header_timeout;
+        let stopping = stopping.clone();
         let tracked = Arc::new(tracker.track());
         let counted = open.enter();
         connections.spawn(async move {
@@ -230,7 +233,8 @@ async fn serve_requests<I, S>(
     let mut connection = std::pin::pin!(builder.serve_connection(TokioIo::new(stream), handler));
     // The headers of the first request are due from the start, in either protocol.
     let mut silence = std::pin::pin!(tokio::time::sleep(head_timeout));
-    let (mut is_silent, mut is_stopping) = (true, false);
+    let mut is_silent = true;
+    let mut is_stopping = false;
     let ended = loop {
         tokio::select! {
             ended = connection.as_mut() => break ended,
@@ -280,7 +284,8 @@ mod tests {
         tokio::spawn(async {
             let handler = axum::routing::get(|| sleep(2 * HEADER_TIMEOUT));
             let service = Compression::new(axum::Router::new().route("/", handler));
-            let (peer, tracked) = ([127, 0, 0, 1].into(), Arc::new(ConnectionTracker::new(1).track()));
+            let peer = [127, 0, 0, 1].into();
+            let tracked = Arc::new(ConnectionTracker::new(1).track());
             serve_requests(server, peer, service, HEADER_TIMEOUT, &tracked).await;
         });
         for idle_s in [0, 61, 61] {
@@ -297,14 +302,16 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn idle_connection_outlasts_a_load_balancer() {
-        let (mut client, since) = (reused_connection().await, Instant::now());
+        let mut client = reused_connection().await;
+        let since = Instant::now();
         client.read_to_end(&mut Vec::new()).await.unwrap();
         assert_eq!(since.elapsed().as_secs(), 85);
     }
 
     #[tokio::test(start_paused = true)]
     async fn slow_headers_are_cut_off_on_a_reused_connection() {
-        let (mut client, since) = (reused_connection().await, Instant::now());
+        let mut client = reused_connection().await;
+        let since = Instant::now();
         client.write_all(b"GET / HTTP/1.1\r\nhost: ").await.unwrap();
         while client.write_all(b"x").await.is_ok() {
             sleep(Duration::from_secs(3)).await;

@@ -329,12 +329,14 @@ mod tests {
     #[test]
     fn a_renewed_certificate_is_served_and_a_broken_one_is_not() {
         let folder = tempfile::tempdir().unwrap();
-        let (certificate, key) = (folder.path().join("cert.pem"), folder.path().join("key.pem"));
+        let certificate = folder.path().join("cert.pem");
+        let key = folder.path().join("key.pem");
         let write = |pair: &(String, String)| {
             std::fs::write(&certificate, &pair.0).unwrap();
             std::fs::write(&key, &pair.1).unwrap();
         };
-        let (first, second) = (self_signed_pem(), self_signed_pem());
+        let first = self_signed_pem();
+        let second = self_signed_pem();
         write(&first);
         let renewed = PublicCertificate::default();
         renewed.watch_files(&certificate, &key).unwrap();

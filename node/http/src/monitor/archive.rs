@@ -20,7 +20,8 @@ impl ArchiveStatus {
     /// Adds a task, which counts toward the lag until the returned handle is dropped.
     #[must_use]
     pub fn track(&self) -> ArchiveLag {
-        let (task, mut tasks) = (Arc::<BehindSince>::default(), self.tasks.lock());
+        let task = Arc::<BehindSince>::default();
+        let mut tasks = self.tasks.lock();
         tasks.retain(|task| task.strong_count() > 0);
         tasks.push(Arc::downgrade(&task));
         ArchiveLag(task)

@@ -39,7 +39,8 @@ struct Report {
 pub async fn report_readiness(app: &App) {
     let mut last_missing = BTreeMap::<String, Instant>::new();
     loop {
-        let (coverage, now) = (app.name_coverage(), Instant::now());
+        let coverage = app.name_coverage();
+        let now = Instant::now();
         last_missing.retain(|_name, at| now < *at + NEW_NAME_DELAY);
         last_missing.extend(coverage.missing.iter().map(|name| (name.clone(), now)));
         let lacks_own_certificate = app.own_host().is_some_and(|host| coverage.missing.contains(&host));

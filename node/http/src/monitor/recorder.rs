@@ -120,7 +120,8 @@ mod tests {
 
     #[test]
     fn each_node_records_its_own_requests_by_route() {
-        let (node, other) = (MetricsRecorder::new(true), MetricsRecorder::new(true));
+        let node = MetricsRecorder::new(true);
+        let other = MetricsRecorder::new(true);
         node.record_request(Some(&routes::HEALTH), Duration::from_millis(3));
         node.record_request(Some(&routes::HEALTH), Duration::from_millis(30));
         node.record_request(None, Duration::ZERO);

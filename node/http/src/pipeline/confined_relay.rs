@@ -258,7 +258,8 @@ impl<'r> ConfinedRelay<'r> {
         let mut fields = set_cookie.to_str().ok()?.split(';');
         let (name, value) = fields.next()?.split_once('=')?;
         let attribute = |prefix: &str| fields.clone().find_map(|field| field.trim().strip_prefix(prefix));
-        let (path, seconds) = (attribute("Path=")?, attribute("Max-Age=")?.parse().ok()?);
+        let path = attribute("Path=")?;
+        let seconds = attribute("Max-Age=")?.parse().ok()?;
         let is_own_path =
             is_local_path(path) && path.split('/').nth(2).is_some_and(|id| self.is_of_venue(id));
         let is_allowed = match name {

@@ -136,7 +136,8 @@ async fn dispatch_in_cluster(front: &GroupServer, servers: &Arc<GroupServers>, r
             } else {
                 find_account_shard(front, &forms).await
             };
-            let (app, owner) = (&front.app, known.unwrap_or(owner));
+            let app = &front.app;
+            let owner = known.unwrap_or(owner);
             if is_queue_served_here(app, found, owner) {
                 return handle_locally(front, Request::from_parts(parts, Body::from(body))).await;
             }

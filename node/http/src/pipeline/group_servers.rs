@@ -181,7 +181,8 @@ async fn subscribe_to_seats(
     performance: PerformanceId,
     after: Option<u64>,
 ) -> RpcResponse {
-    let (app, replica) = (&server.app, &server.app.replica);
+    let app = &server.app;
+    let replica = &server.app.replica;
     let mut view = replica.watch_leader();
     let LeaderView { term, is_home, .. } = *view.borrow_and_update();
     if !is_home || replica.read_barrier().await.is_err() {
@@ -231,7 +232,8 @@ impl FrameReceiver for SeatChangeStream {
             if let Some(first) = self.first.take() {
                 return Ok(Some(rpc::encode_message(&first)));
             }
-            let (watch, term) = (&mut self.watch, self.term);
+            let watch = &mut self.watch;
+            let term = self.term;
             let is_over = self.view.wait_for(|view| !view.is_home || view.term != term);
             tokio::select! {
                 biased;

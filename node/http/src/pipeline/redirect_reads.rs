@@ -106,7 +106,8 @@ fn marker_cookie(app: &App, redirect: &Response) -> Option<HeaderValue> {
     if !is_local_page(routing::find_route(&Method::GET, target.path())?, &target) {
         return None;
     }
-    let (id, group) = (app.replica.id(), app.replica.group());
+    let id = app.replica.id();
+    let group = app.replica.group();
     let marker = WriteMarker {
         group: id,
         // Read the index from the state. The handler may have seen a commit that the watch does not show yet.
@@ -154,7 +155,8 @@ mod tests {
 
     #[test]
     fn marker_is_valid_only_unaltered_for_its_path_and_for_a_few_seconds() {
-        let (secret, path) = ([1; 32], "/bookings/a");
+        let secret = [1; 32];
+        let path = "/bookings/a";
         let marker = WriteMarker { group: GroupId(3), index: 70, confirmed_ms: 100_000 };
         let cookie = marker.sign(&secret, path);
         assert_eq!(WriteMarker::verify(&cookie, &secret, path, 105_000), Some(marker));

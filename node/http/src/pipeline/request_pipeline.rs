@@ -98,7 +98,8 @@ pub(crate) fn build_service(front: GroupServer, servers: Arc<GroupServers>) -> i
         .and(NotForContentType::IMAGES)
         .and(NOT_FOR_WORKBOOKS);
     let answer = tower::service_fn(move |request| {
-        let (front, servers) = (front.clone(), Arc::clone(&servers));
+        let front = front.clone();
+        let servers = Arc::clone(&servers);
         // Unboxed, each layer would copy the future, and each open connection would keep memory of that size.
         Box::pin(async move { Ok(handle_request(&front, &servers, request).await) })
     });

@@ -91,7 +91,8 @@ impl PeerOrigins {
     /// Returns the request's `Origin` header if another cluster node serves pages from that origin.
     pub(crate) fn allowed_origin(&self, app: &App, headers: &HeaderMap) -> Option<HeaderValue> {
         let value = headers.get(header::ORIGIN)?;
-        let (origin, siblings) = (value.to_str().ok()?, self.snapshot(&app.geo).origins);
+        let origin = value.to_str().ok()?;
+        let siblings = self.snapshot(&app.geo).origins;
         // Without siblings, no page sends cross-origin requests, and responses lack `Vary: origin`.
         let is_allowed = siblings.contains(origin) || (!siblings.is_empty() && is_shop_origin(app, origin));
         is_allowed.then(|| value.clone())

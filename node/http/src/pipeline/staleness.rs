@@ -98,7 +98,8 @@ pub(crate) fn is_directory_current(app: &App) -> bool {
 /// Returns why a node that has just started may still return 404 or incomplete search results, if it may. Once this
 /// has returned `None`, it always does.
 pub(crate) fn warm_up_reason(app: &App) -> Option<&'static str> {
-    let (uptime, caught_up_at) = (app.staleness.uptime(), &app.staleness.caught_up_at);
+    let uptime = app.staleness.uptime();
+    let caught_up_at = &app.staleness.caught_up_at;
     if caught_up_at.get().is_none() && uptime < CATCH_UP_TIMEOUT && !has_caught_up_since_start(app) {
         return Some("the node has just started and is fetching catalog changes");
     }
@@ -111,7 +112,8 @@ pub(crate) fn warm_up_reason(app: &App) -> Option<&'static str> {
 /// Waits briefly for the events of a venue's performances. They belong to other groups, so a new node can own the venue
 /// before the feed has delivered them. Each venue waits once, because an event may be lost for good.
 pub(crate) async fn await_events(app: &App, venue: u32) {
-    let (tracker, context) = (&app.staleness, app.replica.context());
+    let tracker = &app.staleness;
+    let context = app.replica.context();
     let is_over = || tracker.event_deadlines.lock().get(&venue).is_some_and(|end| *end <= Instant::now());
     if venue == 0 || tracker.uptime() > NEW_NODE_AGE_MAX || is_over() {
         return;

@@ -45,7 +45,8 @@ mod tests {
 
     #[test]
     fn repeated_traceparent_starts_a_new_trace() {
-        let (mut headers, sent) = (HeaderMap::new(), TraceContext::new(None, None));
+        let mut headers = HeaderMap::new();
+        let sent = TraceContext::new(None, None);
         write(&mut headers, &sent);
         assert_eq!(read(&headers), sent);
         headers.append(TRACEPARENT, to_value(sent.traceparent()));

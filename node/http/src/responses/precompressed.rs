@@ -32,7 +32,8 @@ pub struct CachedBody {
 impl CachedBody {
     /// Wraps a JSON document that may have megabytes, and so is compressed at a fast level.
     pub const fn new(tag: ETag, json: Bytes) -> Self {
-        let (content_type, level) = ("application/json", FAST_GZIP);
+        let content_type = "application/json";
+        let level = FAST_GZIP;
         Self { tag, content_type, plain: json, level, gzip: OnceCell::const_new(), zstd: None, said: None }
     }
 
@@ -101,7 +102,8 @@ impl CachedBody {
     /// Returns the gzipped document, compressing it on first use.
     pub async fn gzipped(&self) -> Result<Bytes, Problem> {
         let compress = || async {
-            let (plain, level) = (self.plain.clone(), self.level);
+            let plain = self.plain.clone();
+            let level = self.level;
             let compressed = tokio::task::spawn_blocking(move || compress(&plain, level)).await;
             compressed.map_err(|error| Problem::internal(&error))?.map_err(|error| Problem::internal(&error))
         };

@@ -36,7 +36,8 @@ impl Documentation {
     /// Panics if a handler documents another method or path than its route has, or if two different schemas share a name.
     /// Either mistake fails every test that reads the document.
     pub fn generate(&self) -> OpenApi {
-        let (mut document, mut components) = (OpenApi::default(), Components::new());
+        let mut document = OpenApi::default();
+        let mut components = Components::new();
         for (route, handler) in &self.0 {
             let (schemas, paths, _router) = (handler.describe)(handler.call);
             for (name, schema) in schemas {

@@ -171,7 +171,8 @@ mod tests {
 
     #[test]
     fn ids_determine_their_partition() {
-        let (venue, shard) = (Some(Partition::Venue(7)), Some(Partition::Shard(7)));
+        let venue = Some(Partition::Venue(7));
+        let shard = Some(Partition::Shard(7));
         let id = |kind: &str| VenueId::from_parts(1, 7, 3).to_string().replacen(VenueId::PREFIX, kind, 1);
         for (id, owner) in [
             (id(VenueId::PREFIX), venue),

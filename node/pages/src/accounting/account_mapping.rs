@@ -59,7 +59,8 @@ pub(crate) async fn show_mapping(
     for suggestion in query.get_all("add").iter().take(RATES_MAX) {
         let Some((account, rate)) = suggestion.split_once(':') else { continue };
         let mut row = RateMappingForm::default();
-        (row.account, row.tax_rate) = (account.to_owned(), rate.to_owned());
+        row.account = account.to_owned();
+        row.tax_rate = rate.to_owned();
         mapping.rates.push(row);
     }
     let page = build_page(&context, &FormState::from_fields(to_fields(&mapping)), mapping.rates.len());
@@ -90,7 +91,8 @@ pub(crate) async fn submit_mapping(
 
 fn read_form(form: &FormValues, errors: &mut FieldErrors) -> AccountMappingForm {
     let mut mapping = AccountMappingForm::default();
-    (mapping.program, mapping.no_tax_code) = (form.get_non_empty("program"), form.get("no_tax_code"));
+    mapping.program = form.get_non_empty("program");
+    mapping.no_tax_code = form.get("no_tax_code");
     for name in AccountMapping::account_names() {
         mapping
             .accounts
@@ -99,8 +101,10 @@ fn read_form(form: &FormValues, errors: &mut FieldErrors) -> AccountMappingForm 
     for index in 0..RATES_MAX {
         let value = |name: &str| form.get(&format!("rates-{index}-{name}"));
         let mut row = RateMappingForm::default();
-        (row.account, row.tax_rate) = (value("account"), value("tax_rate"));
-        (row.code, row.tax_code) = (value("code"), value("tax_code"));
+        row.account = value("account");
+        row.tax_rate = value("tax_rate");
+        row.code = value("code");
+        row.tax_code = value("tax_code");
         if !row.code.is_empty() || !row.tax_code.is_empty() {
             mapping.rates.push(row);
         }

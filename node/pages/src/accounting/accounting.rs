@@ -128,7 +128,9 @@ pub(crate) async fn show_accounting(
     Query(choice): Query<BackgroundChoice>,
     Query(LateChoice { late }): Query<LateChoice>,
 ) -> Result<Response, Problem> {
-    let (app, localizer, is_compared) = (&organizer.app, &organizer.localizer, gateway.unwrap_or(false));
+    let app = &organizer.app;
+    let localizer = &organizer.localizer;
+    let is_compared = gateway.unwrap_or(false);
     let mut books =
         settlement::open_books(&organizer.context(), organizer.grant.organization, &venue.venue_id)?;
     let only = books.venues.first().filter(|_first| books.venues.len() == 1).cloned();
@@ -222,7 +224,8 @@ pub(crate) async fn close_period(
     Id(id): Id<VenueId>,
     posted: PostedForm<ClosingForm>,
 ) -> Result<Response, Problem> {
-    let (key, through) = (posted.idempotency_key(), Some(posted.form.through.as_str()));
+    let key = posted.idempotency_key();
+    let through = Some(posted.form.through.as_str());
     let seller = posted.form.seller.or(Some(organizer.grant.organization));
     let period = settlement::close_period(&organizer.context(), key, id, seller, through, None).await?;
     Ok(redirect_to(&period_path(id, &period)))

@@ -119,7 +119,8 @@ pub(crate) async fn export_deferred_revenue(
     Query(period): Query<PeriodChoice>,
     Query(day): Query<BalanceDay>,
 ) -> Result<Response, Problem> {
-    let (context, seller) = (organizer.context(), organizer.grant.organization);
+    let context = organizer.context();
+    let seller = organizer.grant.organization;
     let mut report =
         BalanceReport::for_seller(&context, seller, &venue.venue_id, &period.period, day).await?;
     if let Some((_venue, failure)) = report.unreachable.pop() {
@@ -152,9 +153,10 @@ fn payment_links(
         None => "/operator/seller-payments?organization",
     };
     let links = report.debts.iter().filter(|(debt, _sides)| debt.host == host).map(|(debt, sides)| {
-        let (seller, currency) = (debt.seller, debt.currency);
-        let (name, amount) =
-            (organization_name(page_context, seller), format_for_input(sides.balance(), currency));
+        let seller = debt.seller;
+        let currency = debt.currency;
+        let name = organization_name(page_context, seller);
+        let amount = format_for_input(sides.balance(), currency);
         let label = localizer.with2("statement-pay", "seller", &name, "currency", currency.code());
         (format!("{start}={seller}&currency={currency}&amount={amount}"), label)
     });

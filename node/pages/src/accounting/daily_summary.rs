@@ -48,7 +48,8 @@ pub(crate) async fn show_summary(
     let context = page_context.context();
     let summary =
         DailySummary::load(&context, grant.organization, &venue.venue_id, &period.period, &days).await?;
-    let (mut unmapped, mut suggested) = (Vec::new(), Vec::new());
+    let mut unmapped = Vec::new();
+    let mut suggested = Vec::new();
     for &(account, rate) in &summary.unmapped {
         let label = localizer.texts().word("accounting-account", account);
         if let TaxClass::Rate(rate) = rate {
@@ -85,7 +86,8 @@ pub(crate) async fn export_summary(
     Query(days): Query<ReportPeriod>,
     Query(choice): Query<FileChoice>,
 ) -> Result<Response, Problem> {
-    let (context, seller) = (organizer.context(), organizer.grant.organization);
+    let context = organizer.context();
+    let seller = organizer.grant.organization;
     let summary = DailySummary::load(&context, seller, &venue.venue_id, &period.period, &days).await?;
     let file = summary.into_file(&choice)?;
     Ok((file.headers(), file.content).into_response())

@@ -115,7 +115,8 @@ pub(crate) async fn list_documents(
     Id(id): Id<VenueId>,
     Query(query): Query<DocumentsQuery>,
 ) -> Result<Response, Problem> {
-    let (app, organization) = (&organizer.app, organizer.grant.organization);
+    let app = &organizer.app;
+    let organization = organizer.grant.organization;
     let year = query.parse_year()?;
     let after = query.after.parse::<DocumentNumber>().ok();
     let context = organizer.context();
@@ -170,9 +171,11 @@ pub(crate) async fn export_documents(
     uri: Uri,
     Query(query): Query<DocumentsQuery>,
 ) -> Result<Response, Problem> {
-    let (app, organization) = (&organizer.app, organizer.grant.organization);
+    let app = &organizer.app;
+    let organization = organizer.grant.organization;
     document_use_cases::authorize_document_list(&organizer.context(), id, organization).await?;
-    let (year, selling) = (query.parse_year()?, app.selling.clone());
+    let year = query.parse_year()?;
+    let selling = app.selling.clone();
     let batches = stream::try_unfold(None, move |after: Option<DocumentNumber>| {
         let selling = selling.clone();
         async move {

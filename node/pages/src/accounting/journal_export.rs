@@ -117,7 +117,8 @@ pub(crate) fn entry_rows(
     entry: &BookEntry,
     width: usize,
 ) -> Vec<Row> {
-    let (row, order) = (&entry.row, entry.row.order());
+    let row = &entry.row;
+    let order = entry.row.order();
     let day = |at_ms: u64| Cell::Text(local_date(at_ms, &venue.zone).to_string());
     let head = [
         Cell::Integer(entry.number as i64),

@@ -130,7 +130,8 @@ impl DocumentsSection {
         credentials: &CallerCredentials,
         back: String,
     ) -> Result<Option<Self>, Problem> {
-        let (app, texts) = (&page_context.app, page_context.texts());
+        let app = &page_context.app;
+        let texts = page_context.texts();
         let mut documents = app.selling.unconfirmed_documents(order.id)?;
         let is_first = documents.is_empty();
         let billed: i64 = documents.iter().map(Document::total).sum();
@@ -188,7 +189,8 @@ pub(crate) async fn request_document(
     posted: PostedForm<DocumentForm>,
 ) -> Result<Response, Problem> {
     // Repeating a request is harmless. With an idempotency key, it would miss the settings that have changed since.
-    let (context, billing_address) = (page_context.context(), &posted.form.billing_address);
+    let context = page_context.context();
+    let billing_address = &posted.form.billing_address;
     if !posted.form.whole_purchase.is_empty() {
         document_use_cases::issue_purchase_documents(&context, id).await?;
     } else if posted.form.reissue.is_empty() {

@@ -99,11 +99,14 @@ pub(crate) async fn submit_statement(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = StatementContext::authorize(page_context, &posted.form)?;
-    let (caller, organization) = (context.page_context.context(), context.grant.organization);
+    let caller = context.page_context.context();
+    let organization = context.grant.organization;
     let result = apply_form(&caller, posted.idempotency_key(), organization, &posted.form).await;
     let mut form_state = FormState::from_submission(&posted);
     if let Some(day) = form_state.record_result(result, first_pointer_segment)? {
-        let (path, from, to) = (context.path(), day.first_of_month(), day.last_of_month());
+        let path = context.path();
+        let from = day.first_of_month();
+        let to = day.last_of_month();
         return Ok(redirect_to(&format!("{path}?organization={organization}&from={from}&to={to}&saved")));
     }
     let status = form_state.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
@@ -124,10 +127,12 @@ async fn apply_form(
     }
     let mut form = StatementForm::default();
     (form.venue_id, form.reference, form.guest_id) = identity;
-    (form.kind, form.value_date, form.reseller) =
-        (fields.get("kind"), fields.get("value_date"), fields.get_non_empty("reseller"));
+    form.kind = fields.get("kind");
+    form.value_date = fields.get("value_date");
+    form.reseller = fields.get_non_empty("reseller");
     form.currency = normalize_currency_code(&fields.get("currency"));
-    let (currency, text) = (statements::parse_currency(&form.currency)?, fields.get("amount"));
+    let currency = statements::parse_currency(&form.currency)?;
+    let text = fields.get("amount");
     let amount = match text.strip_prefix('-') {
         Some(digits) => parse_amount(digits.trim_start(), currency).map(i64::saturating_neg),
         None => parse_amount(&text, currency),
@@ -170,8 +175,9 @@ impl StatementContext {
         form_state: &FormState,
         first: Option<StatementPosition>,
     ) -> Result<Response, Problem> {
-        let (caller, localizer, organization) =
-            (self.page_context.context(), &self.localizer, self.grant.organization);
+        let caller = self.page_context.context();
+        let localizer = &self.localizer;
+        let organization = self.grant.organization;
         let days = ReportPeriod {
             from: form_state.fields.get_non_empty("from"),
             to: form_state.fields.get_non_empty("to"),
@@ -179,7 +185,9 @@ impl StatementContext {
         let mut list =
             statements::list_entries(&caller, organization, &None, &days, first, PAGE_SIZE).await?;
         let next = list.next.take().and_then(encode_cursor);
-        let (path, from, to) = (self.path(), list.from, list.to);
+        let path = self.path();
+        let from = list.from;
+        let to = list.to;
         let books = Books::new(caller.replica(), &self.grant);
         let warnings: Vec<String> = list
             .unreachable
@@ -217,7 +225,8 @@ impl StatementContext {
     }
 
     fn entry_form(&self, books: &Books, form_state: &FormState) -> FormView {
-        let (localizer, guests) = (&self.localizer, statements::guests(books));
+        let localizer = &self.localizer;
+        let guests = statements::guests(books);
         let mut offered = statements::manual_kinds(self.grant.organization, "");
         offered.retain(|kind| {
             kind.is_from_operator() == self.is_operator_page

@@ -102,7 +102,8 @@ pub(crate) async fn confirm(
     posted: PostedForm<SignInParameters>,
 ) -> Result<Response, Problem> {
     let (host, code) = buyer_sessions::issue_code(&page_context.context(), id, &posted.form.browser).await?;
-    let (path, then) = (routes::PAGE_SIGN_IN_RETURN.path, encode_path(&posted.form.then));
+    let path = routes::PAGE_SIGN_IN_RETURN.path;
+    let then = encode_path(&posted.form.then);
     Ok(redirect_to(&format!("{}{path}?code={code}&then={then}", host.url)))
 }
 

@@ -103,7 +103,8 @@ pub(crate) async fn verify_email(
     posted: PostedForm<LinkTokenParams>,
 ) -> Result<Response, Problem> {
     require_email_enabled(&page_context)?;
-    let (by, token) = (*page_context.caller.caller().account()?, posted.form.token);
+    let by = *page_context.caller.caller().account()?;
+    let token = posted.form.token;
     let link = parse_account_link(&page_context, &token, LinkAction::ProveAddress);
     match page_context.app.accounts().verify_email(&by, link).await.map_err(Problem::from) {
         Ok(_proved) => Ok(return_to_queue(&page_context.app, &headers)

@@ -96,7 +96,8 @@ pub(crate) async fn load_follows(page_context: &PageContext) -> Option<Vec<Follo
 
 /// Lists the followed items, each with its next performance.
 pub(crate) async fn list_follows(page_context: PageContext) -> Result<Response, Problem> {
-    let (replica, now_ms) = (&page_context.app.replica, page_context.app.now_ms());
+    let replica = &page_context.app.replica;
+    let now_ms = page_context.app.now_ms();
     let account = page_context.caller.caller().account()?.account;
     let follows = replica.snapshot()?.accounts().follows(account).map_err(Failure::from)?;
     let row = |what| {

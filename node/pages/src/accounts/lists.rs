@@ -145,7 +145,8 @@ pub(crate) async fn edit_list(
 }
 
 fn build_page(page_context: &PageContext, here: NavItem, list: &EventList) -> ListsPage {
-    let (frame, now_ms) = (page_context.layout(here), page_context.app.now_ms());
+    let frame = page_context.layout(here);
+    let now_ms = page_context.app.now_ms();
     let catalog = page_context.app.replica.catalog_cache().read();
     let card = |id| {
         catalog.listed_event(id).map(|event| {

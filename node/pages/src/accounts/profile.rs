@@ -80,7 +80,8 @@ fn build_page(
     saved: Option<&'static str>,
 ) -> Result<AccountPage, Problem> {
     let context = page_context.context();
-    let (by, account) = (context.account()?, use_cases::own_account(&context)?);
+    let by = context.account()?;
+    let account = use_cases::own_account(&context)?;
     let sessions = page_context.app.accounts().sessions(by)?;
     Ok(AccountPage {
         frame: page_context.layout(NavItem::Account),
@@ -135,7 +136,8 @@ pub(crate) async fn save_profile(
     page_context: PageContext,
     posted: PostedForm<ProfileForm>,
 ) -> Result<Response, Problem> {
-    let (account, form) = (use_cases::own_account(&page_context.context())?, posted.form);
+    let account = use_cases::own_account(&page_context.context())?;
+    let form = posted.form;
     let patch = parse_name(&form.name).and_then(|name| {
         let zip = parse_zip(&page_context, &form.zip, account.zip.as_ref())?;
         Ok(AccountPatch { name: Some(name), zip: Some(zip), ..AccountPatch::default() })
@@ -161,7 +163,8 @@ pub(crate) async fn change_password(
     posted: PostedForm<PasswordForm>,
 ) -> Result<Response, Problem> {
     let PasswordForm { version, current_password, password, code } = posted.form;
-    let (password, current_password) = (Some(password), Some(current_password));
+    let password = Some(password);
+    let current_password = Some(current_password);
     let patch = AccountPatch { password, current_password, ..AccountPatch::default() };
     update_own_account(&page_context, version, code.as_deref(), Ok(patch)).await
 }
@@ -223,7 +226,8 @@ pub(crate) async fn delete_account(
     posted: PostedForm<DeletionForm>,
 ) -> Result<Response, Problem> {
     let context = page_context.context().with_code(posted.form.code.as_deref());
-    let (key, id) = (posted.content_idempotency_key(), context.account()?.account);
+    let key = posted.content_idempotency_key();
+    let id = context.account()?.account;
     match use_cases::delete(&context, key, id, Some(posted.form.current_password)).await {
         Ok(_retained) => Ok(signed_out_redirect(&page_context.app)),
         Err(problem) => show_error(&page_context, problem),

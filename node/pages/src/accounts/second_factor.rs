@@ -105,7 +105,8 @@ pub(crate) async fn change_settings(
     page_context: PageContext,
     posted: PostedForm<SettingsForm>,
 ) -> Result<Response, Problem> {
-    let (key, seed) = (posted.content_idempotency_key(), posted.derive_secret());
+    let key = posted.content_idempotency_key();
+    let seed = posted.derive_secret();
     let SettingsForm { change, code, current_password: password } = posted.form;
     let is_confirming = matches!(change, SettingsChange::Enable);
     let context = page_context.context().with_code(Some(&code));
@@ -113,7 +114,8 @@ pub(crate) async fn change_settings(
         let codes = match change {
             SettingsChange::ShowKey => {
                 let (secret, email) = use_cases::enrollment_key(&context, password).await?;
-                let (url, text) = (enrollment_url(&page_context.app, &secret, &email), secret.to_base32());
+                let url = enrollment_url(&page_context.app, &secret, &email);
+                let text = secret.to_base32();
                 let groups: Vec<_> = text.as_bytes().chunks(4).map(String::from_utf8_lossy).collect();
                 let enrollment = Some(EnrollmentView { qr: render_qr_svg(&url), url, key: groups.join(" ") });
                 let page = build_page(&page_context, None, Vec::new())?;

@@ -199,7 +199,8 @@ pub(crate) async fn finish_sign_in(
     headers: HeaderMap,
     posted: PostedForm<CodeForm>,
 ) -> Result<Response, Problem> {
-    let (key, secret) = (posted.content_idempotency_key(), posted.derive_secret());
+    let key = posted.content_idempotency_key();
+    let secret = posted.derive_secret();
     let CodeForm { token, code, then } = posted.form;
     let is_known = |email: &str| cookies::is_known_browser(&page_context.app, &headers, email);
     let code = OneTimeCode::parse(&code);

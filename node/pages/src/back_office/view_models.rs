@@ -35,7 +35,8 @@ impl Breadcrumb {
         details: &PerformanceDetails,
         when: &FormattedTime,
     ) -> Vec<Self> {
-        let (event, performance) = (&details.event, &details.performance);
+        let event = &details.event;
+        let performance = &details.performance;
         vec![
             Self::dashboard(localizer),
             Self::new(format!("/organizer/events/{}", event.id), event.facts.title.clone()),
@@ -59,8 +60,8 @@ impl OccupancyBar {
         };
         let capacity = u64::from(counts.capacity.max(1));
         let end = |places: u32| (u64::from(places) * 1_000 / capacity) as u32;
-        let (sold, of) =
-            (localizer.format_number(counts.booked.into()), localizer.format_number(counts.capacity.into()));
+        let sold = localizer.format_number(counts.booked.into());
+        let of = localizer.format_number(counts.capacity.into());
         Self {
             sold_end: end(counts.booked),
             held_end: end(counts.booked.saturating_add(counts.held)),

@@ -91,7 +91,8 @@ pub(crate) async fn show_reports(
     Id(id): Id<VenueId>,
     Query(period): Query<ReportPeriod>,
 ) -> Result<Response, Problem> {
-    let (app, venue) = (&organizer.app, organizer.load_venue(id)?);
+    let app = &organizer.app;
+    let venue = organizer.load_venue(id)?;
     let report = venue_report::load(&organizer.context(), id, &period).await?;
     let names = load_clerk_names(&organizer.page_context, &report).await;
     let sections = [ReportKind::Closings, ReportKind::Clerks, ReportKind::Takings, ReportKind::Resellers]
@@ -102,7 +103,8 @@ pub(crate) async fn show_reports(
                 &kind.rows(app, &venue, &report, &names),
             )
         });
-    let (name, path) = (&venue.facts.name, format!("/organizer/venues/{id}"));
+    let name = &venue.facts.name;
+    let path = format!("/organizer/venues/{id}");
     organizer.render(&ReportsPage {
         frame: organizer.layout(NavItem::Organize),
         here: format!("{path}/reports"),
@@ -122,7 +124,8 @@ pub(crate) async fn export_report(
     Query(period): Query<ReportPeriod>,
     Query(ReportChoice { report: kind }): Query<ReportChoice>,
 ) -> Result<Response, Problem> {
-    let (app, venue) = (&organizer.app, organizer.load_venue(id)?);
+    let app = &organizer.app;
+    let venue = organizer.load_venue(id)?;
     let report = venue_report::load(&organizer.context(), id, &period).await?;
     let names = load_clerk_names(&organizer.page_context, &report).await;
     Ok(kind.table(&report).respond(Format::from_uri(&uri), kind.rows(app, &venue, &report, &names)))
@@ -190,11 +193,13 @@ impl ReportKind {
         let clerk_name = |clerk: &String| {
             Cell::text(clerk.parse::<AccountId>().ok().and_then(|id| names.get(&id)).unwrap_or(clerk))
         };
-        let (figures, mut rows) = (&report.figures, Vec::new());
+        let figures = &report.figures;
+        let mut rows = Vec::new();
         match self {
             Self::Closings => {
                 for closing in &figures.closings {
-                    let (receipt, session) = (&closing.receipt, &closing.session);
+                    let receipt = &closing.receipt;
+                    let session = &closing.session;
                     let money = |amount| Cell::Money(amount, receipt.currency);
                     rows.push(vec![
                         Cell::LocalTime(receipt.at_ms, report.zone.clone()),
@@ -238,7 +243,8 @@ impl ReportKind {
             }
             Self::Resellers => {
                 for (key, totals) in &figures.resellers {
-                    let ((name, _office, seller, currency), balance) = (key, figures.reseller_balance(key));
+                    let (name, _office, seller, currency) = key;
+                    let balance = figures.reseller_balance(key);
                     let mut row = vec![
                         Cell::text(name),
                         seller_name(app, venue, *seller),

@@ -123,7 +123,8 @@ pub(crate) async fn list_box_offices(
     Query(query): Query<SearchQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let (skip, filter) = (page.decode_cursor::<usize>()?.unwrap_or(0), query.filter());
+    let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
+    let filter = query.filter();
     let mut rows: Vec<OfficeRow> = {
         let catalog = organizer.app.replica.catalog_cache().read();
         let rows = organizer.grant.venues(&catalog).map(|venue| OfficeRow {

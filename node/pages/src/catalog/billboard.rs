@@ -69,7 +69,8 @@ impl HomeHighlights {
     /// Builds the featured event and the shelves. Recommendations are omitted if the search index fails.
     /// Without an `entered` location, the account's postal code or the IP address is used.
     pub(crate) async fn load(page_context: &PageContext, entered: Option<Point>, now_ms: u64) -> Self {
-        let (app, texts) = (&page_context.app, page_context.texts());
+        let app = &page_context.app;
+        let texts = page_context.texts();
         let options =
             FeedOptions::new(entered.map(|point| (point, "point")), DEFAULT_RADIUS_KM, FEED_EVENT_COUNT);
         let feed = recommend(&page_context.context(), options).await;

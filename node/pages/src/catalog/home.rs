@@ -105,7 +105,8 @@ pub(crate) async fn list_events(
         .map(|(from_ms, after)| EventCursor { from_ms, after: after.into() });
     let query = uri.query().unwrap_or_default();
     let has_param = |name: &str| form_urlencoded::parse(query.as_bytes()).any(|(key, _value)| key == name);
-    let (home, is_marketplace) = (shop.path("/"), shop.seller().is_none());
+    let home = shop.path("/");
+    let is_marketplace = shop.seller().is_none();
     let has_place = is_marketplace && has_param("place");
     let location = match has_place {
         true => VisitorLocation::resolve(&page_context, &filter.place),
@@ -196,7 +197,8 @@ pub(crate) async fn list_events(
 fn kind_links(page_context: &PageContext, shop: &Shop, filter: &EventListQuery) -> Vec<KindFilterLink> {
     let mut kinds = EventKind::ALL.to_vec();
     if shop.seller().is_some() {
-        let (now_ms, catalog) = (page_context.app.now_ms(), page_context.app.replica.catalog_cache().read());
+        let now_ms = page_context.app.now_ms();
+        let catalog = page_context.app.replica.catalog_cache().read();
         let offered: Vec<_> =
             catalog.current_listed_events_of(shop.seller(), now_ms).map(|event| event.facts.kind).collect();
         kinds.retain(|kind| offered.contains(kind));

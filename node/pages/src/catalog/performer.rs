@@ -82,8 +82,9 @@ pub(crate) async fn show_performer(
         return Ok(redirect_to(&shop.path(&search_path(&requested_name))));
     }
     let skip = pagination.decode_cursor::<usize>()?.unwrap_or(0);
-    let (now_ms, texts, frame) =
-        (page_context.app.now_ms(), page_context.texts(), page_context.layout(NavItem::Elsewhere));
+    let now_ms = page_context.app.now_ms();
+    let texts = page_context.texts();
+    let frame = page_context.layout(NavItem::Elsewhere);
     let followed = load_follows(&page_context).await;
     let page = {
         let catalog = page_context.app.replica.catalog_cache().read();

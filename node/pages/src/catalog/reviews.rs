@@ -110,7 +110,8 @@ pub(crate) async fn submit_review(
 ) -> Result<Response, Problem> {
     let by = *page_context.caller.claims().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))?;
     let (shop, path) = {
-        let (replica, mut shop) = (&page_context.app.replica, page_context.root_shop());
+        let replica = &page_context.app.replica;
+        let mut shop = page_context.root_shop();
         let catalog = replica.catalog_cache().read();
         let record = catalog.event(event).filter(|record| shop.includes(record));
         let record = record.ok_or_else(|| Problem::not_found("event"))?;

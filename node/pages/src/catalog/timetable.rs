@@ -77,7 +77,8 @@ impl Timetable {
         scope: &TimetableScope<'_>,
         requested: Option<Date>,
     ) -> Self {
-        let (app, texts) = (&page_context.app, page_context.texts());
+        let app = &page_context.app;
+        let texts = page_context.texts();
         let (mut timetable, performances) = Self::select(page_context, scope, requested).unwrap_or_default();
         let catalog = app.replica.catalog_cache().read();
         for performance in &performances {
@@ -109,7 +110,8 @@ impl Timetable {
         scope: &TimetableScope<'_>,
         requested: Option<Date>,
     ) -> Option<(Self, Vec<Arc<Performance>>)> {
-        let (app, now_ms) = (&page_context.app, scope.now_ms);
+        let app = &page_context.app;
+        let now_ms = scope.now_ms;
         let catalog = app.replica.catalog_cache().read();
         let mut days = std::iter::successors(scope.next_day(&catalog, now_ms), |day| {
             scope.next_day(&catalog, day.span_ms.end)
@@ -125,7 +127,8 @@ impl Timetable {
         let period_ms = period.first()?.span_ms.start..period.last()?.span_ms.end;
         let is_busy =
             scope.performances(&catalog, period_ms.clone()).nth(LISTED_PER_DAY_MAX * period.len()).is_some();
-        let (current, zone) = (&period[current], catalog.time_zone(scope.venue));
+        let current = &period[current];
+        let zone = catalog.time_zone(scope.venue);
         let href = |date: Date| scope.href(&format!("day={date}#timetable"));
         let tabs = period.iter().filter(|_day| is_busy).map(|day| DayTab {
             href: href(day.date),

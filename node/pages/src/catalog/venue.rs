@@ -123,7 +123,8 @@ pub(crate) async fn show_venue(
     let filter = EventFilter { venue: Some(id), ..EventFilter::default() };
     let followed = load_follows(&page_context).await;
     let packages = PackageCard::list(&page_context, &shop, &[id], None).await;
-    let (path, requested) = (shop.venue_path(id), day.as_deref().and_then(|day| day.parse().ok()));
+    let path = shop.venue_path(id);
+    let requested = day.as_deref().and_then(|day| day.parse().ok());
     let scope = TimetableScope { venue: id, shop: &shop, now_ms };
     let timetable = Timetable::build(&page_context, &scope, requested);
     if day.is_some() && day != timetable.day.map(|shown| shown.to_string()) {

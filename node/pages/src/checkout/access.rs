@@ -110,7 +110,8 @@ pub(super) fn grant_booking(page_context: &PageContext, order: &Order) -> Respon
     let mut response = redirect_to(&format!("/bookings/{}{query}", order.id));
     // The current secret may belong to somebody else, after a change of the buyer.
     let secret = order.original_secret();
-    let (is_exchange, is_guest) = (order.replacement().is_some(), order.buyer.account.is_none());
+    let is_exchange = order.replacement().is_some();
+    let is_guest = order.buyer.account.is_none();
     // The payer of an exchange's payment link may not be signed in.
     let needs_token = is_guest || (is_exchange && !is_signed_in_buyer(page_context, order));
     let cookies = [

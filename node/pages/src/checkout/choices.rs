@@ -180,7 +180,8 @@ impl Choices {
     fn parse(form: &CheckoutForm, basket: &Basket, line: &BasketLine) -> Result<Self, Problem> {
         let hold = &line.hold;
         let performance = &line.details.performance;
-        let (sale, rules) = (&performance.sale, performance.rules());
+        let sale = &performance.sale;
+        let rules = performance.rules();
         let Self { mut concessions, mut options } = Self::of(hold);
         let removes_code = !form.field("remove_code").is_empty() && !line.has_fixed_price();
         for (index, (concession, seat)) in concessions.iter_mut().zip(&hold.places).enumerate() {

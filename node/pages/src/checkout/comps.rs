@@ -68,7 +68,8 @@ pub(crate) async fn submit_comps(
         let issued = async {
             let selection = body::parse_selection(&organizer.app, id, &body.to_string())?;
             let [email, name, reason] = ["email", "name", "reason"].map(|name| posted.form.get(name));
-            let (key, secret) = (posted.idempotency_key(), posted.derive_token());
+            let key = posted.idempotency_key();
+            let secret = posted.derive_token();
             let recipient = Contact::new(Some(email), Some(name));
             inventory::issue_comps(&organizer.context(), key, secret, id, selection, recipient, &reason).await
         };
@@ -110,7 +111,9 @@ fn parse_selection(
     form_state: &mut FormState,
 ) -> Option<Value> {
     let FormState { fields, faulty, .. } = form_state;
-    let (place, row, numbers) = (fields.get("place"), fields.get("row"), fields.get_list("seats"));
+    let place = fields.get("place");
+    let row = fields.get("row");
+    let numbers = fields.get_list("seats");
     let section = place.strip_prefix("section:");
     if row.is_empty() && numbers.is_empty() {
         let Some(quantity @ 1..) = parse_integer::<u16>(&fields.get("quantity"), "quantity") else {

@@ -218,7 +218,8 @@ fn question_field(basket: &Basket, question: &Question) -> String {
 /// Returns the name of the form field that a problem is about.
 fn field_of(problem: &Problem, line: &BasketLine) -> Option<String> {
     let answer_field = |key: &str| line.field(&format!("answer.{key}"));
-    let (code, key) = (problem.code(), problem.extension("key").and_then(|key| key.as_str()));
+    let code = problem.code();
+    let key = problem.extension("key").and_then(|key| key.as_str());
     if is_about_code(problem) {
         Some("code".to_owned())
     } else if code == kinds::INVALID_DONATION.code {

@@ -83,7 +83,8 @@ pub(super) fn quantity_rows(
     line: &BasketLine,
     hall: &HallMap,
 ) -> Result<Vec<QuantityRow>, Failure> {
-    let (app, texts) = (&page_context.app, page_context.texts());
+    let app = &page_context.app;
+    let texts = page_context.texts();
     let hold = &line.hold;
     let performance = &line.details.performance;
     let Quantities(counts) = Quantities::of(line);
@@ -96,7 +97,8 @@ pub(super) fn quantity_rows(
         0
     };
     let rows = counts.iter().map(|&(index, quantity)| {
-        let (area, quantity) = (format_seat(texts, hall, SeatOrArea::Area(index)), quantity as u32);
+        let area = format_seat(texts, hall, SeatOrArea::Area(index));
+        let quantity = quantity as u32;
         let stepper = Stepper::new(
             texts,
             quantity_field(line, index),

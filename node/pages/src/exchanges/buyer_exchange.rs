@@ -189,7 +189,8 @@ impl ExchangeChoices {
 
 impl<'v> ExchangeFlow<'v> {
     fn for_buyer(page_context: &'v PageContext, order: &'v Order) -> Result<Self, Problem> {
-        let (frame, back) = (page_context.order_layout(order), format!("/bookings/{}", order.id));
+        let frame = page_context.order_layout(order);
+        let back = format!("/bookings/{}", order.id);
         let included = included_dates(&page_context.app.selling, order)?;
         Ok(Self { page_context, order, frame, back, by: None, included })
     }
@@ -325,13 +326,16 @@ impl<'v> ExchangeFlow<'v> {
         headers: &HeaderMap,
         posted: &PostedForm<FormPairs>,
     ) -> Result<HoldId, Problem> {
-        let (id, mut input) = (self.order.id, ExchangeInput::default());
+        let id = self.order.id;
+        let mut input = ExchangeInput::default();
         // The indices were validated, and an order has at most 200 tickets.
         input.tickets = Some(choices.tickets.iter().map(|index| id.ticket(*index as u8)).collect());
-        (input.performance, input.waives_difference) = (Some(target.id), choices.waives_difference);
+        input.performance = Some(target.id);
+        input.waives_difference = choices.waives_difference;
         let pass = passes::pass_from(&self.page_context.app, headers, target.id);
         let select = |_target| Ok((self.selection(choices, target, &posted.form)?, pass));
-        let (key, secret) = (posted.content_idempotency_key(), posted.derive_token());
+        let key = posted.content_idempotency_key();
+        let secret = posted.derive_token();
         let acting = if self.by.is_some() { ActingAs::Seller } else { ActingAs::Buyer };
         let (_target, held) =
             marquee_services::holds::use_cases::start_exchange(&self.page_context.context(), key, secret, id, acting, input, &select)
@@ -358,8 +362,10 @@ impl<'v> ExchangeFlow<'v> {
     /// Asks for the best seats that keep the tickets' types, price category or area, and wheelchair space, as far as
     /// the new performance has them.
     fn similar_seats(&self, choices: &ExchangeChoices, target: &Performance) -> Result<Selection, Problem> {
-        let (selling, current) = (&self.page_context.app.selling, self.current_performance()?.performance);
-        let (old_hall, new_hall) = (selling.seat_map(&current)?, selling.seat_map(target)?);
+        let selling = &self.page_context.app.selling;
+        let current = self.current_performance()?.performance;
+        let old_hall = selling.seat_map(&current)?;
+        let new_hall = selling.seat_map(target)?;
         let old: Vec<&PricedSeat> =
             choices.tickets.iter().map(|index| &self.order.tickets[*index].place).collect();
         let first = *old.first().ok_or_else(|| Problem::new(kinds::EMPTY_SELECTION))?;

@@ -147,7 +147,8 @@ impl TicketGroup {
         names_event: bool,
         seats: impl Iterator<Item = &'s PricedSeat>,
     ) -> Result<Self, Problem> {
-        let (selling, texts) = (&page_context.app.selling, page_context.texts());
+        let selling = &page_context.app.selling;
+        let texts = page_context.texts();
         let details = selling.performance_details_or_draft(performance);
         let details = details.ok_or_else(|| Problem::not_found("performance"))?;
         let hall = selling.seat_map(&details.performance)?;

@@ -99,7 +99,8 @@ pub(crate) async fn submit_exchange(
         let steps = flow(&organizer, &stored.order);
         return Box::pin(steps.submit(&uri, &headers, &posted)).await;
     };
-    let (selling, back) = (&organizer.app.selling, organizer.order_path(id));
+    let selling = &organizer.app.selling;
+    let back = organizer.order_path(id);
     let key = posted.content_idempotency_key();
     let Some((hold_id, hold)) = find_open_hold(&organizer, id, named)? else {
         return Ok(redirect_to(&match selling.recorded_outcome(id.partition(), key).await? {

@@ -353,7 +353,8 @@ fn build_page(
     needs_pass: bool,
     code: &LinkedCode,
 ) -> Result<PerformancePage, Problem> {
-    let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
+    let now_ms = page_context.app.now_ms();
+    let texts = page_context.texts();
     let selling = &page_context.app.selling;
     let details =
         selling.performance_details(id).filter(|details| page_context.root_shop().includes(&details.event));
@@ -456,7 +457,8 @@ fn find_shortage(
     performance: &Performance,
     code: &LinkedCode,
 ) -> Option<Shortage> {
-    let (app, texts) = (&page_context.app, page_context.texts());
+    let app = &page_context.app;
+    let texts = page_context.texts();
     let availability =
         app.replica.availability_with_code(performance, code.unlocked_concessions(), app.now_ms());
     (availability.has_none_left() && !code.has_held_back_seats()).then(|| Shortage {
@@ -645,7 +647,8 @@ async fn place_hold(
     let options = HoldOptions { promo_code, ..HoldOptions::default() }.boxed();
     let request =
         HoldRequest { performance: id, holder: page_context.hold_owner(secret), selection, secret, options };
-    let (context, pass) = (page_context.context(), passes::pass_from(&page_context.app, headers, id));
+    let context = page_context.context();
+    let pass = passes::pass_from(&page_context.app, headers, id);
     let place = |key| marquee_services::holds::use_cases::place_hold(&context, key, request.clone(), pass);
     place_fresh_hold(page_context, posted.content_idempotency_key(), place).await
 }
@@ -689,7 +692,8 @@ pub(crate) fn parse_selection(
         key => concession_index(performance, key)?,
     };
     let mut letters = field("where").chars();
-    let (what, number) = (letters.next(), letters.as_str().parse::<u16>().ok());
+    let what = letters.next();
+    let number = letters.as_str().parse::<u16>().ok();
     let mut best = BestAvailable {
         concessions: vec![concession; quantity.into()],
         section: None,

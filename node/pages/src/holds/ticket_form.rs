@@ -68,7 +68,8 @@ impl TicketForm {
         hall: &HallMap,
         table: &PriceTable,
     ) -> Result<Self, Problem> {
-        let (texts, performance) = (page_context.texts(), &*details.performance);
+        let texts = page_context.texts();
+        let performance = &*details.performance;
         let limit = tickets_per_hold(&page_context.app, performance);
         let counts = page_context.app.selling.area_availability(performance.id)?;
         let mut areas = Vec::new();
@@ -178,7 +179,8 @@ pub(crate) fn parse_tickets(
         let Some((area, key)) = name.strip_prefix(FIELD_PREFIX).and_then(|rest| rest.split_once('.')) else {
             continue;
         };
-        let (requests, quantity) = (requests.get_or_insert_default(), parse_quantity(value)?);
+        let requests = requests.get_or_insert_default();
+        let quantity = parse_quantity(value)?;
         if quantity > 0 {
             let area = area.parse::<u16>().map_err(|_invalid| Problem::new(kinds::UNKNOWN_AREA))?;
             requests.push(AreaRequest { area, concession: concession_index(performance, key)?, quantity });

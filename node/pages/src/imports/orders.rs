@@ -102,7 +102,8 @@ pub(crate) async fn show_order_import(
 
 fn upcoming_performances(organizer: &OrganizerContext) -> Vec<FieldOption> {
     let catalog = organizer.app.replica.catalog_cache().read();
-    let (grant, localizer) = (&organizer.grant, &organizer.localizer);
+    let grant = &organizer.grant;
+    let localizer = &organizer.localizer;
     catalog
         .unfinished_organization_schedule(grant.organization, localizer.now_ms())
         .filter(|performance| {
@@ -110,7 +111,8 @@ fn upcoming_performances(organizer: &OrganizerContext) -> Vec<FieldOption> {
                 && grant.covers(grant.organization.owner(), Some(performance.id.partition()))
         })
         .filter_map(|performance| {
-            let (event, hall) = (catalog.event_or_draft(performance.event)?, catalog.hall(performance.hall)?);
+            let event = catalog.event_or_draft(performance.event)?;
+            let hall = catalog.hall(performance.hall)?;
             let start = localizer
                 .format_time(performance.schedule.starts_at_ms, &catalog.time_zone(performance.venue));
             let label = format!("{} · {} · {}", start.text, event.facts.title, hall.name);

@@ -48,7 +48,8 @@ pub(crate) async fn show_import(
 ) -> Result<Response, Problem> {
     let mut events: Vec<FieldOption> = {
         let catalog = organizer.app.replica.catalog_cache().read();
-        let (scope, mut seen) = (organizer.grant.event_scope(), BTreeSet::new());
+        let scope = organizer.grant.event_scope();
+        let mut seen = BTreeSet::new();
         let own = catalog
             .current_events(scope, organizer.localizer.now_ms())
             .chain(catalog.events_in(scope, None).rev().take(NEWEST_EVENTS))

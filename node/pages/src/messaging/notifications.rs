@@ -92,7 +92,8 @@ pub(crate) async fn list_notifications(
     marquee_http::extract::Query(SavedFlagQuery { saved }): marquee_http::extract::Query<SavedFlagQuery>,
 ) -> Result<Response, Problem> {
     let by = *page_context.caller.caller().account()?;
-    let (app, texts) = (&page_context.app, page_context.texts());
+    let app = &page_context.app;
+    let texts = page_context.texts();
     let opt_outs = load_seller_opt_outs(&page_context.context()).await?;
     let stopped_sellers: Vec<StoppedSeller> = opt_outs
         .into_iter()

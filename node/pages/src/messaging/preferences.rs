@@ -141,7 +141,8 @@ fn show_rejected_form(
 }
 
 fn build_page(page_context: &PageContext) -> Result<PreferencesPage, Problem> {
-    let (app, texts) = (&page_context.app, page_context.texts());
+    let app = &page_context.app;
+    let texts = page_context.texts();
     let (profile, written) = preferences::load_profile(app, page_context.caller.caller().account()?)?;
     let channels = preferences::enabled_channels(app);
     let number = profile.phone.number.as_ref().map(|number| number.as_str().to_owned());

@@ -186,7 +186,8 @@ async fn build_page(
     event: &Event,
     fields: &FormValues,
 ) -> Result<ScheduledEmailsPage, Problem> {
-    let (app, localizer) = (&organizer.app, &organizer.localizer);
+    let app = &organizer.app;
+    let localizer = &organizer.localizer;
     let messages = organizer_messages::list_messages(&organizer.context(), event.id)?;
     let written = build_rows(organizer, event, &messages).await;
     let catalog = app.replica.catalog_cache().read();
@@ -236,8 +237,10 @@ async fn build_rows(
     event: &Event,
     messages: &[ScheduledMessage],
 ) -> Vec<ScheduledEmailRow> {
-    let (app, localizer) = (&organizer.app, &organizer.localizer);
-    let (mut shown, mut by_date) = (Vec::new(), BTreeMap::<PerformanceId, Vec<usize>>::new());
+    let app = &organizer.app;
+    let localizer = &organizer.localizer;
+    let mut shown = Vec::new();
+    let mut by_date = BTreeMap::<PerformanceId, Vec<usize>>::new();
     {
         let catalog = app.replica.catalog_cache().read();
         let names = event_price_categories(&catalog, event.id);

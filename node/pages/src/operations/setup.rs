@@ -56,8 +56,10 @@ pub(crate) async fn show_checklist(page_context: PageContext) -> Result<Response
 }
 
 fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> {
-    let (settings, context) = (app.settings(), app.replica.context());
-    let (cluster, is_live) = (&settings.cluster, !context.has_test_payments());
+    let settings = app.settings();
+    let context = app.replica.context();
+    let cluster = &settings.cluster;
+    let is_live = !context.has_test_payments();
     let (has_seller, has_performance) = {
         let catalog = app.replica.catalog_cache().read();
         let has_approved = catalog.organizations().all().any(|record| record.status.is_approved());

@@ -72,7 +72,8 @@ struct BookingCard {
 /// Lists the signed-in account's bookings and the guest bookings that this browser remembers: upcoming ones
 /// first, then past ones.
 pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -> Result<Response, Problem> {
-    let (app, account) = (&page_context.app, page_context.caller.caller().account_id());
+    let app = &page_context.app;
+    let account = page_context.caller.caller().account_id();
     let before = page.decode_cursor::<OrderId>()?;
     let mut found = match account {
         Some(account) => {

@@ -79,7 +79,8 @@ pub(crate) async fn correct_email(
     posted: PostedForm<EmailCorrectionForm>,
 ) -> Result<Response, Problem> {
     let app = &page_context.app;
-    let (key, secret) = (posted.idempotency_key(), posted.derive_token());
+    let key = posted.idempotency_key();
+    let secret = posted.derive_token();
     if let Err(problem) = after_sales::correct_email(
         &page_context.context(),
         key,

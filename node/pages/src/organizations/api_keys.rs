@@ -91,7 +91,8 @@ async fn apply_change(
     revoked: Option<&ApiKey>,
     posted: &PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let (form, key) = (&posted.form, posted.idempotency_key());
+    let form = &posted.form;
+    let key = posted.idempotency_key();
     if let Some(revoked) = revoked {
         context.change(key, Edit::RevokeApiKey(revoked.id)).await?;
         return Ok(redirect_to(routes::ORGANIZER_API_KEYS.path));
@@ -125,7 +126,8 @@ async fn build_page(
 ) -> ApiKeysPage {
     let record = context.current_record();
     let creators = api_key_creators(context.caller.replica(), record.id).await;
-    let (localizer, path) = (&context.organizer.localizer, routes::ORGANIZER_API_KEYS.path);
+    let localizer = &context.organizer.localizer;
+    let path = routes::ORGANIZER_API_KEYS.path;
     let editor = if let Some(key) = revoked {
         context
             .sensitive_form(path, FieldGroup::new(String::new(), Vec::new()), form_state)

@@ -107,8 +107,10 @@ pub(crate) async fn list_organizations(
         let catalog = app.replica.catalog_cache().read();
         ids.sort_by_key(|id| catalog.organizations().status(*id) != OrganizationStatus::Pending);
     }
-    let (skip, search) = (page.decode_cursor::<usize>()?.unwrap_or(0), fold(&q));
-    let (mut found, mut position) = (Vec::new(), skip.min(ids.len()));
+    let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
+    let search = fold(&q);
+    let mut found = Vec::new();
+    let mut position = skip.min(ids.len());
     // The name of an organization without a record is in its owner's account, so load only enough to fill the page.
     while found.len() < PAGE_SIZE && position < ids.len() {
         let end = ids.len().min(position + PAGE_SIZE - found.len());

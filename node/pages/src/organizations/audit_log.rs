@@ -90,7 +90,8 @@ pub(crate) async fn show_audit_log(
         limit: ENTRIES_PER_PAGE,
     };
     let (entries, next) = audit_log::search(&page_context.context(), query).await?;
-    let (localizer, is_platform) = (Localizer::new(&page_context), log == PLATFORM_LOG);
+    let localizer = Localizer::new(&page_context);
+    let is_platform = log == PLATFORM_LOG;
     let fields = [
         ("action", "search", "audit-action", params.action),
         ("target", "search", "audit-target", params.target),
@@ -130,7 +131,8 @@ pub(crate) async fn export_audit_log(
     uri: Uri,
     Query(params): Query<AuditParams>,
 ) -> Result<Response, Problem> {
-    let (log, filter) = (selected_log(&page_context), params.to_filter()?);
+    let log = selected_log(&page_context);
+    let filter = params.to_filter()?;
     let query = AuditQuery { log, filter, before: None, limit: EXPORT_BATCH_SIZE };
     let batches = stream::try_unfold(Some((page_context.context(), query)), next_batch);
     TABLE.start(Format::from_uri(&uri), batches.boxed()).await

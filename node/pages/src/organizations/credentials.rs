@@ -27,7 +27,8 @@ impl CredentialSection {
         context: &OrganizationContext,
         member: Option<AccountId>,
     ) -> Result<Self, Problem> {
-        let (localizer, record) = (&context.organizer.localizer, &context.record);
+        let localizer = &context.organizer.localizer;
+        let record = &context.record;
         let (mut list, creators) = credentials::list(&context.caller, record.id).await?;
         list.items.retain(|credential| member.is_none_or(|member| credential.concerns(record, member)));
         list.items.sort_by_key(|credential| !credential.needs_review(record));

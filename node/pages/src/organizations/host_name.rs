@@ -68,7 +68,9 @@ pub(crate) async fn update_host_name(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
-    let (caller, id, path) = (&context.caller, context.record.id, routes::ORGANIZER_HOST_NAME.path);
+    let caller = &context.caller;
+    let id = context.record.id;
+    let path = routes::ORGANIZER_HOST_NAME.path;
     let result = match posted.form.get("do").as_str() {
         "check" => {
             let is_complete = host_claims::verify(caller, id).await?;
@@ -87,7 +89,8 @@ pub(crate) async fn update_host_name(
 
 async fn build_page(context: &OrganizationContext, form: &FormState) -> Result<HostNamePage, Problem> {
     let setup = host_claims::read(&context.caller, context.record.id).await?;
-    let (localizer, action) = (&context.organizer.localizer, routes::ORGANIZER_HOST_NAME.path);
+    let localizer = &context.organizer.localizer;
+    let action = routes::ORGANIZER_HOST_NAME.path;
     let (title, hint) = if setup.is_some() {
         ("host-replace", "host-replace-hint")
     } else {
@@ -113,7 +116,8 @@ async fn build_page(context: &OrganizationContext, form: &FormState) -> Result<H
 }
 
 fn build_steps(context: &OrganizationContext, setup: HostSetup) -> Vec<Step> {
-    let (localizer, claim) = (&context.organizer.localizer, setup.claim);
+    let localizer = &context.organizer.localizer;
+    let claim = setup.claim;
     let step = |title: &str, is_done: bool, advice: &str, record: Option<DnsRecord>| Step {
         title: localizer.t(title),
         is_done,
@@ -124,7 +128,8 @@ fn build_steps(context: &OrganizationContext, setup: HostSetup) -> Vec<Step> {
         step("host-ownership", claim.is_verified, "host-ownership-advice", Some(setup.ownership_record));
     if let Some(expires_ms) = claim.expires_ms {
         let date = localizer.format_time(expires_ms, &TimeZone::UTC).date;
-        (ownership.is_done, ownership.advice) = (false, localizer.with("host-expiring", "date", &date));
+        ownership.is_done = false;
+        ownership.advice = localizer.with("host-expiring", "date", &date);
     }
     let is_automatic = context.organizer.app.orders_seller_certificates();
     let certificate_advice =

@@ -46,7 +46,8 @@ pub(crate) async fn show_invitation(
         let venues = invitation.membership.venues.iter().filter_map(|id| catalog.venue(*id));
         venues.map(|venue| venue.facts.name.clone()).collect()
     };
-    let (texts, role) = (page_context.texts(), invitation.membership.role.name());
+    let texts = page_context.texts();
+    let role = invitation.membership.role.name();
     let page = InvitationPage {
         frame: page_context.layout(NavItem::Elsewhere),
         path: format!("/invitations/{token}"),

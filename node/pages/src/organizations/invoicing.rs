@@ -76,12 +76,14 @@ fn read_form(form: &FormValues, errors: &mut FieldErrors) -> InvoiceSettingsForm
     let is_filled =
         |prefix: &str| form.iter().any(|(name, value)| name.starts_with(prefix) && !value.trim().is_empty());
     let rate = |prefix: &str| form.get_non_empty(&format!("{prefix}rate_percent"));
-    let (mut settings, mut bank) = (InvoiceSettingsForm::default(), BankDetailsForm::default());
+    let mut settings = InvoiceSettingsForm::default();
+    let mut bank = BankDetailsForm::default();
     settings.checks_content = form.get("checks_content").parse().ok();
     settings.payment_days = form.parse_number("payment_days", errors);
     settings.note = form.get("note");
-    (bank.holder, bank.iban, bank.bic) =
-        (form.get("bank-holder"), form.get("bank-iban"), form.get("bank-bic"));
+    bank.holder = form.get("bank-holder");
+    bank.iban = form.get("bank-iban");
+    bank.bic = form.get("bank-bic");
     settings.bank = is_filled("bank-").then_some(bank);
     for prefix in (0..TAXES_MAX).map(|index| format!("taxes-{index}-")).filter(|prefix| is_filled(prefix)) {
         let mut tax = TaxDescriptionForm {
@@ -129,7 +131,8 @@ fn push_fields(fields: &mut FormValues, prefix: &str, value: &Value) {
 
 /// Builds the page with one blank tax after the `tax_count` described ones.
 fn build_page(context: &OrganizationContext, form_state: &FormState, tax_count: usize) -> InvoicingPage {
-    let (localizer, action) = (&context.organizer.localizer, routes::ORGANIZER_INVOICING.path);
+    let localizer = &context.organizer.localizer;
+    let action = routes::ORGANIZER_INVOICING.path;
     let options =
         [("", "invoicing-check-default"), ("true", "invoicing-check-on"), ("false", "invoicing-check-off")];
     let options = options.into_iter().map(|(value, key)| FieldOption::new(value, localizer.t(key))).collect();

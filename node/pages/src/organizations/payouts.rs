@@ -85,7 +85,9 @@ pub(crate) async fn start_onboarding(
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
     let return_url = storefront_url + routes::ORGANIZER_PAYOUTS.path;
-    let (caller, key, id) = (&context.caller, posted.idempotency_key(), context.record.id);
+    let caller = &context.caller;
+    let key = posted.idempotency_key();
+    let id = context.record.id;
     let country = posted.form.get_non_empty("country");
     let started = match posted.form.get("do").as_str() {
         "import" => {
@@ -120,9 +122,10 @@ async fn build_page(
     status: PayoutStatus,
     form_state: &FormState,
 ) -> PayoutsPage {
-    let (localizer, page_context) = (&context.organizer.localizer, &context.organizer.page_context);
-    let (record, origin) =
-        (context.current_record(), payouts::payout_origin(&page_context.app, context.record.id));
+    let localizer = &context.organizer.localizer;
+    let page_context = &context.organizer.page_context;
+    let record = context.current_record();
+    let origin = payouts::payout_origin(&page_context.app, context.record.id);
     let payout_import = import_section(context).await;
     let owed = amount_owed(context).await;
     let creator = Creators::load_one(&page_context.app.replica, origin.creator).await;
@@ -184,7 +187,8 @@ async fn amount_owed(context: &OrganizationContext) -> Option<AmountOwed> {
     if !context.organizer.grant.has(Permission::ViewSales) {
         return None;
     }
-    let (localizer, seller) = (&context.organizer.localizer, context.record.id);
+    let localizer = &context.organizer.localizer;
+    let seller = context.record.id;
     let report =
         BalanceReport::for_seller(&context.caller, seller, &None, &None, BalanceDay::default()).await.ok()?;
     let mut amounts = Vec::new();
@@ -219,7 +223,8 @@ fn country_field(context: &OrganizationContext) -> Field {
 }
 
 async fn import_section(context: &OrganizationContext) -> Option<(String, FormView)> {
-    let (localizer, app) = (&context.organizer.localizer, &context.organizer.app);
+    let localizer = &context.organizer.localizer;
+    let app = &context.organizer.app;
     let status = payouts::import_status(app, &context.current_record()).await?;
     let venue = status.venue?;
     let progress = match status.imported_until_ms {

@@ -89,7 +89,8 @@ pub(crate) async fn update_settings(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
-    let (form, form_state) = (&posted.form, FormState::from_submission(&posted));
+    let form = &posted.form;
+    let form_state = FormState::from_submission(&posted);
     let action = form.get("do");
     // Repeating these edits has no further effect, so they need no idempotency key.
     if matches!(action.as_str(), "share" | "unshare" | "overlap" | "consent") {
@@ -101,7 +102,9 @@ pub(crate) async fn update_settings(
 }
 
 async fn change_share(context: &OrganizationContext, action: &str, form: &FormValues) -> Result<(), Problem> {
-    let (caller, id, share) = (&context.caller, context.record.id, read_share(form)?);
+    let caller = &context.caller;
+    let id = context.record.id;
+    let share = read_share(form)?;
     match action {
         "share" => context.change(None, Edit::Share(share)).await,
         "unshare" => context.change(None, Edit::Unshare(share)).await,
@@ -161,7 +164,8 @@ fn read_profile(form: &FormValues) -> Result<Vec<ProfileField>, Problem> {
 }
 
 fn read_share(form: &FormValues) -> Result<VenueShare, Problem> {
-    let (venue, guest) = (form.get("venue_id").parse().ok(), form.get("organization_id").parse().ok());
+    let venue = form.get("venue_id").parse().ok();
+    let guest = form.get("organization_id").parse().ok();
     Ok(VenueShare {
         venue: venue.ok_or_else(|| Problem::invalid("/venue_id", "must be a venue of this organization"))?,
         guest: guest.ok_or_else(|| Problem::invalid("/organization_id", "must be an organization's id"))?,
@@ -170,7 +174,9 @@ fn read_share(form: &FormValues) -> Result<VenueShare, Problem> {
 
 /// Builds the page from the stored values, except for a `rejected` form.
 fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormState)>) -> SettingsPage {
-    let (organizer, record, stored) = (&context.organizer, &context.record, stored_values(context));
+    let organizer = &context.organizer;
+    let record = &context.record;
+    let stored = stored_values(context);
     let state = |section: Section| rejected.filter(|form| form.0 == section).map_or(&stored, |form| form.1);
     let share_row = |(share, terms): (VenueShare, ShareTerms)| {
         let venue = context.venue_name(share.venue);
@@ -199,7 +205,8 @@ fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormSta
 }
 
 fn stored_values(context: &OrganizationContext) -> FormState {
-    let (profile, policy) = (context.record.profile.clone(), context.record.policy);
+    let profile = context.record.profile.clone();
+    let policy = context.record.policy;
     FormState::from_fields(FormValues::from_pairs([
         ("name", profile.name),
         ("legal_name", profile.legal_name),
@@ -250,7 +257,8 @@ fn policy_form(context: &OrganizationContext, form_state: &FormState) -> FormVie
 }
 
 fn share_form(context: &OrganizationContext, form_state: &FormState) -> Option<FormView> {
-    let (localizer, venues) = (&context.organizer.localizer, context.venue_options());
+    let localizer = &context.organizer.localizer;
+    let venues = context.venue_options();
     if venues.is_empty() {
         return None;
     }
@@ -266,7 +274,8 @@ fn share_form(context: &OrganizationContext, form_state: &FormState) -> Option<F
 
 /// Returns other organizations' next public performances at this one's venues. They remain after a share has ended.
 fn guest_performances(context: &OrganizationContext) -> Vec<GuestPerformance> {
-    let (localizer, host) = (&context.organizer.localizer, context.record.id.owner());
+    let localizer = &context.organizer.localizer;
+    let host = context.record.id.owner();
     let catalog = context.organizer.app.replica.catalog_cache().read();
     let mut found = Vec::new();
     for venue in catalog.organization_venues(context.record.id) {

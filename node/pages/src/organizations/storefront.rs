@@ -66,10 +66,12 @@ async fn build_page(
     context: &OrganizationContext,
     rejected: Option<&FormState>,
 ) -> Result<StorefrontPage, Problem> {
-    let (page_context, localizer) = (&context.organizer.page_context, &context.organizer.localizer);
+    let page_context = &context.organizer.page_context;
+    let localizer = &context.organizer.localizer;
     let settings = read_settings(&context.caller, context.record.id, &page_context.absolute_url("")).await?;
     let stored = FormState::from_fields(FormValues::from_pairs([("slug", settings.slug.clone())]));
-    let (form_state, texts) = (rejected.unwrap_or(&stored), page_context.texts());
+    let form_state = rejected.unwrap_or(&stored);
+    let texts = page_context.texts();
     let hint = texts.with("storefront-slug-hint", "url", page_context.absolute_url("/s/"));
     let field = Field::text("slug", localizer.t("storefront-slug")).required().with_hint(hint);
     let group = FieldGroup::new(localizer.t("storefront-change"), vec![field]).with_hint(texts.with(

@@ -77,7 +77,8 @@ pub(crate) async fn show_team(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load(organizer).await?;
     let query = FormValues::from_query(&uri);
-    let (member, mut form_state) = (selected_member(&context, &query)?, FormState::default());
+    let member = selected_member(&context, &query)?;
+    let mut form_state = FormState::default();
     if let Some(member) = member {
         form_state.fields.push("role", member.membership.role.name());
         member.membership.venues.iter().for_each(|venue| form_state.fields.push("venues", venue.to_string()));
@@ -187,7 +188,9 @@ async fn build_page(
     selected: Option<&Member>,
     form_state: &FormState,
 ) -> Result<TeamPage, Problem> {
-    let (organizer, localizer, record) = (&context.organizer, &context.organizer.localizer, &context.record);
+    let organizer = &context.organizer;
+    let localizer = &context.organizer.localizer;
+    let record = &context.record;
     let shown = selected.map_or(record.members.as_slice(), std::slice::from_ref);
     let lookups: Vec<_> = shown.iter().map(|member| load_member(context, member)).collect();
     let members = try_join_all(lookups).await?;
@@ -240,7 +243,8 @@ fn build_form(
     selected: Option<&Member>,
     form_state: &FormState,
 ) -> Option<FormView> {
-    let (localizer, path) = (&context.organizer.localizer, routes::ORGANIZER_TEAM.path);
+    let localizer = &context.organizer.localizer;
+    let path = routes::ORGANIZER_TEAM.path;
     let can_manage = context.organizer.grant.has(Permission::ManageTeam);
     let mut fields = if can_manage { context.membership_fields() } else { Vec::new() };
     if let Some(member) = selected {

@@ -42,7 +42,8 @@ impl BankTransferChoice {
         is_allowed: bool,
         is_chosen: bool,
     ) -> Option<Self> {
-        let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
+        let now_ms = page_context.app.now_ms();
+        let texts = page_context.texts();
         // `None` is less than any due date.
         let due_at_ms = basket
             .lines
@@ -62,7 +63,8 @@ impl BankTransferSection {
         role: OrderRole,
         details: &PerformanceDetails,
     ) -> Option<Self> {
-        let (due, texts) = (order.transfer_due()?, page_context.texts());
+        let due = order.transfer_due()?;
+        let texts = page_context.texts();
         let now_ms = page_context.app.now_ms();
         let due_at = texts.format_time(due.due_at_ms, &details.zone, now_ms);
         Some(Self {

@@ -164,7 +164,8 @@ pub(super) fn describe(
     catalog: &CatalogIndex,
     list: &TermsLayer,
 ) -> String {
-    let (conditions, mut parts) = (&list.conditions, Vec::new());
+    let conditions = &list.conditions;
+    let mut parts = Vec::new();
     if list.is_automatic {
         let days = conditions.weekdays.iter().filter_map(|day| WEEKDAYS.get(usize::from(*day)));
         parts.push(days.map(|(_word, day)| localizer.format_weekday(*day)).collect::<Vec<_>>().join(", "));

@@ -69,7 +69,8 @@ pub(crate) async fn list_price_lists(
     uri: Uri,
 ) -> Result<Response, Problem> {
     let query = FormValues::from_query(&uri);
-    let (localizer, context) = (&organizer.localizer, organizer.context());
+    let localizer = &organizer.localizer;
+    let context = organizer.context();
     let lists = price_lists(&context, organizer.grant.organization)?;
     let catalog = context.replica().catalog_cache().read();
     let rows = lists.iter().map(|(id, list)| {
@@ -135,7 +136,8 @@ pub(crate) async fn show_updates(
     organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let (context, page) = (organizer.context(), report_page(&FormValues::from_query(&uri)));
+    let context = organizer.context();
+    let page = report_page(&FormValues::from_query(&uri));
     let report =
         outdated_performances(&context, organizer.grant.organization, TermsScope::Organization, page).await?;
     let localizer = &organizer.localizer;
@@ -158,7 +160,8 @@ pub(crate) async fn resume_updates(
 }
 
 fn change_page(organizer: &OrganizerContext, uri: &Uri, heading: String, report: &TermsReport) -> ChangePage {
-    let (localizer, overview) = (&organizer.localizer, routes::ORGANIZER_PRICE_LISTS.path);
+    let localizer = &organizer.localizer;
+    let overview = routes::ORGANIZER_PRICE_LISTS.path;
     ChangePage {
         frame: organizer.layout(NavItem::Organize),
         trail: vec![

@@ -252,7 +252,8 @@ pub(super) fn describe_changes(
     let mut lines = Vec::new();
     for section in SECTIONS {
         for row in 0..section.row_count(before).max(section.row_count(after)).max(1) {
-            let (mut title, mut changes) = (localizer.t(section.title), Vec::new());
+            let mut title = localizer.t(section.title);
+            let mut changes = Vec::new();
             for (position, input) in section.inputs.iter().enumerate() {
                 let name = section.field_name(row, input.name);
                 let [old, new] =
@@ -275,7 +276,8 @@ pub(super) fn describe_changes(
 /// so that validation asks for the name.
 pub(super) fn remove_unnamed_rows(fields: &mut FormValues) {
     for section in SECTIONS.iter().filter(|section| section.add.is_some()) {
-        let (submitted, count) = (fields.clone(), section.row_count(fields));
+        let submitted = fields.clone();
+        let count = section.row_count(fields);
         let is_new = |row: usize| row + 1 == count && row < MAX_RULES && section.has_text(row, &submitted);
         let kept = (0..count).filter(|row| section.is_named(*row, &submitted) || is_new(*row));
         let prefix = format!("{}-", section.field.name());
@@ -384,7 +386,8 @@ impl Section {
         localizer: &Localizer,
         fields: &FormValues,
     ) -> Vec<FieldGroup> {
-        let (currency, mut groups) = (fields.get("currency").parse::<Currency>().ok(), Vec::new());
+        let currency = fields.get("currency").parse::<Currency>().ok();
+        let mut groups = Vec::new();
         let named = (0..self.row_count(fields)).take_while(|row| self.is_named(*row, fields)).count();
         for row in 0..named {
             let mut group = self.field_group(localizer, row, currency);
@@ -410,7 +413,8 @@ impl Section {
 
     fn push_fields(&self, row: usize, rule: &Value, currency: Option<Currency>, fields: &mut FormValues) {
         for input in self.inputs {
-            let (name, value) = (self.field_name(row, input.name), &rule[input.name]);
+            let name = self.field_name(row, input.name);
+            let value = &rule[input.name];
             if let InputKind::Flags(flags) = input.kind {
                 for (flag, _label) in flags.iter().filter(|(flag, _label)| rule[*flag] == Value::Bool(true)) {
                     fields.push(name.as_str(), *flag);
@@ -450,7 +454,8 @@ impl Section {
             })
             .collect();
         let stem = derive_key(&name(row), row);
-        let (mut key, mut number) = (stem.clone(), row + 1);
+        let mut key = stem.clone();
+        let mut number = row + 1;
         while taken.contains(&key) {
             key = format!("{stem}-{number}");
             // No two rows try the same number.

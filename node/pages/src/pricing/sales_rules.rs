@@ -81,7 +81,8 @@ pub(crate) async fn submit_rules(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let form = RulesForm::load(organizer, id).await?;
-    let (organizer, mut state) = (&form.organizer, FormState::from_submission(&posted));
+    let organizer = &form.organizer;
+    let mut state = FormState::from_submission(&posted);
     let parsed = form.parse(&mut state);
     if state.fields.contains("table") {
         let editor = parsed.map_or_else(|| form.stored_editor(form.shown_basis(&state)), |parsed| parsed.0);
@@ -114,7 +115,8 @@ pub(crate) async fn submit_rules(
     if let Some(page) = organizer.confirm_package_impact(&posted.form, vec![action.clone()], &back).await? {
         return Ok(page);
     }
-    let (key, extension) = (posted.idempotency_key(), editor.resolved.extension());
+    let key = posted.idempotency_key();
+    let extension = editor.resolved.extension();
     let result = if basis.list.is_some() {
         organizer.writer.write_with_terms(key, action, extension).await
     } else {
@@ -278,7 +280,8 @@ impl RulesForm {
         } else {
             (Basis { list, ..shown }, stored.parse(state)?)
         };
-        let (editor, mut faults) = (self.editor(basis, own), FieldFaults::default());
+        let editor = self.editor(basis, own);
+        let mut faults = FieldFaults::default();
         let offer = editor.resolved.to_offer(self.details.performance.schedule, &mut faults);
         state.faulty.add_faults(faults, |pointer| names.for_pointer(pointer));
         Some((editor, basis, offer.filter(|_offer| state.faulty.is_empty())?))
@@ -305,8 +308,10 @@ impl RulesForm {
     }
 
     fn page(&self, editor: &TermsEditor, state: &FormState) -> TermsPage {
-        let (organizer, details) = (&self.organizer, &self.details);
-        let (localizer, performance) = (&organizer.localizer, &details.performance);
+        let organizer = &self.organizer;
+        let details = &self.details;
+        let localizer = &organizer.localizer;
+        let performance = &details.performance;
         let mut choice =
             choice_field(organizer, organizer.grant.organization, Some(performance.venue)).full_width();
         if self.shown_basis(state).list.is_none() {
@@ -342,7 +347,9 @@ impl RulesForm {
 
 /// Returns the URL of the bulk edit, with the changed rules selected. If nothing has changed, all are selected.
 fn bulk_edit_path(details: &PerformanceDetails, changes: &PartialTerms) -> String {
-    let (event, venue, source) = (details.event.id, details.venue.id, details.performance.id);
+    let event = details.event.id;
+    let venue = details.venue.id;
+    let source = details.performance.id;
     let mut path = format!(
         "/organizer/events/{event}/bulk-edit?change=rules&upcoming=yes&venue={venue}&source={source}"
     );

@@ -81,9 +81,11 @@ pub(crate) async fn submit_terms(
     uri: Uri,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let (key, mut state) = (posted.idempotency_key(), FormState::from_submission(&posted));
+    let key = posted.idempotency_key();
+    let mut state = FormState::from_submission(&posted);
     let form = Box::new(LayerForm::load(organizer, &uri, key)?);
-    let (organizer, context) = (&form.organizer, &form.context);
+    let organizer = &form.organizer;
+    let context = &form.context;
     let organization = organizer.grant.organization;
     if state.fields.get_non_empty("shown-organization").is_some_and(|id| id != organization.to_string()) {
         return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
@@ -101,7 +103,8 @@ pub(crate) async fn submit_terms(
     let warnings = change.warnings(context, organizer.localizer.texts(), &stored);
     let is_confirmed = state.confirm_warnings(warnings.into_iter().map(|warning| warning.message).collect());
     let wants_preview = state.fields.contains("preview") || state.fields.contains("after");
-    let (may_save, change_digest) = (is_confirmed && !wants_preview, digest(&format!("{:?}", change.layer)));
+    let may_save = is_confirmed && !wants_preview;
+    let change_digest = digest(&format!("{:?}", change.layer));
     // Saving an outdated version either repeats an earlier submission's outcome or reports the conflict.
     let is_outdated = change.version.is_some_and(|version| version != stored.version);
     let was_previewed = state.fields.get("shown-change") == change_digest;
@@ -187,7 +190,8 @@ struct LayerForm {
 
 impl LayerForm {
     fn load(organizer: OrganizerContext, uri: &Uri, key: Option<RequestKey>) -> Result<Self, Problem> {
-        let (context, grant) = (organizer.context(), &organizer.grant);
+        let context = organizer.context();
+        let grant = &organizer.grant;
         let segments: Vec<&str> = uri.path().split('/').skip(2).collect();
         let is_new = segments == ["price-lists", "new"];
         let scope = match segments.as_slice() {
@@ -201,7 +205,8 @@ impl LayerForm {
         let scope = scope.ok_or_else(|| Problem::not_found("page"))?;
         let mut venues = layer_venues(&context.replica().catalog_cache().read(), grant.organization, scope);
         venues.retain(|venue| grant.covers(grant.organization.owner(), Some(venue.partition())));
-        let (mut action, mut initial) = (uri.path().to_owned(), TermsLayer::default());
+        let mut action = uri.path().to_owned();
+        let mut initial = TermsLayer::default();
         if !is_new {
             initial = (*read_layer(&context, grant.organization, scope)?).clone();
         } else if let Some(source) = FormValues::from_query(uri).get_non_empty("copy") {
@@ -247,7 +252,8 @@ impl LayerForm {
     /// Returns the price categories of the venues' halls, and any others that the layer has prices for.
     fn categories(&self) -> Vec<PriceCategory> {
         let catalog = self.context.replica().catalog_cache().read();
-        let (mut keys, mut categories) = (BTreeSet::new(), Vec::new());
+        let mut keys = BTreeSet::new();
+        let mut categories = Vec::new();
         let chosen = &self.initial.conditions.venues;
         let venues = if chosen.is_empty() { &self.venues } else { chosen };
         for hall in venues.iter().flat_map(|venue| catalog.halls_of(*venue)) {
@@ -280,8 +286,9 @@ impl LayerForm {
     }
 
     fn editor_without_prefill(&self, layer: &TermsLayer) -> TermsEditor {
-        let (context, organization, categories) =
-            (&self.context, self.organizer.grant.organization, self.categories());
+        let context = &self.context;
+        let organization = self.organizer.grant.organization;
+        let categories = self.categories();
         let keys: Vec<&str> = categories.iter().map(|category| category.key.as_str()).collect();
         let mut empty = layer.clone();
         empty.terms = PartialTerms::default();
@@ -330,7 +337,8 @@ impl LayerForm {
             self.editor_without_prefill(&self.initial)
         };
         let (terms, names) = editor.parse(state)?;
-        let (mut layer, mut faults) = (TermsLayer::new(terms), FieldFaults::default());
+        let mut layer = TermsLayer::new(terms);
+        let mut faults = FieldFaults::default();
         if self.is_list() {
             list_conditions::parse_into(&mut layer, &state.fields, &mut state.faulty);
             layer.conditions.uses_program_day = true;
@@ -351,10 +359,8 @@ impl LayerForm {
         }
         layer.validate(self.scope, &mut faults);
         state.faulty.add_faults(faults, |pointer| names.for_pointer(pointer));
-        let (version, layer) = (
-            state.version().unwrap_or(self.initial.version),
-            (layer != TermsLayer::default()).then_some(layer),
-        );
+        let version = state.version().unwrap_or(self.initial.version);
+        let layer = (layer != TermsLayer::default()).then_some(layer);
         let change = LayerChange::new(self.organizer.grant.organization, self.scope, Some(version), layer);
         state.faulty.is_empty().then_some((change, names))
     }
@@ -396,7 +402,8 @@ impl LayerForm {
     }
 
     fn page(&self, editor: &TermsEditor, state: &FormState) -> TermsPage {
-        let (localizer, catalog) = (&self.organizer.localizer, self.context.replica().catalog_cache().read());
+        let localizer = &self.organizer.localizer;
+        let catalog = self.context.replica().catalog_cache().read();
         // Prices belong to events and lists. An organization or venue can only edit those that it already has.
         let has_prices = matches!(self.scope, TermsScope::Event(_) | TermsScope::List(_))
             || self.initial.terms.fields().into_iter().any(TermsField::is_price_table)

@@ -39,7 +39,8 @@ pub(crate) struct SameChange {
 
 impl ReportView {
     pub(crate) fn new(organizer: &OrganizerContext, report: &TermsReport) -> Self {
-        let (localizer, selling) = (&organizer.localizer, &organizer.app.selling);
+        let localizer = &organizer.localizer;
+        let selling = &organizer.app.selling;
         let mut groups: Vec<SameChange> = Vec::new();
         for affected in &report.performances {
             let id = affected.performance.id;

@@ -118,7 +118,9 @@ pub(crate) async fn show_cancellation(
     Id(id): Id<OrderId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let (mut is_review, mut is_all, mut key) = (false, false, None);
+    let mut is_review = false;
+    let mut is_all = false;
+    let mut key = None;
     let mut named: Vec<TicketId> = Vec::new();
     for (name, value) in form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes()) {
         match &*name {
@@ -157,11 +159,15 @@ fn build_page(
     let details =
         selling.performance_details_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
     let hall = selling.seat_map(&details.performance)?;
-    let (now_ms, texts) = (page_context.app.now_ms(), page_context.texts());
-    let (door, party) = (selling.door_status(order)?, role.cancelling_party());
+    let now_ms = page_context.app.now_ms();
+    let texts = page_context.texts();
+    let door = selling.door_status(order)?;
+    let party = role.cancelling_party();
     let cancellable = cancellable_tickets(order, role, &door, now_ms)?;
     let purchase = selling.purchase_view(order)?;
-    let (mut lines, mut excluded, mut indices) = (Vec::new(), Vec::new(), Vec::new());
+    let mut lines = Vec::new();
+    let mut excluded = Vec::new();
+    let mut indices = Vec::new();
     for (index, ticket) in order.valid_tickets() {
         // An order has at most 200 tickets, so the index fits in a `u8`.
         let ticket_id = id.ticket(index as u8);
@@ -351,7 +357,8 @@ pub(crate) fn cancellable_tickets(
     door: &DoorStatus,
     now_ms: u64,
 ) -> Result<Vec<usize>, Problem> {
-    let (mut permitted, mut first_prohibition) = (Vec::new(), None);
+    let mut permitted = Vec::new();
+    let mut first_prohibition = None;
     for index in order.valid_ticket_indices() {
         match check_cancellation(order, role, door, index) {
             Ok(()) => permitted.push(index),

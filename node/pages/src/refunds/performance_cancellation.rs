@@ -76,7 +76,8 @@ pub(crate) async fn cancel_performance(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let mut form_state = FormState::from_submission(&posted);
-    let (version, reason) = (form_state.version(), form_state.fields.get("reason"));
+    let version = form_state.version();
+    let reason = form_state.fields.get("reason");
     let action = Action::CancelPerformance { performance: id, version, reason };
     // Do not check the status first, so that a repeated submission gets the original response.
     let details = organizer.load_performance(id)?;

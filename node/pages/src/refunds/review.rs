@@ -56,7 +56,8 @@ impl RefundReview {
         for item in &purchase.items {
             let date = dates.iter().find(|date| date.order == item.order.id);
             let canceled = date.map_or(&[][..], |date| date.tickets.as_slice());
-            let (mut seats, mut kept) = (Vec::new(), Vec::new());
+            let mut seats = Vec::new();
+            let mut kept = Vec::new();
             for ((index, ticket), seat) in item.order.valid_tickets().zip(&item.seats) {
                 if !canceled.contains(&index) {
                     kept.push(seat.clone());

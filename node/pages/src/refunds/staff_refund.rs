@@ -229,7 +229,9 @@ fn parse_selection(
     purchase: &PurchaseView<'_>,
     fields: &FormValues,
 ) -> Result<RefundSelection, (&'static str, String)> {
-    let (order, localizer, what) = (purchase.order(), &organizer.localizer, fields.get("what"));
+    let order = purchase.order();
+    let localizer = &organizer.localizer;
+    let what = fields.get("what");
     let (cancels, amount_field) = match what.as_str() {
         "amount" | "remainder" => (false, "amount"),
         "lines" => (false, "line_amount"),

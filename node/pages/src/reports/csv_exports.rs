@@ -325,7 +325,8 @@ fn leading_cells(order: &Order, details: &PerformanceDetails) -> Row {
 
 /// Returns the booking number, event title, channel and payment method.
 fn sale_cells(order: &Order, details: &PerformanceDetails) -> [Cell; 4] {
-    let (channel, method) = (channel_name(order), method_name(order));
+    let channel = channel_name(order);
+    let method = method_name(order);
     let number = BookingNumber::from(order.id).to_string();
     [number.as_str(), details.event.facts.title.as_str(), channel, method].map(Cell::text)
 }
@@ -365,7 +366,8 @@ fn ticket_row(
     nth: u8,
     ticket: &Ticket,
 ) -> Row {
-    let (order, id) = (&exported.order, exported.order.id.ticket(nth));
+    let order = &exported.order;
+    let id = exported.order.id.ticket(nth);
     let entry = exported.used.as_ref().map(|used| used.iter().find(|(used, _at_ms)| *used == id));
     let (attendance, admitted_at_ms) = match entry {
         None => ("", None),

@@ -75,7 +75,8 @@ impl OrderReader {
             }
             self.read_page(app).await?;
         }
-        let (mut batch, mut tickets) = (Vec::new(), 0);
+        let mut batch = Vec::new();
+        let mut tickets = 0;
         while tickets < ROW_BATCH_SIZE
             && let Some(order) = self.pending.pop_front()
         {
@@ -86,7 +87,8 @@ impl OrderReader {
     }
 
     async fn read_page(&mut self, app: &App) -> Result<(), Problem> {
-        let (selling, all) = (&app.selling, Keywords::default());
+        let selling = &app.selling;
+        let all = Keywords::default();
         let (orders, has_next_page) = match &mut self.source {
             OrderSource::Performance(id, cursor) => {
                 let page = selling.orders_of_performance(*id, *cursor, all, PAGE_SIZE).await?;
@@ -107,7 +109,8 @@ impl OrderReader {
                 (page.orders, cursor.is_some())
             }
         };
-        (self.pending, self.has_next_page) = (orders.into(), has_next_page);
+        self.pending = orders.into();
+        self.has_next_page = has_next_page;
         Ok(())
     }
 }
@@ -173,7 +176,8 @@ fn add_purchase_amounts(
 
 /// Sends three queries to each group, however many of its venues the orders are from.
 async fn add_details(replica: &Replica, batch: &mut [ExportedOrder]) -> Result<(), Failure> {
-    let (context, here) = (replica.context(), replica.id());
+    let context = replica.context();
+    let here = replica.id();
     let mut groups = BTreeMap::<_, Vec<usize>>::new();
     for (index, exported) in batch.iter().enumerate() {
         let group = context.owning_group(Partition::Venue(exported.order.id.partition()), here);

@@ -195,8 +195,9 @@ impl SearchForm {
             Self { radius_km: RADIUS_KM_MAX.to_string(), sort: "distance".to_owned(), ..self.clone() };
         let nearest =
             widest.run_search(page_context, location).await.ok()?.results.items.into_iter().next()?;
-        let (texts, km, country) =
-            (page_context.texts(), nearest.distance_km?, place.country.as_deref().unwrap_or_default());
+        let texts = page_context.texts();
+        let km = nearest.distance_km?;
+        let country = place.country.as_deref().unwrap_or_default();
         let radius_km = radius_steps_km(texts, country).into_iter().find(|radius_km| *radius_km > km)?;
         Some(TextLink {
             text: texts.with2(
@@ -525,8 +526,8 @@ fn radius_steps_km(texts: Texts, country: &str) -> [f64; 6] {
 /// Returns the time zone of the parsed date range, and an instant on its first and last day.
 fn parsed_date_range(told: &ParsedQueryBody) -> Option<(TimeZone, [Timestamp; 2])> {
     let zone = told.zone.as_ref().and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
-    let (from, to): (Timestamp, Timestamp) =
-        (told.from.as_ref()?.parse().ok()?, told.to.as_ref()?.parse().ok()?);
+    let from: Timestamp = told.from.as_ref()?.parse().ok()?;
+    let to: Timestamp = told.to.as_ref()?.parse().ok()?;
     Some((zone, [from, to.checked_sub(PAST_MIDNIGHT_MARGIN).ok()?.max(from)]))
 }
 

@@ -58,8 +58,8 @@ mod tests {
             let backgrounds =
                 ["ground", "paper", "sunken", "good-soft", "warn-soft", "bad-soft", "map-on-chosen"]
                     .map(token);
-            let (texts, seat_map) =
-                (["ink", "ink-soft", "focus"].map(token), ["map-ground", "map-row"].map(token));
+            let texts = ["ink", "ink-soft", "focus"].map(token);
+            let seat_map = ["map-ground", "map-row"].map(token);
             for index in 0..0x1000_u32 {
                 let brand = Color([8_u32, 4, 0].map(|shift| ((index >> shift) & 0xf) as u8 * 0x11));
                 let palette = Palette::new(brand);

@@ -271,7 +271,8 @@ impl PageContext {
     pub(crate) fn context(&self) -> RequestContext {
         let mut context =
             self.app.context(self.caller.caller()).with_ip(self.ip).with_locale(self.texts.locale());
-        (context.token, context.ticket_token) = (self.order_token, self.ticket_token);
+        context.token = self.order_token;
+        context.ticket_token = self.ticket_token;
         context.seller_host = self.seller_host().cloned();
         context
     }
@@ -477,7 +478,8 @@ impl PageContext {
 
     /// Builds the cookie that proves that this browser placed an order.
     pub(crate) fn buyer_cookie(&self, order: OrderId, proof: Secret) -> Option<HeaderValue> {
-        let (seconds, path) = (BUYER_CORRECTION_WINDOW_MS / 1_000, format!("/bookings/{order}"));
+        let seconds = BUYER_CORRECTION_WINDOW_MS / 1_000;
+        let path = format!("/bookings/{order}");
         self.cookie_with_max_age(seconds, BUYER_COOKIE, &guest_tokens::encode(proof), &path)
     }
 
@@ -494,7 +496,8 @@ impl PageContext {
 
     /// Builds the cookie that grants access to the checkout of an exchange.
     pub(crate) fn exchange_cookie(&self, hold: HoldId, secret: Secret) -> Option<HeaderValue> {
-        let (token, path) = (guest_tokens::encode(secret), format!("/checkout/{hold}"));
+        let token = guest_tokens::encode(secret);
+        let path = format!("/checkout/{hold}");
         self.cookie_with_max_age(HELD_COOKIE_SECONDS, ORDER_COOKIE, &token, &path)
     }
 

@@ -161,14 +161,16 @@ fn parse_hex_color(value: &str) -> Option<[u8; 3]> {
 }
 
 fn measure_contrast(colours: &ColorTokens, front: &str, back: &str) -> Option<ContrastMeasurement> {
-    let (front, back) = (colours.get(front)?, colours.get(back)?);
+    let front = colours.get(front)?;
+    let back = colours.get(back)?;
     let ratio = contrast_ratio(parse_hex_color(front)?, parse_hex_color(back)?);
     Some(ContrastMeasurement { front: front.clone(), back: back.clone(), ratio: format!("{ratio:.1} : 1") })
 }
 
 /// Returns the WCAG 2.2 contrast ratio of two colors: 1 to 21.
 fn contrast_ratio(one: [u8; 3], other: [u8; 3]) -> f64 {
-    let (one, other) = (relative_luminance(one), relative_luminance(other));
+    let one = relative_luminance(one);
+    let other = relative_luminance(other);
     (one.max(other) + 0.05) / (one.min(other) + 0.05)
 }
 

@@ -50,7 +50,8 @@ pub fn csp_style_sources() -> &'static str {
 /// Strips comments, insignificant whitespace and each block's last semicolon. A space before a colon is significant,
 /// as in `a :hover`.
 fn minify_css(mut rest: &str) -> String {
-    let (mut kept, mut is_apart) = (String::with_capacity(rest.len()), false);
+    let mut kept = String::with_capacity(rest.len());
+    let mut is_apart = false;
     while let Some(next) = rest.chars().next() {
         if let Some(comment) = rest.strip_prefix("/*") {
             rest = comment.split_once("*/").map_or("", |(_comment, after)| after);

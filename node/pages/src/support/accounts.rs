@@ -139,7 +139,8 @@ fn account_url(account: &Account) -> String {
 }
 
 async fn build_view(page_context: &PageContext, account: &Account, before: Option<OrderId>) -> AccountView {
-    let (replica, texts) = (&page_context.app.replica, page_context.texts());
+    let replica = &page_context.app.replica;
+    let texts = page_context.texts();
     let listed = ok_within_timeout(list_purchases(page_context, account.id, before)).await;
     let (bookings, next) = listed.unzip();
     let organizations = {

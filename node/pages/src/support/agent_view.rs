@@ -342,7 +342,8 @@ pub(super) async fn submit_agent_action(
     posted: PostedForm<AgentActionForm>,
 ) -> Result<Response, Problem> {
     let by = *page_context.caller.caller().account()?;
-    let (context, key) = (page_context.context(), posted.idempotency_key());
+    let context = page_context.context();
+    let key = posted.idempotency_key();
     let AgentActionForm { message, seen, canned, what } = posted.form;
     if what == "insert" {
         let draft = ReplyDraft { typed: message, article: HelpArticle::find_by_slug(&canned) };

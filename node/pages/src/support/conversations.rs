@@ -220,7 +220,8 @@ async fn build_new_conversation_page(
     mut form: NewConversationForm,
     problem: Option<&Problem>,
 ) -> NewConversationPage {
-    let (mut bookings, mut is_partial) = (Vec::new(), false);
+    let mut bookings = Vec::new();
+    let mut is_partial = false;
     if let Some(account) = page_context.caller.caller().account_id() {
         let listing = page_context.app.selling.list_account_orders(
             account,
@@ -244,7 +245,8 @@ async fn build_new_conversation_page(
     if bookings.is_empty()
         && let Ok(id) = form.order.parse::<OrderId>()
     {
-        (form.order, form.order_id) = (BookingNumber::from(id).to_string(), id.to_string());
+        form.order = BookingNumber::from(id).to_string();
+        form.order_id = id.to_string();
     }
     NewConversationPage {
         frame: page_context
@@ -268,7 +270,9 @@ pub(crate) async fn open_conversation(
     page_context: PageContext,
     posted: PostedForm<NewConversationForm>,
 ) -> Result<Response, Problem> {
-    let (key, secret, form) = (posted.content_idempotency_key(), posted.derive_token(), posted.form);
+    let key = posted.content_idempotency_key();
+    let secret = posted.derive_token();
+    let form = posted.form;
     let is_guest = page_context.caller.claims().is_none();
     let question = SupportRequest {
         subject: form.subject.clone(),
@@ -363,7 +367,9 @@ pub(crate) async fn reply_or_close(
     Id(id): Id<ConversationId>,
     posted: PostedForm<ReplyForm>,
 ) -> Result<Response, Problem> {
-    let (context, key, side) = (page_context.context(), posted.idempotency_key(), Side::Requester);
+    let context = page_context.context();
+    let key = posted.idempotency_key();
+    let side = Side::Requester;
     let ReplyForm { message, closes, seen } = posted.form;
     // If the customer typed a message and then clicked "close", send the message first.
     let last_message = match closes && message.trim().is_empty() {

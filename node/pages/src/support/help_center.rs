@@ -157,7 +157,8 @@ pub(crate) async fn show_article(
     Query(ArticlePageQuery { sent }): Query<ArticlePageQuery>,
 ) -> Result<Response, Problem> {
     let article = HelpArticle::find_by_slug(&name).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
-    let (texts, sends_mail) = (page_context.texts(), page_context.app.settings().cluster.mail.is_enabled());
+    let texts = page_context.texts();
+    let sends_mail = page_context.app.settings().cluster.mail.is_enabled();
     let action = BookingAction::for_article(article);
     let has_own = action.is_some();
     let own = if has_own { load_upcoming_bookings(&page_context).await } else { None };
@@ -217,7 +218,8 @@ async fn load_upcoming_bookings(page_context: &PageContext) -> Option<(Vec<Booki
 
 impl BookingSummary {
     fn new(page_context: &PageContext, order: &Order) -> Option<Self> {
-        let (texts, now_ms) = (page_context.texts(), page_context.app.now_ms());
+        let texts = page_context.texts();
+        let now_ms = page_context.app.now_ms();
         let item = PurchaseDetails::new(&page_context.app, texts, vec![order.clone()]).ok()?.items.pop()?;
         let showing = item.performance;
         let starts_at_ms = item.date?.starts_at_ms;

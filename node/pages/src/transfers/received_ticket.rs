@@ -169,9 +169,12 @@ impl LoadedTicket {
     }
 
     fn details(&self, page_context: &PageContext, hall: &HallMap) -> TicketDetails {
-        let (order, ticket, details) = (&self.order, self.ticket(), &self.details);
+        let order = &self.order;
+        let ticket = self.ticket();
+        let details = &self.details;
         let texts = page_context.texts();
-        let (hall_name, venue) = (distinct_hall_name(details), format_venue(details));
+        let hall_name = distinct_hall_name(details);
+        let venue = format_venue(details);
         let giver = match (&ticket.offered, &ticket.gift) {
             (None, Some(gift)) => &gift.from,
             (Some(_), _) | (None, None) => order.holder(ticket),
@@ -270,13 +273,16 @@ fn build_ticket_page(
     problem: Option<&Problem>,
 ) -> Result<TicketPage, Problem> {
     let LoadedTicket { order, index, details } = loaded;
-    let (selling, ticket) = (&page_context.app.selling, loaded.ticket());
+    let selling = &page_context.app.selling;
+    let ticket = loaded.ticket();
     let hall = selling.seat_map(&details.performance)?;
     let id = order.id.ticket(*index);
     let here = format!("/tickets/{id}");
     let guest = ticket.gift.as_ref().filter(|gift| gift.holder.account.is_none());
     let code = selling.ticket_code(order, *index, &details.performance, &page_context.credentials());
-    let (texts, door, position) = (page_context.texts(), selling.door_status(order)?, usize::from(*index));
+    let texts = page_context.texts();
+    let door = selling.door_status(order)?;
+    let position = usize::from(*index);
     let restriction = match (door.is_blocked(order, position), door.is_blocked_by_staff) {
         (true, true) => Some(texts.t("ticket-blocked-by-staff")),
         (true, false) => Some(texts.t("ticket-blocked-by-dispute")),

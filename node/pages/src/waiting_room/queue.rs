@@ -155,7 +155,8 @@ pub(crate) async fn show_queue(
     Query(query): Query<QueueQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (app, context) = (&page_context.app, page_context.context());
+    let app = &page_context.app;
+    let context = page_context.context();
     let status = room_status(app, id, None).await?;
     let code = carried_code(&headers, query.code.as_deref());
     let seats_href = seat_page_path(id, code.as_deref());
@@ -207,7 +208,8 @@ pub(crate) async fn join_queue(
     headers: HeaderMap,
     posted: PostedForm<JoinQueueForm>,
 ) -> Result<Response, Problem> {
-    let (app, context) = (&page_context.app, page_context.context());
+    let app = &page_context.app;
+    let context = page_context.context();
     let status = room_status(app, id, None).await?;
     let mut response = redirect_to(&queue_path(id));
     let code = carried_code(&headers, posted.form.code.as_deref());
@@ -348,7 +350,9 @@ fn build_page(
     problem: Option<&Problem>,
     seats_href: String,
 ) -> Result<WaitingPage, Problem> {
-    let (app, texts, now_ms) = (&page_context.app, page_context.texts(), page_context.app.now_ms());
+    let app = &page_context.app;
+    let texts = page_context.texts();
+    let now_ms = page_context.app.now_ms();
     let showing = app.selling.performance_details(id).ok_or_else(|| Problem::not_found("performance"))?;
     let state = room_state(status, now_ms);
     let states = STATE_MESSAGES.into_iter().map(|(name, key)| StateText {

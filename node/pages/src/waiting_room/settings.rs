@@ -167,7 +167,8 @@ impl RoomPage {
 }
 
 fn build_page(organizer: &OrganizerContext, id: PerformanceId) -> Result<RoomPage, Problem> {
-    let (app, localizer) = (&organizer.app, &organizer.localizer);
+    let app = &organizer.app;
+    let localizer = &organizer.localizer;
     let details = organizer.load_performance(id)?;
     let status = publish_status(&app.replica, id)?.filter(|status| status.mode == RoomMode::Scheduled);
     let status = status.as_ref();
@@ -215,7 +216,8 @@ fn other_performances(
     details: &PerformanceDetails,
     status: Option<&RoomStatus>,
 ) -> Vec<OtherPerformance> {
-    let (app, own) = (&organizer.app, &details.performance);
+    let app = &organizer.app;
+    let own = &details.performance;
     let shared = status.map_or_else(Vec::new, |status| status.performances.clone());
     let mut ids = shared.clone();
     {

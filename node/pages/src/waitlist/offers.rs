@@ -83,7 +83,8 @@ pub(crate) async fn show_confirmation(
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let (texts, details) = (page_context.texts(), load_performance(&page_context, id)?);
+    let texts = page_context.texts();
+    let details = load_performance(&page_context, id)?;
     if token.is_empty() {
         return page_context.render(&build_page(
             &page_context,
@@ -96,7 +97,8 @@ pub(crate) async fn show_confirmation(
         marquee_services::waitlist::use_cases::unconfirmed_party(&page_context.context(), id, parse_confirmation(&token)?).await?;
     let mut page = build_page(&page_context, &details, "waitlist-confirm", "waitlist-confirm-words");
     page.facts.extend(describe_party(&page_context.app, texts, &details, &party)?);
-    let (action, label) = (format!("/waitlist/{id}/confirmation"), texts.t("returns-tell").into_owned());
+    let action = format!("/waitlist/{id}/confirmation");
+    let label = texts.t("returns-tell").into_owned();
     page.form = Some(TokenForm { action, token, label, is_primary: true });
     page_context.render(&page)
 }
@@ -121,7 +123,8 @@ pub(crate) async fn show_entry(
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let (texts, details) = (page_context.texts(), load_performance(&page_context, id)?);
+    let texts = page_context.texts();
+    let details = load_performance(&page_context, id)?;
     if token.is_empty() {
         return page_context.render(&build_page(
             &page_context,
@@ -141,7 +144,8 @@ pub(crate) async fn show_entry(
         page.facts.extend(describe_party(&page_context.app, texts, &details, &status.entry.party)?);
         (page, texts.t("waitlist-leave"))
     };
-    let (action, label) = (format!("/waitlist/{id}"), label.into_owned());
+    let action = format!("/waitlist/{id}");
+    let label = label.into_owned();
     page.form = Some(TokenForm { action, token, label, is_primary: false });
     page_context.render(&page)
 }

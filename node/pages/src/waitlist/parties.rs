@@ -62,7 +62,8 @@ pub(crate) async fn show_waitlist(
     pagination: Pagination,
 ) -> Result<Response, Problem> {
     let details = organizer.load_performance(id)?;
-    let (app, localizer) = (&organizer.app, &organizer.localizer);
+    let app = &organizer.app;
+    let localizer = &organizer.localizer;
     let (after, after_position) = pagination.decode_cursor::<Cursor>()?.unwrap_or_default();
     let lookup = Box::pin(load_notification_list(&organizer, &details, after_position));
     let notified = tokio::time::timeout(LOOKUP_TIMEOUT, lookup).await.ok().flatten();
@@ -110,12 +111,13 @@ async fn load_notification_list(
     details: &PerformanceDetails,
     after: u64,
 ) -> Option<NotificationList> {
-    let (replica, id) = (&organizer.app.replica, details.performance.id);
+    let replica = &organizer.app.replica;
+    let id = details.performance.id;
     if organizer.app.is_confined_box_office() {
         return None;
     }
-    let (shard, query) =
-        (Partition::Shard(waitlist_shard(id)), NotificationListQuery::new(id, after, PAGE_SIZE + 1));
+    let shard = Partition::Shard(waitlist_shard(id));
+    let query = NotificationListQuery::new(id, after, PAGE_SIZE + 1);
     let mut entries = replica.context().query_owner(replica.id(), shard, query).await.ok()?;
     let next = if entries.len() > PAGE_SIZE { page_path(id, (None, entries[PAGE_SIZE - 1].0)) } else { None };
     entries.truncate(PAGE_SIZE);

@@ -382,7 +382,8 @@ impl SandboxState {
         amount_minor: Option<i64>,
     ) -> Result<RefundView, Rejection> {
         let record = self.intents.get(self.intent_number(id)?).ok_or(Rejection::NoSuchIntent)?;
-        let (order, currency) = (record.order.to_string(), record.currency.clone());
+        let order = record.order.to_string();
+        let currency = record.currency.clone();
         let left_minor = record.captured_minor - record.refunded_minor;
         let amount_minor = amount_minor.unwrap_or(left_minor);
         // A refund from the seller's dashboard leaves the fee with the operator.
@@ -496,7 +497,9 @@ impl SandboxState {
     fn finish_refund(&mut self, now_ms: i64, number: u64, end: RefundState) {
         let Some(record) = self.refunds.get_mut(number) else { return };
         record.status = end;
-        let (intent, amount_minor, returns_fee) = (record.intent, record.amount_minor, record.returns_fee);
+        let intent = record.intent;
+        let amount_minor = record.amount_minor;
+        let returns_fee = record.returns_fee;
         if end == RefundState::Failed {
             self.update_intent(intent, |record| {
                 record.refund_history.retain(|other| *other != number);

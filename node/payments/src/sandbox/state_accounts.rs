@@ -143,7 +143,8 @@ impl IntentRecord {
 
     pub(super) fn connected_view(&self) -> Option<Box<ConnectedView>> {
         let scope = self.scope.as_ref()?;
-        let (fee, total) = (i128::from(scope.fee_minor), i128::from(self.amount_minor));
+        let fee = i128::from(scope.fee_minor);
+        let total = i128::from(self.amount_minor);
         let returned = (fee * i128::from(self.refunded_with_fee_minor) + total / 2) / total;
         Some(Box::new(ConnectedView {
             account: scope.account.clone(),

@@ -145,14 +145,15 @@ impl SandboxState {
                 .dispute
                 .map(|state| if state == DisputeState::Won { 0 } else { record.disputed_minor }),
         };
-        let (currency, fees) = (record.currency.clone(), self.balances.fees);
+        let currency = record.currency.clone();
+        let fees = self.balances.fees;
         let transaction = |kind: BalanceKind, minor: i64, fee: Option<u32>| BalanceTransaction {
             fee_minor: fee.map_or(0, i64::from),
             ..BalanceTransaction::new(kind, now_ms, Money { minor, currency: currency.clone() })
         };
         let previous = self.balances.posted.insert(intent, current);
-        let (charge_fee, previous) =
-            (previous.is_none().then_some(fees.charge_minor), previous.unwrap_or_default());
+        let charge_fee = previous.is_none().then_some(fees.charge_minor);
+        let previous = previous.unwrap_or_default();
         if (current.paid, current.platform_fee) != (previous.paid, previous.platform_fee) {
             let payment = transaction(BalanceKind::Payment, current.paid - previous.paid, charge_fee);
             let platform_fee_minor = current.platform_fee - previous.platform_fee;

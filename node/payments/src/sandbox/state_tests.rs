@@ -67,7 +67,8 @@ type CardScenario =
 
 #[test]
 fn each_test_card_behaves_as_documented() {
-    let (slow, late) = (3_000, 1_200_000);
+    let slow = 3_000;
+    let late = 1_200_000;
     let stories: &[CardScenario] = &[
         ("card_ok", IntentState::Succeeded, &["succeeded"], late, &[], IntentState::Succeeded),
         ("card_declined", IntentState::Failed, &["failed"], late, &[], IntentState::Failed),

@@ -226,7 +226,8 @@ async fn refund_history_dates_a_failed_refund_at_its_failure() {
     let rig = SandboxFixture::start(|_| {}).await;
     let intent = rig.client.charge(charge_request("ord_paid", "card_ok")).await.unwrap();
     let refund = async |key| rig.client.refund(refund_request(key, &intent.id, 100)).await.unwrap().id;
-    let (failed, before) = (refund("r1").await, refund("r2").await);
+    let failed = refund("r1").await;
+    let before = refund("r2").await;
     assert!(rig.post(&format!("/control/refunds/{failed}/fail"), json!({})).await.status.is_success());
     let after = refund("r3").await;
     let history = rig.client.refund_history(intent.id.clone()).await.unwrap();

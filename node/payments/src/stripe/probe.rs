@@ -39,7 +39,8 @@ impl Stripe {
                 return Err(GatewayError::refused(CHARGES_DISABLED, "charges are disabled on the account"));
             }
         }
-        let (units, currency) = (units.to_string(), total.currency.to_ascii_lowercase());
+        let units = units.to_string();
+        let currency = total.currency.to_ascii_lowercase();
         let mut form = vec![
             ("amount", units.as_str()),
             ("currency", currency.as_str()),
@@ -58,7 +59,8 @@ impl Stripe {
             return Ok(());
         }
         let error = response.json::<ErrorBody>()?.error;
-        let (code, message) = (error.code(), error.message());
+        let code = error.code();
+        let message = error.message();
         if response.status != StatusCode::BAD_REQUEST {
             Err(GatewayError::unknown(format!("status {} ({code})", response.status)))
         } else if code.starts_with("amount_too_") {

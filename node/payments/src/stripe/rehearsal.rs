@@ -347,8 +347,8 @@ impl<'a> Rehearsal<'a> {
 
     /// Returns the URL of an enabled endpoint that sends the account's events to Marquee.
     async fn find_endpoint(&self) -> Result<String, String> {
-        let (is_seller, operator) =
-            (self.stripe.scope.is_some(), Stripe { scope: None, ..self.stripe.clone() });
+        let is_seller = self.stripe.scope.is_some();
+        let operator = Stripe { scope: None, ..self.stripe.clone() };
         let endpoints = list(&operator, "/v1/webhook_endpoints?limit=100").await;
         let endpoints = endpoints
             .map_err(|error| self.explain(&error, "Give the test key read access to webhook endpoints."))?;

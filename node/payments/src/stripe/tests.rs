@@ -370,7 +370,8 @@ impl GatewayFixture for MockStripe {
     }
 
     async fn webhook(&self, _: &Intent) -> (HeaderMap, Bytes, Timestamp) {
-        let (body, now) = (shape!("event_intent_succeeded"), Timestamp::now());
+        let body = shape!("event_intent_succeeded");
+        let now = Timestamp::now();
         (sign_webhook(body, now), Bytes::from_static(body.as_bytes()), now)
     }
 }
@@ -448,7 +449,8 @@ async fn checkout_session_is_the_intent_until_paid() {
         assert_eq!((known.id.as_str(), known.status), (PAID_INTENT_ID, IntentStatus::Succeeded));
     }
     // A decline on Checkout is not final, because the customer can try another card.
-    let (tried, now) = (shape!("event_intent_tried_on_page"), Timestamp::now());
+    let tried = shape!("event_intent_tried_on_page");
+    let now = Timestamp::now();
     assert_eq!(replay.stripe.webhook(&sign_webhook(tried, now), tried.as_bytes(), now).unwrap(), []);
 }
 
@@ -533,7 +535,8 @@ fn keys_are_not_printed() {
 async fn the_history_pages_through_intents_refunds_and_disputes() {
     let mock = MockStripe::start().await;
     let [start, end] = [1_764_000_000, 1_765_000_000].map(|second| Timestamp::from_second(second).unwrap());
-    let (mut events, mut after) = (Vec::new(), None);
+    let mut events = Vec::new();
+    let mut after = None;
     for _page in 0..4 {
         let page = mock.stripe.dated_events(start..end, after).await.unwrap();
         events.extend(page.events);

@@ -63,10 +63,12 @@ impl Canvas {
     pub(super) fn fill_gradient(&mut self, tones: &[f32], until: f32) {
         self.write_markup(format_args!(r#"<linearGradient id="w" x2="0" y2="{until:.2}">"#));
         for (nth, tone) in tones.iter().enumerate() {
-            let (offset, ink) = (nth as f32 / (tones.len() - 1) as f32, self.color_for_tone(*tone));
+            let offset = nth as f32 / (tones.len() - 1) as f32;
+            let ink = self.color_for_tone(*tone);
             self.write_markup(format_args!(r#"<stop offset="{offset:.2}" stop-color="{ink}"/>"#));
         }
-        let (width, height) = (self.width, self.height + 1.0);
+        let width = self.width;
+        let height = self.height + 1.0;
         self.write_markup(format_args!(
             r#"</linearGradient><path d="M0 0H{width}V{height:.0}H0z" fill="url(#w)"/>"#
         ));

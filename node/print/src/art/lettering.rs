@@ -37,9 +37,11 @@ impl PosterTitle {
     pub(super) fn svg_path_data(&self, top: f32) -> String {
         let mut pen = GlyphPathBuilder::default();
         for (nth, line) in self.lines.iter().enumerate() {
-            let (mut x, y) = (MARGIN, top + MARGIN + self.size * (0.86 + LINE_HEIGHT * nth as f32));
+            let mut x = MARGIN;
+            let y = top + MARGIN + self.size * (0.86 + LINE_HEIGHT * nth as f32);
             for run in split_into_runs(FontWeight::Bold, line) {
-                let (face, glyphs) = (run.typeface.face(), run.typeface.shape_text(run.text, run.is_rtl));
+                let face = run.typeface.face();
+                let glyphs = run.typeface.shape_text(run.text, run.is_rtl);
                 pen.scale = self.size / f32::from(face.units_per_em());
                 for (glyph, at) in glyphs.glyph_infos().iter().zip(glyphs.glyph_positions()) {
                     pen.origin = (x + at.x_offset as f32 * pen.scale, y - at.y_offset as f32 * pen.scale);

@@ -55,7 +55,8 @@ impl ArtworkSubject<'_> {
     /// Renders a portrait-format SVG with the title below the motif.
     #[must_use]
     pub fn poster(&self) -> String {
-        let (width, height) = (f32::from(POSTER_SIZE.0), f32::from(POSTER_SIZE.1));
+        let width = f32::from(POSTER_SIZE.0);
+        let height = f32::from(POSTER_SIZE.1);
         let title = PosterTitle::lay_out(self.title, width);
         let top = height - title.height();
         let mut canvas = self.draw_motif(width, top, 0.5);
@@ -140,7 +141,8 @@ mod tests {
 
     #[test]
     fn every_title_stays_on_its_poster_and_out_of_the_markup() {
-        let (long, wide) = ("Wagner ".repeat(42), "W".repeat(300));
+        let long = "Wagner ".repeat(42);
+        let wide = "W".repeat(300);
         for title in ["<script>&\"'", &long, &wide, "東京の夜 🎭", "أم كلثوم", "Åsa: Ljög", "!!!", ": –"]
         {
             let svg = ArtworkSubject { kind: "concert", title, id: 1 }.poster();

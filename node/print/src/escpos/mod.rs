@@ -140,8 +140,10 @@ impl PrintJob {
 
     /// Prints a label and a value. All text passes through here and is sanitized.
     fn print_label_value(&mut self, emphasis: Emphasis, words: &str, value: &str) -> Result<(), PrintError> {
-        let (words, value) = (sanitize_text(words), sanitize_text(value));
-        let (is_bold, is_tall) = (emphasis != Emphasis::Plain, emphasis == Emphasis::Tall);
+        let words = sanitize_text(words);
+        let value = sanitize_text(value);
+        let is_bold = emphasis != Emphasis::Plain;
+        let is_tall = emphasis == Emphasis::Tall;
         if words.chars().chain(value.chars()).all(is_in_code_page) {
             self.0.bold(is_bold)?.size(1, if is_tall { 2 } else { 1 })?;
             for line in lay_out_label_value(&words, &value) {

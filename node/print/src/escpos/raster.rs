@@ -55,7 +55,8 @@ fn draw_text(mask: &mut Mask, style: &TextStyle, mut x: f32, line: &str) {
             let mut outline = GlyphOutline(PathBuilder::new());
             face.outline_glyph(GlyphId(glyph.glyph_id as u16), &mut outline);
             if let Some(path) = outline.0.finish() {
-                let (left, up) = (x + at.x_offset as f32 * scale, at.y_offset as f32 * scale);
+                let left = x + at.x_offset as f32 * scale;
+                let up = at.y_offset as f32 * scale;
                 let placed = Transform::from_row(scale, 0.0, 0.0, -scale, left, baseline - up);
                 mask.fill_path(&path, FillRule::Winding, true, placed);
             }

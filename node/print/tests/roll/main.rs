@@ -92,7 +92,8 @@ fn text_cannot_inject_printer_commands() {
 fn long_text_wraps_without_loss_up_to_the_line_limit() {
     for left in [0, 1, 20, 41, 42, 43, 90] {
         for right in [0, 1, 21, 22, 42, 43] {
-            let (words, value) = ("ä".repeat(left), "9".repeat(right));
+            let words = "ä".repeat(left);
+            let value = "9".repeat(right);
             let lines = print_single_line(PrintoutLine::Total(words.clone(), value.clone())).lines;
             assert!(!lines.iter().any(|line| line.contains("ä9")), "{lines:?}");
             assert_eq!(lines.concat().replace(' ', ""), words + &value);
@@ -135,8 +136,8 @@ fn a_code_is_printed_as_it_is_or_refused() {
 
 #[test]
 fn only_valid_status_responses_are_parsed() {
-    let (well, offline) =
-        (PrinterStatus::default(), PrinterStatus { is_offline: true, ..PrinterStatus::default() });
+    let well = PrinterStatus::default();
+    let offline = PrinterStatus { is_offline: true, ..PrinterStatus::default() };
     for (by_request, expected) in [
         ([0x12, 0x12, 0x12, 0x1e], well),
         ([0x16, 0x12, 0x12, 0x12], PrinterStatus { is_drawer_signal_high: true, ..well }),
@@ -167,7 +168,8 @@ fn run_tool_on_pdf(name: &str, pdf: &[u8], command: &str) -> String {
 
 #[test]
 fn pdf_codes_scan_at_printer_resolution() {
-    let (sheet, mut receipt) = (sample_booking(), sample_receipt());
+    let sheet = sample_booking();
+    let mut receipt = sample_receipt();
     receipt.lines.extend(MULTISCRIPT_NAMES.map(|name| PrintoutLine::Pair("Name".into(), name.into())));
     let pdf = receipt::render_pdf(Some(&sheet), Some(&receipt)).unwrap();
     let codes = run_tool_on_pdf(

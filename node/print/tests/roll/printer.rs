@@ -80,7 +80,8 @@ impl PrinterEmulator {
                 4
             }
             [0x1d, b'v', b'0', 0, x_low, x_high, y_low, y_high @ 0..=8, ..] if begins_line => {
-                let (width, height) = (number(x_low, x_high), number(y_low, y_high));
+                let width = number(x_low, x_high);
+                let height = number(y_low, y_high);
                 assert!(
                     width * 8 <= self.area && width * height > 0,
                     "invalid image size: {width} by {height}"

@@ -130,7 +130,8 @@ fn copy_all(source: &BackupSource, out: &RecordSender) -> Result<(), CopyError> 
     let Some(first) = source.replicas.first() else {
         return Err(CopyError::Failed("the node has no replicas".to_owned()));
     };
-    let (node, context) = (source.node, Arc::clone(first.context()));
+    let node = source.node;
+    let context = Arc::clone(first.context());
     let opener = NodeOpener { node, context: Arc::clone(&context), net: source.net.clone() };
     let selector = Selector { node, context, opener };
     // Run this on the runtime's threads. A thread started from here would inherit the low priority.

@@ -146,8 +146,10 @@ impl DiscardedChanges {
         resolve_restored_moves(&copy, &groups.iter().map(|group| (*group, ())).collect::<BTreeMap<_, _>>())?;
         // Another history may have erased more, and an account's deletion may be unfinished.
         apply_erasures(&copy, &groups, restored.decisions)?;
-        let (final_state, state) = (copy.snapshot()?, restored.restoration.snapshot()?);
-        let (final_owners, owners) = (venue_owners(&final_state)?, venue_owners(&state)?);
+        let final_state = copy.snapshot()?;
+        let state = restored.restoration.snapshot()?;
+        let final_owners = venue_owners(&final_state)?;
+        let owners = venue_owners(&state)?;
         unknown.retain(|(group, venue)| !complete.contains(final_owners.get(venue).unwrap_or(group)));
         for group in groups {
             let final_ledger = Reader::open(&final_state, &group.table_prefix())?;
@@ -211,7 +213,8 @@ fn number_ranges(numbers: &BTreeSet<DocumentNumber>) -> String {
 
 /// Returns the restored venues that have performances.
 fn restored_venues(restored: &RestoredState<'_>) -> Result<GroupVenues, RestoreBackupError> {
-    let (state, mut venues) = (restored.restoration.snapshot()?, GroupVenues::new());
+    let state = restored.restoration.snapshot()?;
+    let mut venues = GroupVenues::new();
     for group in restored.groups {
         let performances = Reader::open(&state, &group.table_prefix())?.performances(None, usize::MAX)?;
         venues.extend(performances.iter().map(|id| (*group, id.partition())));

@@ -140,7 +140,8 @@ impl Erasure {
         if let Some((_key, messages::Command::ForgetRecipient { first, order, .. })) =
             Messages::asked(command)
         {
-            let (recipient, order) = (keyed_hash(hash_key, first.0), order.map(|order| order.0));
+            let recipient = keyed_hash(hash_key, first.0);
+            let order = order.map(|order| order.0);
             return Some(Self::Emails { at_ms, recipient, order });
         }
         if let Some((_key, support::Command::ForgetGuest { guest, .. })) = Support::asked(command) {
@@ -180,7 +181,8 @@ pub(super) fn reconciliation_records(
     groups: &[GroupId],
     erasures: &[(GroupId, Erasure)],
 ) -> Result<Vec<Command>, FatalError> {
-    let (mut names, mut lost) = (BTreeSet::<String>::new(), BTreeSet::<OrderId>::new());
+    let mut names = BTreeSet::<String>::new();
+    let mut lost = BTreeSet::<OrderId>::new();
     for (_group, erasure) in erasures {
         names.extend(erasure.account().map(|account| erasure_record_name(&account)));
         let Some(Anonymization { orders, account: None, terms }) = erasure.anonymization() else { continue };
@@ -225,7 +227,8 @@ fn apply_list(
     groups: &[GroupId],
     list: &DecisionList,
 ) -> Result<(), RestoreBackupError> {
-    let (timed, mut teams) = (timed_commands(restoration, groups, list)?, Vec::new());
+    let timed = timed_commands(restoration, groups, list)?;
+    let mut teams = Vec::new();
     for group in groups {
         let state = restoration.snapshot()?;
         teams.extend(organizations::Snapshot::new(&state, &group.table_prefix()).all()?);
@@ -269,7 +272,8 @@ fn timed_commands(
     groups: &[GroupId],
     DecisionList { hash_key, erasures, .. }: &DecisionList,
 ) -> Result<Vec<(u64, Command)>, RestoreBackupError> {
-    let (state, mut people) = (restoration.snapshot()?, BTreeMap::new());
+    let state = restoration.snapshot()?;
+    let mut people = BTreeMap::new();
     for group in groups {
         let recipients = messages::Snapshot::new(&state, &group.table_prefix()).recipient_keys()?;
         let requesters = support::Snapshot::new(&state, &group.table_prefix()).requester_keys()?;
@@ -287,7 +291,8 @@ fn timed_commands(
             }
             Erasure::Account { .. } => None,
             Erasure::Emails { at_ms, recipient, order } => people.get(recipient).map(|&(shard, first)| {
-                let (first, order) = (MessageId(first), order.map(OrderId));
+                let first = MessageId(first);
+                let order = order.map(OrderId);
                 (*at_ms, Messages::command(None, messages::Command::ForgetRecipient { shard, first, order }))
             }),
             Erasure::Conversations { at_ms, guest } => people.get(guest).map(|&(shard, guest)| {
@@ -304,14 +309,16 @@ fn pending_email_deletions(
     restoration: &Restoration,
     groups: &[GroupId],
 ) -> Result<Vec<Command>, RestoreBackupError> {
-    let (state, mut commands) = (restoration.snapshot()?, Vec::new());
+    let state = restoration.snapshot()?;
+    let mut commands = Vec::new();
     for group in groups {
         let ledger = Reader::open(&state, &group.table_prefix())?;
         for (_number, task) in ledger.tasks(0, usize::MAX)? {
             let OutboxTask::ForgetRecipient { order, email, was_buyer } = task else { continue };
             let Ok(to) = email.parse::<EmailAddress>() else { continue };
             if was_buyer && let Some(known) = ledger.order(order)? {
-                let (performance, at) = (known.performance, MailboxId::from_email(&to));
+                let performance = known.performance;
+                let at = MailboxId::from_email(&to);
                 commands
                     .push(Messages::command(None, messages::Command::ForgetWaitingGuest { performance, at }));
             }
@@ -329,7 +336,8 @@ fn collect_commands(
     groups: &[GroupId],
     read: ReadCommands<'_>,
 ) -> Result<Vec<Command>, RestoreBackupError> {
-    let (state, mut commands) = (restoration.snapshot()?, Vec::new());
+    let state = restoration.snapshot()?;
+    let mut commands = Vec::new();
     for group in groups {
         commands.extend(read(&accounts::Snapshot::new(&state, &group.table_prefix()))?);
     }
@@ -389,7 +397,8 @@ fn deletion_commands(stored: Account) -> Vec<Command> {
         Organizations::command(None, organizations::Command::ForgetAccount(account)),
         Support::command(None, support::Command::Forget { account }),
     ];
-    let (next, left) = (stored.address.next, stored.address.left.map(|left| left.email));
+    let next = stored.address.next;
+    let left = stored.address.left.map(|left| left.email);
     for to in std::iter::once(stored.email).chain(next).chain(left) {
         commands.push(Messages::command(None, messages::Command::Forget { to, account }));
     }
@@ -450,7 +459,8 @@ mod tests {
 
     #[test]
     fn an_organization_keeps_its_data_while_a_member_remains() {
-        let (ann, bob) = (AccountId(1), AccountId(2));
+        let ann = AccountId(1);
+        let bob = AccountId(2);
         let mut team = Organization::implicit(marquee_ledger::OrganizationId::from_owner(ann), String::new());
         team.members[0].account = bob;
         let teams = [Arc::new(team)];

@@ -272,7 +272,8 @@ impl BackupWriter {
             stale.iter().map(|(group, at_ms)| (group.to_string(), StaleCopy::new(*at_ms, beginning.made_ms)));
         let missing: BTreeSet<_> =
             beginning.groups.iter().filter(|group| !found.contains_key(*group)).collect();
-        let (stale, missing) = (stale.collect(), missing.iter().map(ToString::to_string).collect());
+        let stale = stale.collect();
+        let missing = missing.iter().map(ToString::to_string).collect();
         let groups = found.iter().map(|(group, found)| {
             let described = GroupSummary {
                 entry: entries.get(group).copied().unwrap_or_default(),

@@ -180,7 +180,8 @@ pub(crate) fn serve_group_copies(net: &Arc<ClusterNetwork>, context: &Arc<NodeCo
     if net.belonging.is_confined() {
         return;
     }
-    let (weak_net, weak_context) = (Arc::downgrade(net), Arc::downgrade(context));
+    let weak_net = Arc::downgrade(net);
+    let weak_context = Arc::downgrade(context);
     let permits = Arc::new(Semaphore::new(MAX_SERVED_SNAPSHOTS));
     net.switch.on_stream(TrafficKind::Backup, move |from, stream| {
         let Some((net, context)) = weak_net.upgrade().zip(weak_context.upgrade()) else { return };

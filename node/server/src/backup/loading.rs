@@ -23,7 +23,8 @@ impl RestoreSource for BackupFolders<'_> {
     fn load(&self, target: &RestoreTarget<'_>) -> Result<LoadedGroups, RestoreBackupError> {
         let preamble = self.merge_preambles()?;
         let chosen = self.choose_newest_backups()?;
-        let (mut found, mut stale) = (GroupAudits::new(), BTreeMap::new());
+        let mut found = GroupAudits::new();
+        let mut stale = BTreeMap::new();
         // The copies from backups without a coverage record, each with its node.
         let mut unconfirmed = Vec::new();
         for (position, (folder, key)) in self.0.iter().enumerate() {

@@ -111,7 +111,8 @@ impl<O: SnapshotOpener> Selector<O> {
         let mut tasks = JoinSet::new();
         for &group in groups {
             if self.may_read(group) && !leaders.contains_key(&group) {
-                let (context, is_standalone) = (Arc::clone(&self.context), self.opener.is_standalone());
+                let context = Arc::clone(&self.context);
+                let is_standalone = self.opener.is_standalone();
                 tasks.spawn(async move {
                     let status = match is_standalone {
                         true => context.replica(group).map(|replica| replica.status()),

@@ -217,7 +217,8 @@ async fn serve_tcp(listener: &TcpListener, answering: &Arc<QueryHandler>, stoppi
             tracing::debug!(%peer, "closed a DNS connection: too many connections");
             continue;
         };
-        let (answering, stopping) = (Arc::clone(answering), stopping.clone());
+        let answering = Arc::clone(answering);
+        let stopping = stopping.clone();
         tokio::spawn(async move {
             tokio::select! {
                 () = stopping.cancelled() => {}

@@ -30,7 +30,8 @@ impl SubnetOption {
             [EdnsOption::Subnet(option)] => option,
             [..] => return Err(InvalidSubnetOption),
         };
-        let (address, source_bits) = (option.addr(), option.source_prefix());
+        let address = option.addr();
+        let source_bits = option.source_prefix();
         let beyond = match address {
             IpAddr::V4(address) => {
                 source_bits > 32 || u32::from(address).checked_shl(source_bits.into()).unwrap_or(0) != 0

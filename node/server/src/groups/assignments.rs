@@ -68,9 +68,11 @@ impl ReplicaAssignments {
             let _ = called.try_send(group);
         });
         let opener = Arc::new(self);
-        let (worker, closer) = (opener.context.workers.register(None, "group-closer"), Arc::clone(&opener));
+        let worker = opener.context.workers.register(None, "group-closer");
+        let closer = Arc::clone(&opener);
         let closing = async move { worker.run(|| closer.close_dropped_groups()).await };
-        let (worker, calls) = (opener.context.workers.register(None, "group-opener"), Mutex::new(calls));
+        let worker = opener.context.workers.register(None, "group-opener");
+        let calls = Mutex::new(calls);
         let opening = async move {
             worker.run(|| async { opener.open_groups(&worker, &mut *calls.lock().await).await }).await;
         };
@@ -187,7 +189,9 @@ impl ReplicaAssignments {
     /// Returns whether both the directory and the group's leader exclude this node. Until the leader does, a
     /// quorum may need this node's vote. The replica itself may never learn of its removal.
     async fn is_dropped(&self, replica: &Replica) -> bool {
-        let (context, node, group) = (&self.context, self.node, replica.id());
+        let context = &self.context;
+        let node = self.node;
+        let group = replica.id();
         if context.views.current().is_written_off(group) {
             return true;
         }
@@ -239,7 +243,8 @@ mod tests {
     /// Returns the assignments of `node`, and a replica of group 1 whose only voter is node 1.
     async fn fixture(node: NodeId) -> (ReplicaAssignments, Arc<MockHost>, Replica) {
         let (replica, store) = Replica::in_memory().await;
-        let (context, host) = (Arc::clone(replica.context()), Arc::new(MockHost::default()));
+        let context = Arc::clone(replica.context());
+        let host = Arc::new(MockHost::default());
         let data_dir = PathBuf::from("missing");
         (ReplicaAssignments { node, store, context, data_dir, host: Arc::clone(&host) as _ }, host, replica)
     }

@@ -133,7 +133,8 @@ fn mark_if_outdated(
 
 /// Lists the group's performances that have not started or are still on sale.
 fn unfinished_performances(replica: &Replica) -> Vec<PerformanceId> {
-    let (view, now_ms) = (replica.context().views.current(), replica.now_ms());
+    let view = replica.context().views.current();
+    let now_ms = replica.now_ms();
     let catalog = replica.catalog_cache().read();
     catalog
         .unfinished_schedule(now_ms)
@@ -157,7 +158,8 @@ async fn publish_state<P>(worker: &Worker, replica: &Replica, feed: &Feed, publi
 where
     P: Future<Output = Result<(), Failure>>,
 {
-    let (mut openings, mut lost) = (replica.context().spread.watch_replica_opens(), feed.watch_rebuilds());
+    let mut openings = replica.context().spread.watch_replica_opens();
+    let mut lost = feed.watch_rebuilds();
     let mut published = None;
     loop {
         let opening = openings.borrow_and_update().get(&replica.id()).copied();

@@ -33,7 +33,8 @@ async fn follow_leadership(
     gossip: Option<&marquee_replication::gossip::Gossip>,
     stopping: &CancellationToken,
 ) {
-    let (id, context) = (replica.id(), Arc::clone(replica.context()));
+    let id = replica.id();
+    let context = Arc::clone(replica.context());
     let key = marquee_replication::gossip::leader_hint_key(id);
     let mut views = replica.watch_leader();
     loop {

@@ -310,7 +310,9 @@ impl GroupManager {
         bells: &WorkerWakers,
         net: Option<&Arc<ClusterNetwork>>,
     ) {
-        let (resources, replica, settings) = (&self.resources, &app.replica, app.settings());
+        let resources = &self.resources;
+        let replica = &app.replica;
+        let settings = app.settings();
         let mut workers = GroupWorkers::new(resources.node, replica.clone(), self.stopping.child_token());
         if let Some(net) = net {
             let wanted = settings.cluster.replication.replicas.into();
@@ -367,12 +369,13 @@ impl GroupManager {
     pub(crate) fn watch_assignments(self: &Arc<Self>, net: &Arc<ClusterNetwork>) {
         let servers = Arc::clone(&self.servers);
         let homes = move || servers.all().into_iter().map(|server| server.app.replica.clone()).collect();
-        let (worker, paced) =
-            (self.resources.context.workers.register(None, "raft-timeouts"), Arc::clone(net));
+        let worker = self.resources.context.workers.register(None, "raft-timeouts");
+        let paced = Arc::clone(net);
         net.spawn(async move {
             worker.run(|| adaptive_timeouts::run_timeout_tuner(Arc::clone(&paced), &homes)).await
         });
-        let (context, watched) = (Arc::clone(&self.resources.context), Arc::clone(net));
+        let context = Arc::clone(&self.resources.context);
+        let watched = Arc::clone(net);
         let worker = context.workers.register(None, "dead-leaders");
         net.spawn(async move {
             worker
@@ -455,7 +458,8 @@ impl ReplicaHost for ServerHost {
 /// Applies the settings in effect and `providers` to a group's services.
 fn configure_group(app: &App, providers: &Arc<ProviderClients>) {
     let settings = app.settings();
-    let (cluster, archive) = (&settings.cluster, &settings.cluster.archive);
+    let cluster = &settings.cluster;
+    let archive = &settings.cluster.archive;
     let log_entries = if archive.location.is_some() { archive.log_entries } else { LOG_ENTRIES_KEPT };
     app.replica.group().limit_log_entries(log_entries);
     if app.net.as_ref().is_some_and(|net| net.belonging.is_confined()) {
@@ -472,7 +476,8 @@ fn warn_on_limit_mismatch(replica: &Replica) {
         // The leader applies the replicated limits.
         return;
     }
-    let (group, named) = (replica.status().limits, replica.initial_limits());
+    let group = replica.status().limits;
+    let named = replica.initial_limits();
     let named = Limits { ahead_ms: group.map_or(0, |group| group.ahead_ms), ..named };
     if let Some(group) = group.filter(|group| *group != named) {
         tracing::warn!(

@@ -98,7 +98,8 @@ impl ProviderWork {
         clients: &ProviderClients,
         wakers: &WorkerWakers,
     ) -> Vec<BoxFuture<'static, ()>> {
-        let (replica, wakers) = (app.replica.clone(), wakers.clone());
+        let replica = app.replica.clone();
+        let wakers = wakers.clone();
         let composer = Arc::new(MessageComposer(app.clone()));
         match self {
             Self::Webhooks => {

@@ -91,7 +91,8 @@ impl GroupWorkers {
     /// Starts the workers on the current runtime. Their order is part of a simulation's trace.
     #[inline(never)]
     pub fn start(&self, outbox: Outbox, availability: Arc<AvailabilityChanges>, sends_email: bool) {
-        let (replica, cluster) = (&self.replica, self.cluster.as_ref());
+        let replica = &self.replica;
+        let cluster = self.cluster.as_ref();
         let gossip = cluster.map(|cluster| cluster.gossip.clone());
         // This worker is not canceled. It watches the token itself, so that it can stop the outbox first.
         let leadership = run_leadership_worker(replica.clone(), outbox, gossip, self.stopping.clone());
@@ -166,8 +167,11 @@ impl GroupWorkers {
     /// untrusted, and could make this replica the leader to have it execute payments and send e-mails from a forged
     /// log. A restore ends that state, but the replica may open before the directory shows it.
     fn once_trusted(&self, worker: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
-        let (node, group, membership) = (self.node, self.replica.id(), self.membership.clone());
-        let (views, stopping) = (Arc::clone(&self.replica.context().views), self.stopping.clone());
+        let node = self.node;
+        let group = self.replica.id();
+        let membership = self.membership.clone();
+        let views = Arc::clone(&self.replica.context().views);
+        let stopping = self.stopping.clone();
         Box::pin(async move {
             let mut changes = views.subscribe();
             while is_remote_box_office(&views.current(), membership.as_deref(), node, group) {

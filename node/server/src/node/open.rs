@@ -123,7 +123,8 @@ impl Node {
         }
         let accounts = &settings.cluster.accounts;
         let revocations = Arc::new(Revocations::default());
-        let (copy, views) = (Arc::<CatalogCache>::default(), Arc::<SharedDirectoryView>::default());
+        let copy = Arc::<CatalogCache>::default();
+        let views = Arc::<SharedDirectoryView>::default();
         let Secrets { tokens, request_secret, form_secret, ticket_keys, office_key } =
             Secrets::open(&settings, &keys, &files, belonging.as_deref(), &revocations, &views)?;
         let passwords = PasswordHasher::new(&accounts.password, settings.limits.passwords_waiting)?;
@@ -284,18 +285,21 @@ impl Node {
             keeper.check_without_peers();
         }
         if let Some(net) = &net {
-            let (servers, transport) = (Arc::clone(groups.servers()), Arc::clone(&net.transport));
+            let servers = Arc::clone(groups.servers());
+            let transport = Arc::clone(&net.transport);
             server::serve_with_admission(&net.switch, servers, transport, Arc::clone(&views));
             let lifetime = shared.settings.cluster.trust.certificate_lifetime;
             join_protocol::serve_join_requests(net, front.app.replica.clone(), keys, lifetime);
-            let (context, gossip) = (Arc::clone(front.app.replica.context()), net.gossip.clone());
+            let context = Arc::clone(front.app.replica.context());
+            let gossip = net.gossip.clone();
             net.spawn(async move { context.workers.gossip_failing(&gossip).await });
             let gossip = net.gossip.clone();
             net.spawn(run_supervised(&front.app, "leader-hints", move || {
                 follow_leader_hints(gossip.clone(), Arc::clone(&home_client))
             }));
             serve_group_copies(net, front.app.replica.context());
-            let (synced, peers) = (Arc::clone(&keeper), Arc::clone(net));
+            let synced = Arc::clone(&keeper);
+            let peers = Arc::clone(net);
             let context = Arc::clone(front.app.replica.context());
             net.spawn(run_supervised(&front.app, "clock-sync", move || {
                 let context = Arc::clone(&context);
@@ -304,11 +308,13 @@ impl Node {
                     clock_peers(&peers, &context)
                 })
             }));
-            let (reported, gossip) = (Arc::clone(&keeper), net.gossip.clone());
+            let reported = Arc::clone(&keeper);
+            let gossip = net.gossip.clone();
             net.spawn(run_supervised(&front.app, "clock-report", move || {
                 gossip_clock_offset(Arc::clone(&reported), gossip.clone())
             }));
-            let (app, peers) = (front.app.clone(), Arc::clone(net));
+            let app = front.app.clone();
+            let peers = Arc::clone(net);
             net.spawn(run_supervised(&front.app, "limit-sharing", move || {
                 share_limits(app.clone(), Arc::clone(&peers))
             }));
@@ -328,10 +334,8 @@ impl Node {
                     net.spawn(run_supervised(&front.app, "venue-secrets", move || {
                         venue_secrets::run_fetch_worker(Arc::clone(&context))
                     }));
-                    let (worker, peers) = (
-                        front.app.replica.context().workers.register(None, "certificate-renewal"),
-                        Arc::clone(net),
-                    );
+                    let worker = front.app.replica.context().workers.register(None, "certificate-renewal");
+                    let peers = Arc::clone(net);
                     net.spawn(async move {
                         worker.run(|| confinement::renew_certificate(&peers, &views, &own)).await
                     });
@@ -339,7 +343,8 @@ impl Node {
                 None => net.spawn(remove_lost_nodes(front.app.replica.clone(), net.belonging.lost_nodes())),
             }
         }
-        let (context, stopping) = (Arc::clone(front.app.replica.context()), shared.stopping.clone());
+        let context = Arc::clone(front.app.replica.context());
+        let stopping = shared.stopping.clone();
         // Without the stored catalog, requests would get 404 and the indexer would empty the search index.
         if tokio::time::timeout(CATALOG_LOAD_TIMEOUT, context.spread.wait_until_loaded()).await.is_err() {
             tracing::warn!("failed to load the stored catalog in time; starting with a part of it");
@@ -350,8 +355,8 @@ impl Node {
         let upkeep =
             run_supervised(&front.app, "image-upkeep", move || Arc::clone(&pictures).run_maintenance());
         let upkeep = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(upkeep));
-        let (context, sheds) =
-            (Arc::clone(front.app.replica.context()), shared.settings.limits.load_shedding);
+        let context = Arc::clone(front.app.replica.context());
+        let sheds = shared.settings.limits.load_shedding;
         if sheds {
             context.load.set_purchase_limit(shared.settings.limits.purchases_in_flight);
         }

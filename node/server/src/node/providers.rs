@@ -248,14 +248,17 @@ pub fn build_email_sender(
     for server in &settings.servers {
         let password = server.password.as_ref().map(SecretSource::read).transpose()?;
         let password = password.map(|password| Zeroizing::new(password.expose().to_owned()));
-        let (url, credentials) = (server.url.clone(), server.user.clone().zip(password));
+        let url = server.url.clone();
+        let credentials = server.user.clone().zip(password);
         servers.push(ServerOptions { url, credentials, per_second: server.per_second });
     }
     let dkim = settings.dkim.as_ref().map(|dkim| -> Result<_, SecretError> {
         Ok((dkim.selector.clone(), Zeroizing::new(dkim.key.read()?.expose().to_owned())))
     });
     let dkim = dkim.transpose()?;
-    let (from, timeout, connections) = (settings.from.clone(), settings.timeout, settings.connections);
+    let from = settings.from.clone();
+    let timeout = settings.timeout;
+    let connections = settings.connections;
     let options = MailerOptions { from, servers, timeout, connections, dkim };
     Ok(Some(Arc::new(Mailer::for_host(&options, public_url.map(PublicUrl::host))?)))
 }

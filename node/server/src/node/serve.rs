@@ -92,19 +92,23 @@ impl Node {
 /// Starts the workers for the shop's and the sellers' host names. They end when the node stops.
 fn spawn_name_workers(app: &App, tasks: &TaskTracker) {
     let workers = &app.replica.context().workers;
-    let (worker, node) = (workers.register(None, "readiness"), app.clone());
+    let worker = workers.register(None, "readiness");
+    let node = app.clone();
     let reporting = async move { worker.run(|| monitor::report_readiness(&node)).await };
     tasks.spawn(app.stopping.clone().run_until_cancelled_owned(reporting));
-    let (worker, node) = (workers.register(None, "host-names"), app.clone());
+    let worker = workers.register(None, "host-names");
+    let node = app.clone();
     let checking = async move { worker.run(|| host_names::run(&node)).await };
     tasks.spawn(app.stopping.clone().run_until_cancelled_owned(checking));
-    let (worker, node) = (workers.register(None, "wallet-domains"), app.clone());
+    let worker = workers.register(None, "wallet-domains");
+    let node = app.clone();
     let registering = async move { worker.run(|| run_wallet_registration(&node)).await };
     tasks.spawn(app.stopping.clone().run_until_cancelled_owned(registering));
 }
 
 fn spawn_gateway_jobs(app: &App, tasks: &TaskTracker) {
-    let (worker, node) = (app.replica.context().workers.register(None, "gateway-jobs"), app.clone());
+    let worker = app.replica.context().workers.register(None, "gateway-jobs");
+    let node = app.clone();
     let running = async move { worker.run(|| run_gateway_jobs(&node)).await };
     tasks.spawn(app.stopping.clone().run_until_cancelled_owned(running));
     let worker = app.replica.context().workers.register(None, "gateway-events");

@@ -66,7 +66,8 @@ impl ForecastWorker {
         servers: &GroupServers,
         now_ms: u64,
     ) -> Result<(), Failure> {
-        let (app, context) = (&front.app, front.app.replica.context());
+        let app = &front.app;
+        let context = front.app.replica.context();
         let mut led = context.replicas();
         // The catalog and ledger of a confined box office are not trusted to scale the cluster.
         led.retain(|replica| replica.is_leader() && !context.views.current().is_run_by_office(replica.id()));

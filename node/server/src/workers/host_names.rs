@@ -80,7 +80,8 @@ fn take_due(
     app: &App,
     schedules: &mut BTreeMap<(OrganizationId, String), Schedule>,
 ) -> Vec<(OrganizationId, HostClaim)> {
-    let (catalog, now) = (app.replica.catalog_cache().read(), Instant::now());
+    let catalog = app.replica.catalog_cache().read();
+    let now = Instant::now();
     let index = catalog.organizations();
     schedules.retain(|(id, _name), schedule| {
         index.host_claim(*id).is_some()

@@ -52,9 +52,12 @@ async fn run_rounds(app: App, store: Store) {
     let interval = app.settings.storage.erase_within / 8;
     let mut delay = interval.min(FIRST_ROUND_DELAY_MAX);
     while app.stopping.run_until_cancelled(sleep(delay)).await.is_some() {
-        let (app, store, runtime) = (app.clone(), store.clone(), Handle::current());
+        let app = app.clone();
+        let store = store.clone();
+        let runtime = Handle::current();
         let round = tokio::task::spawn_blocking(move || {
-            let (begun, wait_left) = (Instant::now(), Cell::new(interval));
+            let begun = Instant::now();
+            let wait_left = Cell::new(interval);
             let pause = |step: Duration| pause_after_step(&app, step, &wait_left);
             // A failure in one file must not keep the data in the others.
             let log = overwrite_log(&app, &store, &runtime, &pause);
@@ -99,7 +102,8 @@ fn pause_after_step(app: &App, step: Duration, wait_left: &Cell<Duration>) -> bo
 
 /// Returns whether a group with a replica on this node has or expects many visitors.
 fn has_on_sale(app: &App) -> bool {
-    let (replicas, now_ms) = (app.replica.context().replicas(), app.now_ms());
+    let replicas = app.replica.context().replicas();
+    let now_ms = app.now_ms();
     replicas.iter().any(|replica| app.demand.visitors(replica.id(), now_ms) >= RUSH_VISITORS_MIN)
 }
 

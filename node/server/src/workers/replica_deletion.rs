@@ -77,7 +77,8 @@ mod tests {
 
     #[test]
     fn divergence_is_remembered_until_the_replica_matches_again() {
-        let (dir, group) = (tempfile::tempdir().unwrap(), GroupId(2));
+        let dir = tempfile::tempdir().unwrap();
+        let group = GroupId(2);
         for (status, expected) in [
             (DivergenceStatus::Agrees { upto: 5 }, false),
             (DivergenceStatus::Parted { since: 6 }, true),

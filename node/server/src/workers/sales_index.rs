@@ -45,7 +45,8 @@ fn is_incomplete(replica: &Replica) -> bool {
 
 /// Returns when no further row can be indexed. A failure of the store stops the node, so it needs no report here.
 async fn build(replica: &Replica) {
-    let (group, begun) = (replica.id(), Instant::now());
+    let group = replica.id();
+    let begun = Instant::now();
     let mut step_begun = begun;
     while matches!(replica.group().maintain().await, Ok(true)) {
         if step_begun == begun {

@@ -26,7 +26,9 @@ pub(crate) fn start(app: &App) {
     let (Some(net), context) = (&app.net, app.replica.context()) else { return };
     let store = Arc::new(SettingsStore::open(context, net, &app.request_secret, check_clients));
     context.set_settings_store(Arc::clone(&store));
-    let (worker, app, peers) = (context.workers.register(None, "settings"), app.clone(), Arc::clone(net));
+    let worker = context.workers.register(None, "settings");
+    let app = app.clone();
+    let peers = Arc::clone(net);
     net.spawn(async move { worker.run(|| run(&app, &peers, &store)).await });
 }
 

@@ -116,7 +116,8 @@ impl BalanceReport {
         let day = parse_date_param("as_of", &day.as_of)?;
         let days = ReportPeriod { from: None, to: day.map(|day| day.to_string()) };
         let (_from, as_of) = select_period(&mut books, period, &days).await?;
-        let (now_ms, mut deferred_from_ms) = (books.replica.now_ms(), BTreeMap::new());
+        let now_ms = books.replica.now_ms();
+        let mut deferred_from_ms = BTreeMap::new();
         for venue in &mut books.venues {
             venue.time.start = 0;
             match &mut venue.period {
@@ -129,7 +130,9 @@ impl BalanceReport {
             // The index has sums up to slot boundaries. Midnight is one, and no entry is later than now.
             venue.time.end = venue.time.end.checked_next_multiple_of(SLOT_MS).unwrap_or(u64::MAX);
         }
-        let (mut deferred, mut balances, mut unreachable) = (Vec::new(), BookBalances::default(), Vec::new());
+        let mut deferred = Vec::new();
+        let mut balances = BookBalances::default();
+        let mut unreachable = Vec::new();
         let same_report = |_venue: &VenueBooks| report.clone();
         for (venue, result) in books.read_venues(&same_report).await {
             let page = match result {

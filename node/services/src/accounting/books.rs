@@ -169,7 +169,8 @@ impl Books {
     /// missing because they did not respond.
     #[compile_once]
     pub async fn sums(&self) -> (BookSums, Vec<(VenueBooks, Failure)>) {
-        let (mut sums, mut unreachable) = (BookSums::default(), Vec::new());
+        let mut sums = BookSums::default();
+        let mut unreachable = Vec::new();
         let report =
             |venue: &VenueBooks| BooksReport::Sums(venue.zone.iana_name().unwrap_or("UTC").to_owned());
         for (venue, result) in self.read_venues(&report).await {
@@ -200,7 +201,8 @@ impl Books {
     /// Like [`sums`](Self::sums), for the rows of the seller's own events that convert to entries.
     #[compile_once]
     pub async fn totals(&self) -> (JournalTotals, Vec<(VenueBooks, Failure)>) {
-        let (mut totals, mut unreachable) = (JournalTotals::default(), Vec::new());
+        let mut totals = JournalTotals::default();
+        let mut unreachable = Vec::new();
         for venues in self.venues.chunks(MAX_CONCURRENT_VENUES) {
             let reads: Vec<_> = venues.iter().map(|venue| self.venue_totals(venue)).collect();
             let results = join_all(reads).await;
@@ -303,7 +305,8 @@ impl Books {
     }
 
     async fn venue_totals(&self, venue: &VenueBooks) -> Result<JournalTotals, Failure> {
-        let (mut totals, mut cursor) = (JournalTotals::default(), Some(0));
+        let mut totals = JournalTotals::default();
+        let mut cursor = Some(0);
         while let Some(after) = cursor {
             let (sums, next) = self.query(venue.id, JournalTotalsQuery(self.filter(venue, after))).await?;
             totals.merge(sums);
@@ -356,8 +359,8 @@ pub(crate) async fn close_seller_period(
             (Some(number), Some(_until_ms)) if number < found => (number, 0),
             (Some(_) | None, until_ms) => (found, until_ms.unwrap_or(0)),
         };
-        let (period, index) =
-            (PeriodClosing { venue, last_entry, until_ms, time_zone, by }, snapshot.sales_index()?);
+        let period = PeriodClosing { venue, last_entry, until_ms, time_zone, by };
+        let index = snapshot.sales_index()?;
         let list_later = |from_ms: u64| index.performances_open_from(venue.partition(), from_ms);
         Ok(ledger.prepare_closing_with(period, guest, list_later)?)
     };

@@ -160,7 +160,8 @@ impl SalesService {
             tickets: order.tickets.iter().map(|ticket| label_ticket(&details, &hall, ticket.place)).collect(),
         };
         let (settings, has_legal_name) = {
-            let (catalog, seller) = (self.0.replica.catalog_cache().read(), document.heading.organization);
+            let catalog = self.0.replica.catalog_cache().read();
+            let seller = document.heading.organization;
             let has_legal_name = catalog
                 .organizations()
                 .get(seller)
@@ -258,7 +259,8 @@ impl SalesService {
         after: Option<DocumentNumber>,
         limit: usize,
     ) -> Result<Vec<Document>, Failure> {
-        let (venue, selling) = (venue.partition(), self.clone());
+        let venue = venue.partition();
+        let selling = self.clone();
         let read = tokio::task::spawn_blocking(move || {
             selling.read_with_index(venue, |ledger| {
                 ledger.venue_documents(venue, organization, year, after, limit)
@@ -317,7 +319,8 @@ impl SalesService {
         language: &str,
     ) -> DocumentHeading {
         let organization = OrganizationId::from_owner(details.event.stamp.owner);
-        let (seller, venue) = (self.legal_seller(details, Some(order)), &details.venue.facts);
+        let seller = self.legal_seller(details, Some(order));
+        let venue = &details.venue.facts;
         let offset_at = |at_ms: u64| {
             let at = i64::try_from(at_ms).ok().and_then(|at_ms| Timestamp::from_millisecond(at_ms).ok());
             at.map_or(0, |at| details.zone.to_offset(at).seconds())

@@ -45,13 +45,15 @@ impl Settlement {
     pub async fn load(node: &dyn NodeServices, mut books: Books, compares: bool) -> Self {
         let (totals, unreachable) = books.sums().await;
         books.venues.retain(|venue| unreachable.iter().all(|(missing, _failure)| missing.id != venue.id));
-        let (mut comparison, mut comparison_job) = (None, None);
+        let mut comparison = None;
+        let mut comparison_job = None;
         if compares {
             let (compared, job) = compare_or_resume(node, &books).await;
             if let (Err(error), None) = (&compared, &job) {
                 tracing::warn!(%error, "failed to compare a settlement report with the gateway; the report omits the comparison");
             }
-            (comparison, comparison_job) = (Some(compared), job);
+            comparison = Some(compared);
+            comparison_job = job;
         }
         Self { totals, unreachable, comparison, comparison_job }
     }
@@ -110,8 +112,10 @@ pub async fn select_period(
     let found = books.periods(books.venues[0].id, last_entry, 1).await?.pop();
     let period = found.filter(|period| period.last_entry == last_entry);
     let period = period.ok_or_else(|| Problem::not_found("period"))?;
-    let (days, venue) = (period_days(&period), &mut books.venues[0]);
-    (venue.zone, venue.time) = (period_zone(&period), period.from_ms..period.until_ms);
+    let days = period_days(&period);
+    let venue = &mut books.venues[0];
+    venue.zone = period_zone(&period);
+    venue.time = period.from_ms..period.until_ms;
     venue.period = Some(period);
     Ok(days)
 }

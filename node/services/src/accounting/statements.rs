@@ -245,7 +245,8 @@ pub async fn record_entry(
         .map_err(|_invalid| Problem::invalid("/value_date", "must be a day such as 2026-12-01"))?;
     let items = vec![StatementItem::new(kind, Money { amount: form.amount, currency })];
     let detail = describe("recorded", &venue, &items);
-    let (seller, by) = (guest.unwrap_or(organization), Initiator::Account(grant.account));
+    let seller = guest.unwrap_or(organization);
+    let by = Initiator::Account(grant.account);
     let value_at_ms = time_of_days(day, day, &venue.zone).start;
     let command = StatementCommand::record(
         venue.id.partition(),
@@ -278,8 +279,8 @@ pub async fn reverse_entry(
     let entry = read_page(context, &venue, organization, selection).await?.entries.pop();
     let entry = entry.ok_or(StatementRefusal::UnknownReference)?;
     check_entry(&grant, &venue, &entry)?;
-    let (detail, day) =
-        (describe("reversed", &venue, &entry.items), local_date(entry.value_at_ms, &venue.zone));
+    let detail = describe("reversed", &venue, &entry.items);
+    let day = local_date(entry.value_at_ms, &venue.zone);
     let by = Initiator::Account(grant.account);
     let mut command =
         StatementCommand::reverse(venue.id.partition(), seller, by, entry.reference, entry.value_at_ms);
@@ -325,7 +326,8 @@ async fn read_page(
     organization: OrganizationId,
     selection: StatementSelection,
 ) -> Result<StatementsPage, Failure> {
-    let (replica, number) = (context.replica(), venue.id.partition());
+    let replica = context.replica();
+    let number = venue.id.partition();
     let query = StatementsQuery::new(number, organization, selection);
     let answer = replica.context().query_owner(replica.id(), Partition::Venue(number), query);
     tokio::time::timeout(QUERY_TIMEOUT, answer).await.map_err(|_elapsed| Failure::Overloaded)?

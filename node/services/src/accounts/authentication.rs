@@ -45,7 +45,8 @@ pub async fn sign_up_with_session(
     mut request: SessionRequest,
     account: NewAccount,
 ) -> Result<SignInStep, Problem> {
-    let (email, password) = (account.email.clone(), account.password.clone());
+    let email = account.email.clone();
+    let password = account.password.clone();
     sign_up(context, request.key, account).await?;
     // The account and its session share a journal, so their commands need different keys.
     request.key = request.key.map(|key| RequestKey { id: !key.id, ..key });
@@ -65,7 +66,8 @@ pub async fn sign_in(
     is_known: IsKnownBrowser<'_>,
 ) -> Result<SignInStep, Problem> {
     let (forms, folded) = email_variants(email)?;
-    let (is_known, code) = (is_known(&folded), request.code);
+    let is_known = is_known(&folded);
+    let code = request.code;
     let new_device = (!is_known).then(|| request.agent.clone());
     let accounts = context.accounts();
     let check = accounts.sign_in_with(request, &forms, password);
@@ -85,7 +87,8 @@ pub async fn finish_sign_in(
     is_known: IsKnownBrowser<'_>,
 ) -> Result<NewSession, Problem> {
     let link = AccountLink::parse_sign_in_token(token, context.request_secret(), context.now_ms());
-    let (code, agent) = (request.code, request.agent.clone());
+    let code = request.code;
+    let agent = request.agent.clone();
     let (tokens, email) = context.accounts().finish_sign_in(request, link).await?;
     alert_owner(context, tokens.claims, code, (!is_known(&email.folded())).then_some(agent));
     Ok((tokens, email.folded()))
@@ -139,7 +142,8 @@ pub async fn revert_email_change(
 pub fn request_recovery(context: &RequestContext, email: &str, is_for_password: bool) -> Result<(), Problem> {
     let to: EmailAddress = email.parse().map_err(|error| Problem::invalid("/email", &format!("{error}")))?;
     context.count_sign_up(context.ip)?;
-    let (replica, language) = (context.replica().clone(), context.locale().tag());
+    let replica = context.replica().clone();
+    let language = context.locale().tag();
     let forms = email_variants(email)?.0;
     // Send in the background, so that the response time does not reveal whether the e-mail address is known.
     tokio::spawn(async move {

@@ -72,7 +72,8 @@ pub async fn authenticate(
     cipher: &HostCipher,
     token: &str,
 ) -> Option<Claims> {
-    let (replica, now_ms) = (node.replica(), node.replica().clock_ms());
+    let replica = node.replica();
+    let now_ms = node.replica().clock_ms();
     let BuyerGrant { account, session, credential, .. } =
         BuyerGrant::decrypt(cipher, SESSION_PURPOSE, token, now_ms)?;
     let query = SessionCredentialQuery::new(account, session);
@@ -133,7 +134,8 @@ mod tests {
 
     #[test]
     fn a_code_expires_after_a_minute_and_is_no_session() {
-        let (cipher, purpose) = (HostCipher([7; 32]), code_purpose("browser"));
+        let cipher = HostCipher([7; 32]);
+        let purpose = code_purpose("browser");
         let grant = BuyerGrant::for_code(AccountId(1), SessionId(2), 1, 1_000);
         let code = cipher.encrypt(&purpose, &encode_message(&grant)).unwrap();
         assert!(BuyerGrant::decrypt(&cipher, &purpose, &code, 60_999).is_some());

@@ -80,7 +80,8 @@ async fn queue_email(
 ) -> Result<(), Failure> {
     let moment = (replica.now_ms() / DEDUP_WINDOW_MS).to_be_bytes();
     let id = MessageId::from_cause(to, &[cause, &account.0.to_be_bytes(), &moment]);
-    let (to, language) = (to.clone(), language.to_owned());
+    let to = to.clone();
+    let language = language.to_owned();
     queue_messages(
         replica,
         vec![MessageDraft { id, to, account: Some(account), language, about, performance: None }],
@@ -201,8 +202,8 @@ pub(super) fn is_claimable(replica: &Replica, account: &Account) -> bool {
 /// the password hash is salted.
 pub(super) fn claim_key(account: AccountId, credential: u64, password: &PasswordHash) -> RequestKey {
     let hash = |bytes: &[u8]| {
-        let (mut hasher, mut hash) =
-            (blake3::Hasher::new_derive_key("marquee 2026 claim of an account"), [0; 16]);
+        let mut hasher = blake3::Hasher::new_derive_key("marquee 2026 claim of an account");
+        let mut hash = [0; 16];
         hasher.update(&account.0.to_be_bytes()).update(bytes).finalize_xof().fill(&mut hash);
         u128::from_be_bytes(hash)
     };

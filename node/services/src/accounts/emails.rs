@@ -16,7 +16,8 @@ const DAY_MS: u64 = 86_400_000;
 /// Queues a confirmation e-mail if the account has an unconfirmed e-mail address. A failure is not retried, because
 /// the user can request another one.
 pub fn queue_confirmation(context: &RequestContext, account: Account) {
-    let (replica, language) = (context.replica().clone(), context.email_language());
+    let replica = context.replica().clone();
+    let language = context.email_language();
     if language.is_empty() {
         return;
     }

@@ -76,7 +76,8 @@ pub struct AccountData {
 #[compile_once]
 pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, Problem> {
     let claims = context.account()?;
-    let (replica, id) = (context.replica(), claims.account);
+    let replica = context.replica();
+    let id = claims.account;
     let mut orders = next_orders(context, OrderFilter::Bought, None).await?;
     let records = RemoteRecords::for_page(replica, &mut orders).await;
     let account = context.accounts().read(claims, id)?;
@@ -103,7 +104,8 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
     let seller_opt_outs = load_seller_opt_outs(context).await?;
     let (profile, phone_messages) = preferences::load_profile(context.node(), claims)?;
     let snapshot = replica.snapshot()?;
-    let (accounts, messages) = (snapshot.accounts(), snapshot.messages());
+    let accounts = snapshot.accounts();
+    let messages = snapshot.messages();
     Ok(AccountData {
         account,
         sessions: accounts.sessions(id).map_err(Failure::from)?,
@@ -147,7 +149,8 @@ pub fn next_conversation(
     context: &RequestContext,
     before: Option<ConversationId>,
 ) -> Result<Option<(Conversation, Vec<SupportMessage>)>, Problem> {
-    let (account, snapshot) = (context.account()?.account, context.replica().snapshot()?);
+    let account = context.account()?.account;
+    let snapshot = context.replica().snapshot()?;
     let latest = snapshot.support().account_conversations(account, before, 1).map_err(Failure::from)?;
     let Some(conversation) = latest.into_iter().next() else { return Ok(None) };
     let mut messages = snapshot.support().conversation_messages(conversation.id).map_err(Failure::from)?;

@@ -31,7 +31,8 @@ pub async fn follow(context: &RequestContext, what: FollowTarget) -> Result<(), 
             FollowTarget::Event(_) | FollowTarget::Venue(_) | FollowTarget::Performer(_) => {}
         }
     }
-    let (account, language) = (context.account()?.account, follower_email_language(context));
+    let account = context.account()?.account;
+    let language = follower_email_language(context);
     context.replica().submit_accounts(None, Command::Follow { account, what, language }).await??;
     Ok(())
 }

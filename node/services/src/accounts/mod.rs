@@ -487,8 +487,11 @@ impl<'a> AccountService<'a> {
             next_email,
         };
         // Log which fields change but not their values, which are personal data.
-        let (name, zip, password) = (update.name.is_some(), update.zip.is_some(), update.password.is_some());
-        let (email, asks) = (update.email.clone(), update.next_email.is_some());
+        let name = update.name.is_some();
+        let zip = update.zip.is_some();
+        let password = update.password.is_some();
+        let email = update.email.clone();
+        let asks = update.next_email.is_some();
         match self.replica.submit_accounts(None, Command::Update(update)).await? {
             Ok(Outcome::Updated { .. }) => {
                 if !is_own {
@@ -596,7 +599,8 @@ impl<'a> AccountService<'a> {
             }
             Err(failure) => return Err(failure.into()),
         }
-        let (next, left) = (account.address.next, account.address.left.map(|left| left.email));
+        let next = account.address.next;
+        let left = account.address.left.map(|left| left.email);
         for address in std::iter::once(account.email).chain(next).chain(left) {
             Box::pin(crate::waitlist::offers::erase_entries(self.replica, &address, Some(id)))
                 .await?;

@@ -35,13 +35,15 @@ pub(crate) async fn notify_new_device(
     if is_first {
         return Ok(());
     }
-    let (whose, session) = (account.id.0.to_be_bytes(), began.session.0.to_be_bytes());
+    let whose = account.id.0.to_be_bytes();
+    let session = began.session.0.to_be_bytes();
     let device: &[&[u8]] = match agent.is_browser() {
         true => &[b"sign-in", &whose, &session],
         false => &[b"sign-in", &whose, agent.as_str().as_bytes(), &from.to_bytes()],
     };
     let id = MessageId::from_cause(&account.email, device);
-    let (about, language) = (MessageSubject::SignIn { agent }, language.to_owned());
+    let about = MessageSubject::SignIn { agent };
+    let language = language.to_owned();
     let draft =
         MessageDraft { id, to: account.email, account: Some(account.id), language, about, performance: None };
     queue_messages(replica, vec![draft]).await

@@ -77,6 +77,7 @@ async fn queue_email(
     let moment = (replica.now_ms() / DEDUP_WINDOW_MS).to_be_bytes();
     let cause: &[u8] =
         if matches!(about, MessageSubject::Password { .. }) { b"password" } else { b"bookings" };
-    let (id, language) = (MessageId::from_cause(&to, &[cause, &moment]), language.to_owned());
+    let id = MessageId::from_cause(&to, &[cause, &moment]);
+    let language = language.to_owned();
     queue_messages(replica, vec![MessageDraft { id, to, account, language, about, performance: None }]).await
 }

@@ -140,7 +140,8 @@ impl AccountLink {
         let (body, signed) = decode_token(token)?;
         let number =
             |from: usize| body[from..from + 8].iter().fold(0, |sum: u64, byte| sum << 8 | u64::from(*byte));
-        let (account, right) = (Self::unverified_account_id(token)?, right(number(16)));
+        let account = Self::unverified_account_id(token)?;
+        let right = right(number(16));
         let link = Self { account, right, address: number(24), until_ms: number(32) };
         (bool::from(mac(secret, right, &body).ct_eq(&signed)) && now_ms < link.until_ms).then_some(link)
     }
@@ -180,7 +181,8 @@ mod tests {
 
     #[test]
     fn link_expires_and_cannot_be_forged() {
-        let (ours, others) = (SecretKey::new([7; 32]), SecretKey::new([8; 32]));
+        let ours = SecretKey::new([7; 32]);
+        let others = SecretKey::new([8; 32]);
         let address = "ann@example.com".parse().unwrap();
         let link = AccountLink::new(AccountId(u128::MAX - 9), LinkAction::Password(3), &address, 1_000);
         let token = link.token(&ours);
@@ -198,7 +200,8 @@ mod tests {
 
     #[test]
     fn link_is_valid_only_for_its_purpose() {
-        let (secret, address) = (SecretKey::new([7; 32]), "ann@example.com".parse().unwrap());
+        let secret = SecretKey::new([7; 32]);
+        let address = "ann@example.com".parse().unwrap();
         let rights = [
             LinkAction::Password(0),
             LinkAction::SignIn(0),

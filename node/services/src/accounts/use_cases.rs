@@ -34,7 +34,8 @@ pub async fn update(
     version: Option<u64>,
     mut patch: AccountPatch,
 ) -> Result<Account, Problem> {
-    let (by, accounts) = (context.account()?, context.accounts());
+    let by = context.account()?;
+    let accounts = context.accounts();
     let account = accounts.read(by, id)?;
     if patch.email.is_some() || patch.password.is_some() {
         context.confirm(None).await?;
@@ -44,7 +45,8 @@ pub async fn update(
         None => Quotas::none(context.node()),
     };
     patch.language = context.email_language();
-    let (has_password, sets_password) = (patch.current_password.is_some(), patch.password.is_some());
+    let has_password = patch.current_password.is_some();
+    let sets_password = patch.password.is_some();
     let update = limited(context, has_password, accounts.update(by, id, version, patch));
     let account = quotas.enforce(None, update).await?;
     if sets_password {
@@ -132,7 +134,8 @@ pub async fn enable_second_factor(
     seed: [u8; 32],
 ) -> Result<Vec<String>, Problem> {
     check_may_enroll(context)?;
-    let (accounts, request) = (context.accounts(), context.change_request(key)?);
+    let accounts = context.accounts();
+    let request = context.change_request(key)?;
     let codes = limited(context, true, accounts.enable_second_factor(request, password, seed)).await?;
     queue_second_factor_notice(context, context.account()?.account, SecondFactorNotice::Enabled);
     Ok(codes)

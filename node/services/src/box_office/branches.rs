@@ -46,7 +46,8 @@ pub async fn run_branch_sync_worker(replica: Replica) {
 }
 
 async fn sync_branches(worker: &Worker, replica: &Replica) {
-    let (mut known, mut tending) = (BTreeSet::new(), FuturesUnordered::new());
+    let mut known = BTreeSet::new();
+    let mut tending = FuturesUnordered::new();
     loop {
         let branches =
             read_ledger(replica, |ledger| ledger.hosted_branches(replica.id().0 as u32)).unwrap_or_default();
@@ -102,7 +103,8 @@ impl BranchSyncer<'_> {
     }
 
     async fn sync_once(&mut self) -> Result<(), SalesError> {
-        let (replica, branch) = (self.replica, self.branch);
+        let replica = self.replica;
+        let branch = self.branch;
         // Read the branch's allotments before querying the venue. Any that the response then omits have been
         // reclaimed by the venue.
         let held: Vec<Consignment> = read_ledger(replica, |ledger| {
@@ -225,7 +227,9 @@ impl BranchSyncer<'_> {
     ) -> Result<(), SalesError> {
         self.rounds = (self.rounds + 1) % ROUNDS_PER_CATALOG_SCAN;
         if rule != self.rule {
-            (self.rule, self.asked, self.rounds) = (rule, BTreeSet::new(), 0);
+            self.rule = rule;
+            self.asked = BTreeSet::new();
+            self.rounds = 0;
         }
         let (Some(rule), 0) = (&self.rule, self.rounds) else { return Ok(()) };
         let due: BTreeSet<PerformanceId> = (self.replica.catalog_cache().read())

@@ -32,13 +32,14 @@ pub(super) async fn notify_owners(
     office: OfficeId,
     number: u64,
 ) {
-    let (replica, cause) = (node.replica(), format!("{office} {number}"));
+    let replica = node.replica();
+    let cause = format!("{office} {number}");
     if !offline_copy::is_enabled(replica) {
         OwnerNotice::OfficeMemberAdded.send(node, host, cause.as_bytes()).await;
     } else if replica.context().queues_email() {
         let notice: PendingNotice = (host, office.venue(), cause);
-        let (records, name) =
-            (LocalRecords::of_node(replica.context()), format!("{RECORD_PREFIX}{office}-{number}"));
+        let records = LocalRecords::of_node(replica.context());
+        let name = format!("{RECORD_PREFIX}{office}-{number}");
         let stored = tokio::task::spawn_blocking(move || records.write(&name, &notice)).await;
         if let Err(error) = stored.unwrap_or_else(|panic| Err(io::Error::other(panic))) {
             tracing::error!(%office, number, %error, "failed to store the notice about a new member; it is not sent");

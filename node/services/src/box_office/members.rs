@@ -146,7 +146,8 @@ async fn store(
     permissions: ClerkPermissions,
     invitation: Option<Secret>,
 ) -> Result<(u64, Option<AccountId>), Problem> {
-    let (replica, caller) = (context.replica(), context.account()?.account);
+    let replica = context.replica();
+    let caller = context.account()?.account;
     let venue = require_venue(replica, office)?;
     let host = OrganizationId::from_owner(venue.stamp.owner);
     // Read these before authorizing, so that a concurrent removal of the caller also revokes the new member.

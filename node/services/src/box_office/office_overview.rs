@@ -105,7 +105,8 @@ pub fn current_performances(
     after: Option<PerformancePosition>,
     limit: usize,
 ) -> Result<Vec<PerformancePosition>, Problem> {
-    let (now_ms, level) = (node.replica().now_ms(), office_level(node.replica(), office));
+    let now_ms = node.replica().now_ms();
+    let level = office_level(node.replica(), office);
     let venue = require_venue(node.replica(), office)?.id;
     let longest_ms = node
         .replica()
@@ -164,7 +165,8 @@ fn offered_at(
         return Ok((limits.branch_rules(performance.rules()), QuantityLimits::default()));
     }
     let stock = read_ledger(node.replica(), |ledger| ledger.stock(performance.id))?;
-    let (mut rules, remaining) = (performance.rules().clone(), stock.unwrap_or_default().remaining());
+    let mut rules = performance.rules().clone();
+    let remaining = stock.unwrap_or_default().remaining();
     rules.tiers.retain(|tier| remaining.tier(&tier.name) != Some(0));
     Ok((rules, remaining))
 }

@@ -120,7 +120,9 @@ pub(super) fn find_in_performance(
         limit,
     };
     let snapshot = replica.snapshot()?;
-    let (ledger, index, mut indexed) = (snapshot.ledger()?, snapshot.sales_index()?, IndexedMatches::new());
+    let ledger = snapshot.ledger()?;
+    let index = snapshot.sales_index()?;
+    let mut indexed = IndexedMatches::new();
     if !query.words.is_empty()
         && !needs_scan(&index, &ledger, performance, text)?
         && let Some(mut matches) = indexed_matches(&index, performance.partition(), text)?
@@ -207,8 +209,10 @@ fn search_venue(
 ) -> Result<(Matches, Option<VenueCursor>), Failure> {
     let (PageLimit::Orders(limit) | PageLimit::Purchases(limit)) = page_limit;
     let (now_ms, first, after) = cursor.unwrap_or_else(|| (replica.now_ms(), (0, 0, PerformanceId(0)), None));
-    let (words, snapshot) = (Keywords::new(text), replica.snapshot()?);
-    let (ledger, index) = (snapshot.ledger()?, snapshot.sales_index()?);
+    let words = Keywords::new(text);
+    let snapshot = replica.snapshot()?;
+    let ledger = snapshot.ledger()?;
+    let index = snapshot.sales_index()?;
     let reserved = ReservationQuery::new(text);
     let (mut indexed, mut positions);
     if let Some(matches) = indexed_matches(&index, office.venue(), text)? {
@@ -241,7 +245,8 @@ fn search_venue(
     // The cursor's performance may have been rescheduled since.
     let after = after.filter(|_order| positions.first() == Some(&first));
 
-    let (mut performances, mut reservations) = (Vec::new(), Vec::new());
+    let mut performances = Vec::new();
+    let mut reservations = Vec::new();
     for &(_, _, performance) in positions.iter().take(PERFORMANCES_PER_PAGE_MAX) {
         // A performance's reservations are on the page that starts it.
         if after.is_none() || !performances.is_empty() {

@@ -65,7 +65,8 @@ impl FromStr for MemberKey {
 
 /// Returns the member that a key authenticates, or `None` if the key is invalid, expired or revoked.
 pub fn member_by_key(replica: &Replica, key: MemberKey) -> Result<Option<Member>, Failure> {
-    let (hash, now_ms) = (hash_secret(key.secret), replica.now_ms());
+    let hash = hash_secret(key.secret);
+    let now_ms = replica.now_ms();
     let member = active_member(replica, key.office, key.member)?;
     Ok(member.filter(|member| member.keys.iter().any(|pass| pass.is_valid_for(hash, now_ms))))
 }
@@ -111,7 +112,8 @@ pub(crate) fn is_revoked(
 ) -> bool {
     let Some((creator, team_version)) = origin else { return false };
     let Some(venue) = office_venue(replica, office) else { return false };
-    let (catalog, host) = (replica.catalog_cache().read(), OrganizationId::from_owner(venue.stamp.owner));
+    let catalog = replica.catalog_cache().read();
+    let host = OrganizationId::from_owner(venue.stamp.owner);
     catalog.organizations().extension(host).has_revoked(office.venue(), member, creator, team_version)
 }
 

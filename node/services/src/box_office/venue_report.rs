@@ -74,8 +74,10 @@ fn read_figures(
     venue: VenueId,
     time: &Range<u64>,
 ) -> Result<Option<OfficeReport>, Failure> {
-    let (snapshot, number) = (replica.snapshot()?, venue.partition());
-    let (ledger, mut performances) = (snapshot.ledger()?, Vec::new());
+    let snapshot = replica.snapshot()?;
+    let number = venue.partition();
+    let ledger = snapshot.ledger()?;
+    let mut performances = Vec::new();
     if ledger.has_allotments(number)? {
         performances =
             performances_sold_in(&snapshot.sales_index()?, &ledger, number, time)?.unwrap_or_else(|| {

@@ -86,7 +86,8 @@ impl CatalogWriter {
 
     /// Asks the venue's leader, so that an unreachable venue also fails the request before anything is deleted.
     pub(crate) async fn has_orders(&self, id: PerformanceId) -> Result<bool, Failure> {
-        let (context, venue) = (self.replica.context(), Partition::Venue(id.partition()));
+        let context = self.replica.context();
+        let venue = Partition::Venue(id.partition());
         if !context.home_client.is_standalone() {
             let inventories =
                 context.query_owner(self.replica.id(), venue, InventoryQuery::new(vec![id])).await?;

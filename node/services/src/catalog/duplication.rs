@@ -31,7 +31,8 @@ pub async fn duplicate_event(
     let original = original.ok_or_else(|| Problem::not_found("event"))?;
     // An operator's copy belongs to the seller too, because it refers to their price lists.
     let writer = CatalogWriter::new(context.replica().clone(), original.stamp.owner, grant.is_operator());
-    let (layer, images) = (terms_to_copy(&writer, source), &original.showcase.pictures);
+    let layer = terms_to_copy(&writer, source);
+    let images = &original.showcase.pictures;
     let image_bytes = images.iter().map(|image| u64::from(image.bytes)).sum();
     writer.check_quotas(CatalogUsage { image_bytes, ..CatalogUsage::default() })?;
     let bytes = stored_size(&original.facts) + stored_size(images) + layer.as_deref().map_or(0, stored_size);

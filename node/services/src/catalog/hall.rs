@@ -201,7 +201,8 @@ impl HallMap {
         // An empty row has the same first index as the next row, so take the last row that starts at or
         // before the seat.
         let row = self.first_seats.partition_point(|first| *first <= index).checked_sub(1)?;
-        let (is_table, row) = (self.tables[row], &self.map.rows[row]);
+        let is_table = self.tables[row];
+        let row = &self.map.rows[row];
         Some(SeatLabel {
             section: &self.map.sections[usize::from(row.section)].name,
             row: &row.label,

@@ -192,7 +192,8 @@ impl CatalogWriter {
         let new_venue = self.new_venue_of_event(&action);
         let updated_venue = if let Action::UpdateVenue { venue, .. } = &action { Some(*venue) } else { None };
         let deleted_venue = if let Action::DeleteVenue { venue, .. } = &action { Some(*venue) } else { None };
-        let (context, command) = (self.replica.context(), ActionRequest { by, action });
+        let context = self.replica.context();
+        let command = ActionRequest { by, action };
         let partition = command.action.partition().map_or(Partition::Here, Partition::Venue);
         let is_own_group = context.owning_group(partition, self.replica.id()) == self.replica.id();
         let answer = match extension {
@@ -277,8 +278,8 @@ impl CatalogWriter {
     }
 
     fn check_share_terms(&self, action: &mut Action) -> Result<(), WriteError> {
-        let (organization, mut faults) =
-            (OrganizationId::from_owner(self.by.account), FieldFaults::default());
+        let organization = OrganizationId::from_owner(self.by.account);
+        let mut faults = FieldFaults::default();
         shares::check_schedule(&self.replica.catalog_cache().read(), organization, action, &mut faults);
         faults.finish().map_err(WriteError::Invalid)
     }

@@ -92,7 +92,8 @@ impl CatalogWriter {
             return Ok(());
         }
         let catalog = self.replica.catalog_cache().read();
-        let (mut used, past) = (catalog.usage(self.by.account), self.exempt_usage(&catalog));
+        let mut used = catalog.usage(self.by.account);
+        let past = self.exempt_usage(&catalog);
         used.events = used.events.saturating_sub(past.events);
         used.performances = used.performances.saturating_sub(past.performances);
         if !catalog.organizations().status(self.organization()).is_approved() {
@@ -111,7 +112,8 @@ impl CatalogWriter {
     }
 
     pub(crate) fn check_added_bytes(&self, added: u64) -> Result<(), QuotaExceeded> {
-        let (catalog, settings) = (self.replica.catalog_cache().read(), self.replica.context().settings());
+        let catalog = self.replica.catalog_cache().read();
+        let settings = self.replica.context().settings();
         let (quota, configured) = match catalog.organizations().get(self.organization()) {
             Some(record) if !record.status.is_approved() => {
                 ("applicant_size", settings.cluster.catalog.applicant_size)

@@ -158,8 +158,10 @@ fn read(replica: &Replica, event: EventId, number: u64) -> Result<Review, Error>
 
 /// Returns whether an account has a valid ticket for a finished performance of the event.
 async fn has_attended(replica: &Replica, account: AccountId, event: EventId) -> Result<bool, Failure> {
-    let (context, here) = (replica.context(), replica.id());
-    let (mut before, mut unavailable): (Option<OrderId>, Option<OrderId>) = (None, None);
+    let context = replica.context();
+    let here = replica.id();
+    let mut before: Option<OrderId> = None;
+    let mut unavailable: Option<OrderId> = None;
     loop {
         let ids = context.account_order_ids(here, account, before, ORDER_BATCH_SIZE).await?;
         let found = context.reachable_orders(here, &ids, GROUP_TIMEOUT).await;

@@ -130,11 +130,13 @@ fn check_event(writer: &CatalogWriter, standing: &StandingEvent) -> Result<(), W
     match &standing.place {
         StandingPlace::NewVenue(details, _category) => {
             writer.authorize(&create_venue(details))?;
-            (added.venues, added.halls) = (1, 1);
+            added.venues = 1;
+            added.halls = 1;
         }
         StandingPlace::NewHall(..) => added.halls = 1,
         StandingPlace::Hall(hall) => {
-            let (catalog, schedule) = (writer.replica.catalog_cache().read(), standing.offer.schedule);
+            let catalog = writer.replica.catalog_cache().read();
+            let schedule = standing.offer.schedule;
             let until_ms = schedule.starts_at_ms.saturating_add(standing.details.length_ms());
             if let Some(other) = catalog.find_hall_conflict(hall, None, schedule.starts_at_ms, until_ms) {
                 // The same night may come from an earlier attempt. The idempotency key then decides.

@@ -12,7 +12,8 @@ pub fn derive_idempotency_key(key: RequestKey, nth: u64) -> RequestKey {
 
 /// Derives a command's key from its subject. Its position would change once a part of the request is done.
 pub(crate) fn derive_key(key: Option<RequestKey>, subject: [u128; 3]) -> Option<RequestKey> {
-    let (key, hash) = (key?, blake3::hash(subject.map(u128::to_le_bytes).as_flattened()));
+    let key = key?;
+    let hash = blake3::hash(subject.map(u128::to_le_bytes).as_flattened());
     Some(RequestKey { id: key.id ^ u128::from_le_bytes(*hash.as_bytes().first_chunk()?), body: key.body })
 }
 

@@ -38,7 +38,8 @@ fn is_ring(x: &[u32], y: &[u32]) -> bool {
     let chair = |nth: usize| (f64::from(x[nth % count]), f64::from(y[nth % count]));
     let apart = |one: (f64, f64), other: (f64, f64)| (one.0 - other.0).hypot(one.1 - other.1);
     let is_like = |one: f64, other: f64| one.max(other) <= MAX_SPACING_RATIO * one.min(other);
-    let (radius, side) = (apart(chair(0), middle), apart(chair(0), chair(1)));
+    let radius = apart(chair(0), middle);
+    let side = apart(chair(0), chair(1));
     radius >= MIN_TABLE_RADIUS
         && (1..count).all(|nth| {
             is_like(apart(chair(nth), middle), radius) && is_like(apart(chair(nth), chair(nth + 1)), side)

@@ -47,7 +47,8 @@ async fn run_rounds(worker: &Worker, replica: &Replica) {
 /// Returns whether a venue needs more time.
 async fn continue_all(replica: &Replica) -> Result<bool, Failure> {
     let venues = replica.snapshot()?.catalog().updating_venues()?;
-    let (mut has_more, mut failed) = (false, None);
+    let mut has_more = false;
+    let mut failed = None;
     for venue in venues {
         match continue_update(replica, venue).await {
             // The update continues after the move.

@@ -315,7 +315,8 @@ async fn buy_unless_free(
         return Ok(None);
     }
     // The order uses the request's idempotency key, so the hold needs another one.
-    let (secret, hold_key) = (hold.secret, key.map(|key| RequestKey { id: !key.id, ..key }));
+    let secret = hold.secret;
+    let hold_key = key.map(|key| RequestKey { id: !key.id, ..key });
     let held = node.selling().hold_seats(network, hold_key, *hold, pass).await?;
     let result = if held.total.amount > 0 {
         placement.seats = OrderSeats::Held { hold: held.hold, secret };

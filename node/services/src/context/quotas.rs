@@ -90,7 +90,8 @@ impl<'a> Quotas<'a> {
         }
         let mut all = Self::for_email(node, network);
         // The sender is identified by mailbox, which stays the same if the account is deleted and created again.
-        let (sender, max) = (mailbox(&account.email), settings(node).email_changes_per_account);
+        let sender = mailbox(&account.email);
+        let max = settings(node).email_changes_per_account;
         all.add(QuotaKind::AccountMessages, "email_changes_per_account", sender.as_bytes(), 1, max);
         all
     }
@@ -98,8 +99,8 @@ impl<'a> Quotas<'a> {
     /// Returns the quotas for an invitation to an organization.
     #[must_use]
     pub(crate) fn for_invitation(node: &'a dyn NodeServices, sender: AccountId) -> Self {
-        let (mut all, max) =
-            (Self::none(node), node.settings().cluster.organizations.invitations_per_account);
+        let mut all = Self::none(node);
+        let max = node.settings().cluster.organizations.invitations_per_account;
         all.add(QuotaKind::AccountMessages, "invitations_per_account", &sender.0.to_be_bytes(), 1, max);
         all
     }
@@ -112,7 +113,8 @@ impl<'a> Quotas<'a> {
     ) -> Self {
         let mut all = Self::for_invitation(node, sender);
         if !node.replica().catalog_cache().read().organizations().status(organization).is_approved() {
-            let (kind, subject) = (QuotaKind::AccountMessages, sender.0.to_be_bytes());
+            let kind = QuotaKind::AccountMessages;
+            let subject = sender.0.to_be_bytes();
             all.add(kind, "invitations_per_applicant", &subject, 1, APPLICANT_INVITATIONS_MAX);
         }
         all
@@ -126,8 +128,11 @@ impl<'a> Quotas<'a> {
         account: &Account,
         number: &PhoneNumber,
     ) -> Self {
-        let (mut all, limits, kind) = (Self::none(node), settings(node), QuotaKind::AccountMessages);
-        let (name, sender) = ("codes_per_account", mailbox(&account.email));
+        let mut all = Self::none(node);
+        let limits = settings(node);
+        let kind = QuotaKind::AccountMessages;
+        let name = "codes_per_account";
+        let sender = mailbox(&account.email);
         let subject = all.subject(name, sender.as_bytes());
         let by_sender = QuotaCharge { kind, subject, amount: 1, max: CODES_PER_DAY_MAX as u32 };
         all.charges.push((by_sender, name, kinds::CODES_ENOUGH));
@@ -149,7 +154,9 @@ impl<'a> Quotas<'a> {
         ticket: TicketId,
         holder: &Buyer,
     ) -> Self {
-        let (mut all, limits, kind) = (Self::none(node), settings(node), QuotaKind::TicketEmails);
+        let mut all = Self::none(node);
+        let limits = settings(node);
+        let kind = QuotaKind::TicketEmails;
         if !node.settings().cluster.mail.is_enabled() {
             return all;
         }
@@ -169,7 +176,8 @@ impl<'a> Quotas<'a> {
         network: Option<ClientNetwork>,
         buyer: &Buyer,
     ) -> Self {
-        let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
+        let mut all = Self::none(node);
+        let kind = QuotaKind::TicketEmails;
         if network.is_some() {
             let recipient = recipient_key(node, buyer).await;
             all.add(kind, "transfers_per_recipient", &recipient, 1, settings(node).transfers_per_recipient);
@@ -186,14 +194,16 @@ impl<'a> Quotas<'a> {
         seats: u32,
         buyer: &Buyer,
     ) -> Self {
-        let (mut all, limits) = (Self::none(node), settings(node));
+        let mut all = Self::none(node);
+        let limits = settings(node);
         let capacity = node.selling().capacity(performance);
         for (range, networks) in network_ranges(Some(network)) {
             let subject = [range.as_slice(), performance.0.to_be_bytes().as_slice()].concat();
             let max = free_seat_limit(limits.free_seats_per_network, capacity, networks);
             all.add(QuotaKind::FreeSeats, "free_seats_per_network", &subject, seats, max);
         }
-        let (kind, recipient) = (QuotaKind::TicketEmails, recipient_key(node, buyer).await);
+        let kind = QuotaKind::TicketEmails;
+        let recipient = recipient_key(node, buyer).await;
         all.add(kind, "free_bookings_per_recipient", &recipient, 1, limits.free_bookings_per_recipient);
         all.add_network_email(kind, Some(network));
         all
@@ -222,7 +232,8 @@ impl<'a> Quotas<'a> {
     /// Returns the quotas for a payment method. An order by bank transfer adds numbered documents to the seller's
     /// books, even if it is withdrawn.
     pub(crate) fn for_payment(node: &'a dyn NodeServices, payment: &PaymentChoice, buyer: &Buyer) -> Self {
-        let (mut all, name) = (Self::none(node), "bank_transfers_per_person");
+        let mut all = Self::none(node);
+        let name = "bank_transfers_per_person";
         if payment.method == BANK_TRANSFER_GATEWAY && buyer.account.is_some() {
             let subject = all.subject(name, person::mailbox(&buyer.email).as_bytes());
             let charge = QuotaCharge {
@@ -238,10 +249,11 @@ impl<'a> Quotas<'a> {
 
     /// Returns the quotas for e-mailing an order of complimentary tickets.
     pub(crate) async fn for_comps(node: &'a dyn NodeServices, issuer: AccountId, recipient: &Buyer) -> Self {
-        let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
+        let mut all = Self::none(node);
+        let kind = QuotaKind::TicketEmails;
         if node.settings().cluster.mail.is_enabled() {
-            let (recipient, max) =
-                (recipient_key(node, recipient).await, settings(node).free_bookings_per_recipient);
+            let recipient = recipient_key(node, recipient).await;
+            let max = settings(node).free_bookings_per_recipient;
             all.add(kind, "free_bookings_per_recipient", &recipient, 1, max);
             all.add(kind, "comp_orders_per_account", &issuer.0.to_be_bytes(), 1, COMP_ORDERS_PER_ACCOUNT);
         }
@@ -302,7 +314,8 @@ impl<'a> Quotas<'a> {
 
     /// Returns the quotas for e-mailing this many imported orders.
     pub(crate) fn for_order_import(node: &'a dyn NodeServices, seller: OrganizationId, emails: u32) -> Self {
-        let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
+        let mut all = Self::none(node);
+        let kind = QuotaKind::TicketEmails;
         if emails > 0 && node.settings().cluster.mail.is_enabled() {
             all.add(
                 kind,
@@ -375,7 +388,8 @@ impl<'a> Quotas<'a> {
         email: &str,
         max: u32,
     ) -> Self {
-        let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
+        let mut all = Self::none(node);
+        let kind = QuotaKind::TicketEmails;
         if node.settings().cluster.mail.is_enabled() {
             let subject = format!("{} {}", seller.0, person::mailbox(email));
             all.add(kind, name, subject.as_bytes(), 1, max);
@@ -508,7 +522,8 @@ async fn recipient_key(node: &dyn NodeServices, to: &Buyer) -> Vec<u8> {
     let Ok(email) = to.email.parse::<EmailAddress>() else { return to.email.clone().into_bytes() };
     let mut is_owner = false;
     if let Some(account) = to.account {
-        let (context, group) = (node.replica().context(), node.replica().id());
+        let context = node.replica().context();
+        let group = node.replica().id();
         let found = tokio::time::timeout(ACCOUNT_LOOKUP_TIMEOUT, context.account(group, account)).await;
         is_owner = matches!(found, Ok(Ok(Some(own))) if own.address.is_proved && own.email.folded() == email.folded());
     }
@@ -537,7 +552,8 @@ mod tests {
     #[test]
     fn networks_in_one_ipv6_48_share_a_counter() {
         let ranges = |ip: &str| network_ranges(Some(ClientNetwork::from_ip(ip.parse().unwrap())));
-        let (first, second) = (ranges("2001:db8:1::1"), ranges("2001:db8:1:2::1"));
+        let first = ranges("2001:db8:1::1");
+        let second = ranges("2001:db8:1:2::1");
         assert!(first[0].0 != second[0].0 && first[0].0 != first[1].0 && first[1] == second[1]);
         assert_eq!((ranges("192.0.2.1").len(), network_ranges(None).len()), (1, 0));
     }

@@ -43,7 +43,8 @@ impl HostCipher {
     /// Encrypts `value` into URL-safe text that decrypts only for the same `purpose`.
     #[must_use]
     pub fn encrypt(&self, purpose: &str, value: &[u8]) -> Option<String> {
-        let (nonce, mut bytes) = (random_bytes::<NONCE_LEN>(), value.to_vec());
+        let nonce = random_bytes::<NONCE_LEN>();
+        let mut bytes = value.to_vec();
         let unique = Nonce::assume_unique_for_key(nonce);
         self.key()?.seal_in_place_append_tag(unique, Aad::from(purpose), &mut bytes).ok()?;
         Some(BASE64URL_NOPAD.encode(&[nonce.as_slice(), bytes.as_slice()].concat()))

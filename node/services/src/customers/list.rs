@@ -66,8 +66,8 @@ impl SalesService {
 
     /// Reads all of [`scan_customers`](Self::scan_customers) into memory. `search` also matches substrings.
     pub async fn customers(&self, grant: &Grant, search: &str, consent: Option<bool>) -> CustomerList {
-        let (mut scan, mut customers) =
-            (self.scan_customers(grant, search, consent).matching_substrings(), Vec::new());
+        let mut scan = self.scan_customers(grant, search, consent).matching_substrings();
+        let mut customers = Vec::new();
         while let Some(batch) = scan.next_batch().await {
             customers.extend(batch);
         }
@@ -109,7 +109,8 @@ impl SalesService {
     /// Selects the sales of the grant's organization at the venues that it covers.
     #[must_use]
     pub fn customer_selection(&self, grant: &Grant) -> Selection {
-        let (owner, catalog) = (grant.organization.owner(), self.0.replica.catalog_cache().read());
+        let owner = grant.organization.owner();
+        let catalog = self.0.replica.catalog_cache().read();
         let mut selection = OrganizerScope::Of(owner).selection(&catalog);
         selection.venues.retain(|venue| grant.covers(owner, Some(*venue)));
         selection
@@ -117,9 +118,12 @@ impl SalesService {
 
     /// Returns whether the withdrawal on `order` has reached all of the buyer's orders from `owner`.
     async fn copy_withdrawal(&self, order: &Order, owner: AccountId, by: Option<AccountId>) -> bool {
-        let (replica, email) = (&self.0.replica, order.buyer.email.as_str());
+        let replica = &self.0.replica;
+        let email = order.buyer.email.as_str();
         let mut selection = OrganizerScope::Of(owner).selection(&replica.catalog_cache().read());
-        let (mut after, mut gaps, mut is_complete) = (None, Gaps::default(), true);
+        let mut after = None;
+        let mut gaps = Gaps::default();
+        let mut is_complete = true;
         loop {
             let query = CustomerOrdersQuery::consents(email, after, WITHDRAWAL_BATCH_SIZE);
             let (page, page_gaps) = customer_orders(replica, &selection, query).await;
@@ -153,15 +157,16 @@ impl SalesService {
         email: &str,
         by: Option<AccountId>,
     ) -> bool {
-        let (replica, seller) = (&self.0.replica, Some(OrganizationId::from_owner(owner)));
+        let replica = &self.0.replica;
+        let seller = Some(OrganizationId::from_owner(owner));
         let mut performances: Vec<PerformanceId> = replica
             .catalog_cache()
             .read()
             .performance_ids(seller)
             .filter(|id| id.partition() == venue)
             .collect();
-        let (consents, mut after) =
-            (CustomerOrdersQuery::consents(email, None, WITHDRAWAL_BATCH_SIZE), START_CURSOR);
+        let consents = CustomerOrdersQuery::consents(email, None, WITHDRAWAL_BATCH_SIZE);
+        let mut after = START_CURSOR;
         while !performances.is_empty() {
             let mut finished = performances.len().min(MAX_PERFORMANCES_PER_QUERY);
             let query = OrderSearchQuery {

@@ -64,7 +64,8 @@ impl SalesService {
     pub fn door_status(&self, order: &Order) -> Result<DoorStatus, Failure> {
         let Some(snapshot) = self.door_snapshot(order)? else { return Ok(DoorStatus::default()) };
         let ledger = snapshot.ledger()?;
-        let (used, note) = (ledger.used_tickets(order)?, ledger.door_note(order)?);
+        let used = ledger.used_tickets(order)?;
+        let note = ledger.door_note(order)?;
         Ok(DoorStatus { used, is_blocked_by_staff: note.is_blocked })
     }
 

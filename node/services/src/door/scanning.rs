@@ -168,7 +168,8 @@ pub(super) fn admits_performance(
     if !named.is_empty() {
         return named.contains(&performance);
     }
-    let (now_ms, level) = (replica.now_ms(), office_level(replica, performance.office()));
+    let now_ms = replica.now_ms();
+    let level = office_level(replica, performance.office());
     let is_today = |schedule: &Schedule| {
         schedule.starts_at_ms.abs_diff(now_ms) <= ADMISSION_WINDOW_MS
             || (schedule.known_end_ms().is_some()
@@ -292,7 +293,8 @@ mod tests {
     #[test]
     fn days_begin_at_six_local_time_across_a_clock_change() {
         let berlin = TimeZone::get("Europe/Berlin").unwrap();
-        let (saturday, sunday) = (ms("2027-03-27T06:00+01:00"), ms("2027-03-28T06:00+02:00"));
+        let saturday = ms("2027-03-27T06:00+01:00");
+        let sunday = ms("2027-03-28T06:00+02:00");
         assert_eq!(day_starts_ms(&berlin, sunday - 1, 2), [saturday, sunday]);
         assert_eq!(day_starts_ms(&berlin, sunday, 1), [sunday]);
     }

@@ -33,8 +33,9 @@ pub async fn issue_comps(
     reason: &str,
 ) -> Result<OrderId, Problem> {
     authorize_performance(context, Permission::EditOrders, performance)?;
-    let (recipient, reason, by) =
-        (recipient.into_recipient(context)?, reason.to_owned(), context.account()?.account);
+    let recipient = recipient.into_recipient(context)?;
+    let reason = reason.to_owned();
+    let by = context.account()?.account;
     submit_comps(context.node(), key, CompRequest { performance, selection, secret, recipient, reason, by })
         .await
 }
@@ -46,7 +47,8 @@ pub async fn submit_comps(
     mut request: CompRequest,
 ) -> Result<OrderId, Problem> {
     request.reason = validate_required_reason(&request.reason)?;
-    let (selling, performance) = (node.selling(), request.performance);
+    let selling = node.selling();
+    let performance = request.performance;
     let quotas = Quotas::for_comps(node, request.by, &request.recipient).await;
     let to_problem = |error| seat_problem(selling, performance, error);
     quotas.enforce(key, async { selling.issue_comps(key, request).await.map_err(to_problem) }).await

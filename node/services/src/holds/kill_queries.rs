@@ -41,7 +41,8 @@ impl ReadQuery for SeatKillsQuery {
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<SeatKills, Failure> {
-        let (ledger, mut found) = (state.ledger()?, SeatKills::default());
+        let ledger = state.ledger()?;
+        let mut found = SeatKills::default();
         let Some(availability) = ledger.availability(self.performance)? else { return Ok(found) };
         let statuses = availability.statuses;
         for seat in self.seats.unwrap_or_else(|| (0..statuses.len() as SeatIndex).collect()) {

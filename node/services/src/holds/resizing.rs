@@ -53,7 +53,8 @@ impl SalesService {
         from: Option<ClientNetwork>,
         resize: HoldResize,
     ) -> Result<(), SalesError> {
-        let (id, size) = (resize.repricing.hold, u32::try_from(resize.areas.len()).unwrap_or(u32::MAX));
+        let id = resize.repricing.hold;
+        let size = u32::try_from(resize.areas.len()).unwrap_or(u32::MAX);
         let _guard = self.size_lock(id).write().await;
         let hold = self.admit_change(&resize.repricing)?;
         self.check_reprice_guess(&resize.repricing)?;

@@ -139,7 +139,8 @@ impl SalesService {
         request: SeatRequest,
         key: Option<RequestKey>,
     ) -> Result<Option<CountedRequest>, SalesError> {
-        let (unpaid, now_ms) = (&self.0.unpaid, self.0.replica.now_ms());
+        let unpaid = &self.0.unpaid;
+        let now_ms = self.0.replica.now_ms();
         let has_ended = |party| self.live_party(request.performance, party).map(|entry| entry.is_none());
         let mut counted = unpaid.try_acquire(request, key, now_ms);
         if counted.is_err() && unpaid.release_parties(request, now_ms, has_ended)? {

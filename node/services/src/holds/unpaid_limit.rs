@@ -252,7 +252,8 @@ impl UnpaidSeatLimiter {
 
     /// Records that the entry `key` waits for `seats` seats. This replaces the entry's earlier count.
     pub(crate) fn record_party(&self, request: &CountedRequest, key: CustomerKey, seats: u32) {
-        let (mut book, name) = (self.book.lock(), key.0 ^ request.wish.performance.0);
+        let mut book = self.book.lock();
+        let name = key.0 ^ request.wish.performance.0;
         book.remove(name);
         book.set_identifier(request.name, 1, name);
         if let Some(grant) = book.grant_mut(name) {
@@ -500,8 +501,8 @@ mod tests {
 
         /// Places a ten-minute hold and returns its id.
         fn hold(&self, address: &str, places: u32, now_ms: u64) -> Result<u128, UnpaidLimitExceeded> {
-            let (network, until_ms) =
-                (ClientNetwork::from_ip(address.parse().unwrap()), now_ms + 10 * MINUTE);
+            let network = ClientNetwork::from_ip(address.parse().unwrap());
+            let until_ms = now_ms + 10 * MINUTE;
             let wish =
                 SeatRequest { network, performance: PERFORMANCE, capacity: self.capacity, places, until_ms };
             let asked = self.unpaid.try_acquire(wish, None, now_ms)?.unwrap();
@@ -566,7 +567,8 @@ mod tests {
     #[test]
     fn waiting_party_does_not_postpone_retries_until_after_the_performance() {
         let hall = LimiterFixture::with_capacity(20);
-        let (network, until_ms) = (ClientNetwork::from_ip("192.0.2.1".parse().unwrap()), 100_000 * MINUTE);
+        let network = ClientNetwork::from_ip("192.0.2.1".parse().unwrap());
+        let until_ms = 100_000 * MINUTE;
         let request = SeatRequest { network, performance: PERFORMANCE, capacity: 20, places: 10, until_ms };
         let counted = hall.unpaid.try_acquire(request, None, 0).unwrap().unwrap();
         hall.unpaid.expect_party(&counted, CustomerKey(1));
@@ -661,8 +663,8 @@ mod tests {
             until_ms: 10 * MINUTE,
         };
         let key = Some(RequestKey { id: 1 << 90, body: 1 });
-        let (first, again) =
-            (unpaid.try_acquire(wish, key, 0).unwrap().unwrap(), unpaid.try_acquire(wish, key, 0).unwrap());
+        let first = unpaid.try_acquire(wish, key, 0).unwrap().unwrap();
+        let again = unpaid.try_acquire(wish, key, 0).unwrap();
         assert!(unpaid.try_acquire(wish, None, 0).is_err());
         unpaid.record_rejection(&first);
         // The seats were unavailable on the first attempt and available on the second.

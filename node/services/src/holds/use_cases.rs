@@ -29,7 +29,8 @@ pub async fn place_hold(
     request: HoldRequest,
     pass: Option<&str>,
 ) -> Result<PlacedHold, Problem> {
-    let (selling, performance) = (context.selling(), request.performance);
+    let selling = context.selling();
+    let performance = request.performance;
     let pass = admit_hold(context, pass, performance, key).await?;
     let held = selling.hold_seats(context.seat_limit_network(performance), key, request, pass).await;
     held.map_err(|error| seat_problem(selling, performance, error))
@@ -75,7 +76,8 @@ pub async fn start_exchange<'p>(
     if waives_difference && by.is_none() {
         return Err(Problem::forbidden("only the event's organizer and support can waive a difference"));
     }
-    let (tickets, performance) = (selected_tickets(tickets)?, performance.unwrap_or(order.performance));
+    let tickets = selected_tickets(tickets)?;
+    let performance = performance.unwrap_or(order.performance);
     // This node may not have the seat map of another venue.
     if performance.partition() != id.partition() {
         return Err(ExchangeRefusal::OtherPerformance.into());

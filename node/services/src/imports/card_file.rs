@@ -120,7 +120,8 @@ pub fn read_with_options(
     let mut file = OrderFile::new(&table, options);
     file.lists_all_undecided = !options.is_interactive;
     file.inspect(&table, FIELD_NAMES, &[Field::Code, Field::Pin]);
-    let (mut cards, mut lines) = (Vec::new(), Vec::new());
+    let mut cards = Vec::new();
+    let mut lines = Vec::new();
     let has = |field| table.columns.has(field);
     if !has(Field::Code) || !(has(Field::Balance) || has(Field::Visits)) {
         let detail = "choose the columns with the code, and with the balance or the visits left";

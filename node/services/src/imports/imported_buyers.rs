@@ -22,9 +22,11 @@ pub async fn find_imported_orders(
     email: &EmailAddress,
     includes_undone: bool,
 ) -> (Vec<OrderId>, Gaps) {
-    let (mut found, mut gaps) = (Vec::new(), Gaps::default());
+    let mut found = Vec::new();
+    let mut gaps = Gaps::default();
     let mut selection = OrganizerScope::All.selection(&replica.catalog_cache().read());
-    let (mut filter, mut cursor) = (OrderFilter::matching(email.as_str()), None);
+    let mut filter = OrderFilter::matching(email.as_str());
+    let mut cursor = None;
     filter.is_imported = true;
     loop {
         let query = OrderListQuery::new(filter.clone(), cursor, PAGE_SIZE);

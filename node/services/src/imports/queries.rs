@@ -131,7 +131,8 @@ impl ReadQuery for ImportPreviewQuery {
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<ImportPreview, Failure> {
-        let (ledger, mut areas) = (state.ledger()?, BTreeMap::new());
+        let ledger = state.ledger()?;
+        let mut areas = BTreeMap::new();
         for orders in self.0.chunk_by(|a, b| a.performance == b.performance) {
             let id = orders[0].performance;
             areas.extend(ledger.availability(id)?.map(|availability| (id, availability.areas)));

@@ -148,7 +148,8 @@ async fn queue_announcement(
 
 /// Returns whether the seller was restricted after it sent the announcement. An operator's announcement continues.
 fn is_withheld(replica: &Replica, announcement: &Announcement) -> bool {
-    let (catalog, event) = (replica.catalog_cache().read(), Resource::Event(announcement.announced.event));
+    let catalog = replica.catalog_cache().read();
+    let event = Resource::Event(announcement.announced.event);
     event.organization(&catalog).is_some_and(|id| id.owner() == announcement.by)
         && !catalog.allows(Capability::Announce, event)
 }

@@ -109,7 +109,8 @@ mod tests {
 
     #[test]
     fn bounce_address_identifies_email_and_cannot_be_forged() {
-        let (ours, others) = (SecretKey::new([7; 32]), SecretKey::new([8; 32]));
+        let ours = SecretKey::new([7; 32]);
+        let others = SecretKey::new([8; 32]);
         let letter = BounceToken { shard: 63, id: MessageId(u128::MAX / 3) };
         let address = letter.bounce_address("bounces@example.com", &ours).unwrap();
         assert!(

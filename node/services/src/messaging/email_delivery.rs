@@ -143,7 +143,8 @@ pub async fn emails_for_order(replica: &Replica, order: &Order) -> Vec<Message> 
 /// # Errors
 /// If the group does not respond.
 pub(crate) async fn resend_email(replica: &Replica, message: &Message) -> Result<(), Failure> {
-    let (draft, minute) = (&message.draft, replica.now_ms() / 60_000);
+    let draft = &message.draft;
+    let minute = replica.now_ms() / 60_000;
     let id = MessageId::from_cause(&draft.to, &[b"again", &draft.id.0.to_be_bytes(), &minute.to_be_bytes()]);
     // A resend implies that the e-mail address works, so clear its bounce status. A group at an older feature
     // level does not track bounces, and a confined box office may not clear them.
@@ -170,7 +171,8 @@ pub const POSTPONED_REASON: &str =
 /// If the group does not respond.
 pub(crate) async fn cancel_email(replica: &Replica, message: &Message) -> Result<(), Failure> {
     let stopped = SendResult::GivenUp { because: STOPPED_REASON.to_owned() };
-    let (shard, results) = (shard_of(&message.draft.to), vec![(message.draft.id, stopped)]);
+    let shard = shard_of(&message.draft.to);
+    let results = vec![(message.draft.id, stopped)];
     submit_message_command(replica, Command::Settle { shard, results }).await
 }
 
@@ -182,7 +184,8 @@ pub(crate) async fn cancel_email(replica: &Replica, message: &Message) -> Result
 pub async fn resend_tickets(replica: &Replica, order: &Order, language: &str) -> Result<bool, Failure> {
     // An anonymized order has no e-mail address.
     let Ok(to) = order.buyer.email.parse::<EmailAddress>() else { return Ok(true) };
-    let (order, account) = (order.id, order.buyer.account);
+    let account = order.buyer.account;
+    let order = order.id;
     let group = replica.context().owning_group(Partition::Shard(shard_of(&to)), replica.id());
     let written = replica.context().query(group, OrderMessagesQuery { to: to.clone(), order }).await?;
     let Some(id) = next_resend_id(&to, order, replica.now_ms(), &written) else { return Ok(false) };
@@ -284,7 +287,8 @@ async fn send_due(
         return Ok(Some(GROUP_RETRY_DELAY));
     }
     *scanned_ms = reached_ms;
-    let (permits, begun) = (&Semaphore::new(MAX_CONCURRENT_SENDS), Instant::now());
+    let permits = &Semaphore::new(MAX_CONCURRENT_SENDS);
+    let begun = Instant::now();
     let is_large = due.len() > MAX_CONCURRENT_SENDS;
     let urgent_count = due.iter().take_while(|message| bulk_cost(message).is_none()).count();
     let sent = stream::iter(due).enumerate().map(|(nth, message)| async move {
@@ -321,7 +325,8 @@ async fn send_due(
             tokio::time::sleep_until(begun + Duration::from_millis(commit_ms)).await;
         }
         // Record the result before the round ends, because an unrecorded message would be sent again.
-        let (shard, results) = (shard_of(message.recipient()), vec![(message.id(), result)]);
+        let shard = shard_of(message.recipient());
+        let results = vec![(message.id(), result)];
         while let Err(failure) =
             replica.submit_messages(Command::Settle { shard, results: results.clone() }).await
         {
@@ -364,7 +369,8 @@ async fn withhold(
 /// queued, for its seller, or at their account's current e-mail address.
 async fn is_unsubscribed(replica: &Replica, message: &Message) -> Result<bool, Failure> {
     let Some(topic) = message.draft.about.topic() else { return Ok(false) };
-    let (at, account) = (MailboxId::from_email(&message.draft.to), message.draft.account);
+    let at = MailboxId::from_email(&message.draft.to);
+    let account = message.draft.account;
     if replica.snapshot()?.messages().opt_outs(at, account)?.has(topic) {
         return Ok(true);
     }
@@ -450,7 +456,8 @@ mod tests {
 
     impl EmailComposer for FixedTextComposer {
         fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Email>, ComposeError>> {
-            let (to, id) = (message.draft.to.to_string(), message.draft.id.to_string());
+            let to = message.draft.to.to_string();
+            let id = message.draft.id.to_string();
             let letter = Email { to, id, text: "Hello".to_owned(), ..Email::default() };
             Box::pin(async move { Ok(Some(letter)) })
         }
@@ -482,7 +489,8 @@ mod tests {
 
     #[test]
     fn ticket_resends_are_limited_per_day() {
-        let (to, order) = ("ann@example.org".parse().unwrap(), OrderId(7));
+        let to = "ann@example.org".parse().unwrap();
+        let order = OrderId(7);
         let mut written: Vec<Message> = Vec::new();
         let mut ask = |now_ms: u64| {
             let name = next_resend_id(&to, order, now_ms, &written);
@@ -529,7 +537,8 @@ mod tests {
     #[tokio::test]
     async fn queued_email_is_sent_retried_or_given_up() {
         let (replica, _store) = Replica::in_memory().await;
-        let (catcher, slot) = (MailCatcher::start().await.unwrap(), Arc::<MessageSignal>::default());
+        let catcher = MailCatcher::start().await.unwrap();
+        let slot = Arc::<MessageSignal>::default();
         queue_message(&replica, &sample_message("ann@example.org")).await;
         let sends = run_email_worker(
             replica.clone(),
@@ -576,7 +585,8 @@ mod tests {
         let state = MessageStatus::Waiting { next_ms: 0, because: String::new() };
         let message = StoredMessage::Listed(Message { draft, written_ms: 0, failures: 20, state });
         assert!(withhold(&replica, &message, 9 * DAY_MS).await.unwrap().is_none());
-        let (group, node) = (GroupId(3), NodeId(3));
+        let group = GroupId(3);
+        let node = NodeId(3);
         replica.context().views.apply_changes(&[
             Change::Group(Arc::new(GroupRecord {
                 id: group,
@@ -660,7 +670,8 @@ mod tests {
         queue_messages(&replica, ["ann@example.org", "bob@example.org"].map(sample_message).into())
             .await
             .unwrap();
-        let (worker, post) = (replica.register_worker("email"), test_mailer(catcher.smtp_url()));
+        let worker = replica.register_worker("email");
+        let post = test_mailer(catcher.smtp_url());
         send_due(&worker, &replica, &post, &DrainingComposer(replica.clone()), READ_BATCH_SIZE, &mut 0)
             .await
             .unwrap();
@@ -677,7 +688,8 @@ mod tests {
         queue_messages(&replica, backlog).await.unwrap();
         let about = MessageSubject::Password { account: marquee_ledger::AccountId(1), credential: 0 };
         queue_message(&replica, &MessageDraft { about, ..sample_message("ann@example.org") }).await;
-        let (worker, post) = (replica.register_worker("email"), test_mailer(catcher.smtp_url()));
+        let worker = replica.register_worker("email");
+        let post = test_mailer(catcher.smtp_url());
         let mut scanned_ms = 0;
         for (shed, expected) in [(Some(WorkClass::Background), 1 + TRICKLE_BATCH_SIZE), (None, 31)] {
             replica.context().load.shed_up_to(shed);
@@ -759,7 +771,8 @@ mod tests {
         });
         queue_messages(&replica, gone.collect()).await.unwrap();
         // The server stops after 100 attempts, so the test fails unless most of the backlog is skipped.
-        let (server, slot) = (MockSmtpServer::start(100).await, Arc::<MessageSignal>::default());
+        let server = MockSmtpServer::start(100).await;
+        let slot = Arc::<MessageSignal>::default();
         let (first, _next_ms) =
             replica.snapshot().unwrap().messages().due_emails(u64::MAX >> 2, 500).unwrap();
         let first: Vec<_> = first.into_iter().filter_map(StoredMessage::into_listed).collect();
@@ -799,7 +812,8 @@ mod tests {
         };
         let ann = create_account(&replica, &passwords, None, account, Roles::default()).await.unwrap();
         let no_reminders = OptOuts::default().with(Topic::Reminders, true);
-        let (at, by) = (MailboxId::from_email(&ann.email), OptOutScope::Account(ann.id));
+        let at = MailboxId::from_email(&ann.email);
+        let by = OptOutScope::Account(ann.id);
         email_preferences::set_opt_outs(&replica, at, by, no_reminders).await.unwrap();
 
         let held = HeldTickets { order: OrderId(7), given: None };

@@ -200,8 +200,8 @@ async fn copy_opt_outs(
 /// If the group does not respond.
 async fn clear_opt_outs(replica: &Replica, account: AccountId, from: &EmailAddress) -> Result<(), Failure> {
     let at = MailboxId::from_email(from);
-    let (own, others) =
-        (fetch_opt_outs(replica, at, Some(account)).await?, fetch_opt_outs(replica, at, None).await?);
+    let own = fetch_opt_outs(replica, at, Some(account)).await?;
+    let others = fetch_opt_outs(replica, at, None).await?;
     if own == others {
         return Ok(());
     }
@@ -253,7 +253,8 @@ mod tests {
 
     #[test]
     fn link_round_trips_and_cannot_be_forged() {
-        let (ours, others) = (SecretKey::new([7; 32]), SecretKey::new([8; 32]));
+        let ours = SecretKey::new([7; 32]);
+        let others = SecretKey::new([8; 32]);
         let at = MailboxId::from_email(&"ann@example.com".parse().unwrap());
         for (account, topic) in [(None, Topic::Reminders), (Some(AccountId(u128::MAX)), Topic::Announcements)]
         {

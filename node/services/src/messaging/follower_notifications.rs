@@ -94,7 +94,8 @@ async fn notify_if_due(replica: &Replica, last_pass: &mut LastPass) -> Result<()
         return Ok(());
     }
     let mut due_ms = u64::MAX;
-    let (mut after, mut fanout) = (None, MessageFanout::default());
+    let mut after = None;
+    let mut fanout = MessageFanout::default();
     loop {
         let (drafts, last) = {
             let state = replica.snapshot()?;

@@ -324,7 +324,8 @@ impl Outbox {
         if !self.0.replica.context().queues_email() {
             return self.finish_tasks(vec![number]).await;
         }
-        let (mut telling, mut pause) = (MessageFanout::default(), RetryBackoff::new());
+        let mut telling = MessageFanout::default();
+        let mut pause = RetryBackoff::new();
         loop {
             let mut after = None;
             loop {
@@ -461,7 +462,8 @@ fn message_for_holder(order: &Order, ticket: u8, what: TicketNotice, index: u64)
 
 /// Returns the message for a notification, or `None` if there is no recipient.
 fn message_for_notice(order: &Order, notice: OrderNotice, index: u64) -> Option<MessageDraft> {
-    let (language, account) = (order.buyer.language.clone(), order.buyer.account);
+    let language = order.buyer.language.clone();
+    let account = order.buyer.account;
     let kind: (u8, u64) = match notice {
         OrderNotice::Booked => (0, 0),
         OrderNotice::Unfulfilled => (1, 0),
@@ -485,7 +487,8 @@ fn message_for_notice(order: &Order, notice: OrderNotice, index: u64) -> Option<
     }
     let to: EmailAddress = order.buyer.email.parse().ok()?;
     let performance = Some(order.performance);
-    let (order, cause) = (order.id, [order.id.0.to_be_bytes().as_slice(), &index.to_be_bytes()].concat());
+    let cause = [order.id.0.to_be_bytes().as_slice(), &index.to_be_bytes()].concat();
+    let order = order.id;
     let id = MessageId::from_cause(&to, &[b"order", &cause, &[kind.0], &kind.1.to_be_bytes()]);
     let about = MessageSubject::Order { order, notice };
     Some(MessageDraft { id, to, account, language, about, performance })

@@ -34,7 +34,8 @@ where
     };
     tracing::warn!(%recipient, kind, %failure, "failed to queue a notice; will retry");
     let retries = async move {
-        let (started, mut delays) = (Instant::now(), BACKOFF.delays());
+        let started = Instant::now();
+        let mut delays = BACKOFF.delays();
         while started.elapsed() < RETRY_PERIOD {
             sleep(delays.advance()).await;
             if matches!(run(RETRY_TIMEOUT).await, Ok(Ok(()))) {

@@ -196,7 +196,8 @@ pub(crate) fn validate_message(
     authorize_sending(context, Resource::Event(event))?;
     let text = validate_text(&form.text)?;
     if !DAY_OFFSET_RANGE.contains(&form.days) {
-        let (before, after) = (-DAY_OFFSET_RANGE.start(), DAY_OFFSET_RANGE.end());
+        let before = -DAY_OFFSET_RANGE.start();
+        let after = DAY_OFFSET_RANGE.end();
         let detail = format!(
             "must be from {} before to {} after the performance",
             counted(before, "day", "days"),
@@ -227,7 +228,8 @@ pub(crate) fn validate_message(
         let detail = "is not a price category of the event's performances";
         return Err(Problem::invalid(&format!("/categories/{nth}"), detail));
     }
-    let (days, categories) = (form.days, form.categories.clone());
+    let days = form.days;
+    let categories = form.categories.clone();
     Ok(ScheduledMessageSpec { event, performance, days, minute, readers, categories, text, reply_to })
 }
 
@@ -256,7 +258,8 @@ pub fn default_reply_to(context: &RequestContext, event: EventId) -> Result<Emai
 /// Returns the distinct price categories of an event's performances.
 #[must_use]
 pub fn event_price_categories(catalog: &CatalogIndex, event: EventId) -> Vec<PriceCategory> {
-    let (mut keys, mut found) = (BTreeSet::new(), Vec::new());
+    let mut keys = BTreeSet::new();
+    let mut found = Vec::new();
     for (hall, version, _performances) in catalog.event_seat_maps(event) {
         if let Some(map) = catalog.hall(hall).and_then(|hall| hall.map_summary(version)) {
             found.extend(map.categories.iter().filter(|category| keys.insert(category.key.clone())).cloned());

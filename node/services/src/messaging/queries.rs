@@ -184,7 +184,8 @@ impl ReadQuery for ReminderOptInQuery {
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let (messages, mut wanting) = (state.messages(), Vec::new());
+        let messages = state.messages();
+        let mut wanting = Vec::new();
         for account in self.accounts {
             if messages.phone_messages().profile(account)?.preferences.reminders.contains(&self.lead) {
                 wanting.push(account);

@@ -290,8 +290,10 @@ mod tests {
 
     #[tokio::test]
     async fn unresponsive_shard_does_not_block_others() {
-        let (mut shards, silence) = (ShardProgress::default(), UnresponsiveShards::default());
-        let (mut asked, all) = (Vec::new(), || vec![(1, "a"), (2, "b"), (3, "c"), (2, "d")]);
+        let mut shards = ShardProgress::default();
+        let silence = UnresponsiveShards::default();
+        let mut asked = Vec::new();
+        let all = || vec![(1, "a"), (2, "b"), (3, "c"), (2, "d")];
         let answers = Mutex::new(&mut asked);
         let bring = |shard: u32, some: Vec<&'static str>| {
             answers.lock().unwrap().push((shard, some.concat()));
@@ -305,7 +307,9 @@ mod tests {
         assert!(failed.is_some(), "the skipped shard should still fail the pass");
         shards.finish_pass(true);
         assert!(shards.send_batches(&silence, all(), bring).await.is_some());
-        let (a, b, c) = ((1, "a".to_owned()), (2, "bd".to_owned()), (3, "c".to_owned()));
+        let a = (1, "a".to_owned());
+        let b = (2, "bd".to_owned());
+        let c = (3, "c".to_owned());
         assert_eq!(
             asked,
             [a.clone(), b, c.clone(), a, c],

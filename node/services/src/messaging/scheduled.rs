@@ -106,7 +106,8 @@ pub async fn queue_due_messages(
     FanoutProgress(writing): &mut FanoutProgress,
 ) -> Result<(), Failure> {
     let now_ms = replica.now_ms();
-    let (mut after, mut due) = (None, Vec::new());
+    let mut after = None;
+    let mut due = Vec::new();
     loop {
         let state = replica.snapshot()?;
         let messages = state.messages().all_scheduled_messages(after, READ_BATCH_SIZE)?;
@@ -204,7 +205,8 @@ fn send_time_ms(
 fn local_send_time_ms(starts_at_ms: u64, zone: &TimeZone, days: i16, minute: u16) -> Option<u64> {
     let starts = Timestamp::from_millisecond(i64::try_from(starts_at_ms).ok()?).ok()?;
     let day = zone.to_datetime(starts).date().checked_add(Span::new().days(days)).ok()?;
-    let (hour, minute) = (i8::try_from(minute / 60).ok()?, i8::try_from(minute % 60).ok()?);
+    let hour = i8::try_from(minute / 60).ok()?;
+    let minute = i8::try_from(minute % 60).ok()?;
     let at = day.to_datetime(Time::new(hour, minute, 0, 0).ok()?).to_zoned_datetime(zone.clone()).ok()?;
     u64::try_from(at.timestamp().as_millisecond()).ok()
 }
@@ -280,7 +282,8 @@ async fn queue_for_performance(
     telling: &mut MessageFanout,
 ) -> Result<(), Failure> {
     let audience = Audience::for_message(&replica.catalog_cache().read(), &message.timed, performance);
-    let (mut written, mut pages) = (BTreeSet::new(), OrderPager::new(performance));
+    let mut written = BTreeSet::new();
+    let mut pages = OrderPager::new(performance);
     loop {
         let orders = match pages.next_orders(replica).await {
             Ok(Some(orders)) => orders,

@@ -42,7 +42,8 @@ pub struct SellerOptOut {
 /// `unauthenticated`, or if a leader is unavailable.
 #[compile_once]
 pub async fn load_seller_opt_outs(context: &RequestContext) -> Result<Vec<SellerOptOut>, Problem> {
-    let (account, replica) = (own_account(context)?, context.replica());
+    let account = own_account(context)?;
+    let replica = context.replica();
     let mut found = Vec::new();
     if !account.address.is_proved {
         return Ok(found);

@@ -108,7 +108,8 @@ async fn send_due_batch(
         return Ok(Duration::ZERO);
     }
     let sent = due.iter().map(|message| async {
-        let (account, serial) = (message.account, message.serial);
+        let account = message.account;
+        let serial = message.serial;
         let result = worker.catch_panic(send_to_relay(replica, (relay, is_down), composer, message)).await;
         let result =
             result.unwrap_or_else(|panicked| Ok(schedule_retry(replica, message, panicked.to_string())))?;

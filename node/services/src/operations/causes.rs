@@ -48,7 +48,8 @@ impl ClusterStatusBody {
         let losses = self.findings.iter().filter(|finding| finding.code == "no-quorum");
         let since = losses.filter_map(|finding| finding.since.clone()).min();
         (!nodes.is_empty()).then(|| {
-            let (nodes, groups) = (nodes.join(", "), groups.join(", "));
+            let nodes = nodes.join(", ");
+            let groups = groups.join(", ");
             let named = [("nodes", nodes.as_str()), ("groups", &groups)];
             HealthFinding { since, ..new_finding("no-quorum", "finding-quorum-lost", &named) }
         })

@@ -202,7 +202,8 @@ impl Condition {
 
     pub(super) fn to_finding(&self, node: &NodeStatusBody) -> HealthFinding {
         let (code, key) = self.kind.code_and_key();
-        let (amount, group) = (self.amount.to_string(), self.group.map(|group| group.to_string()));
+        let amount = self.amount.to_string();
+        let group = self.group.map(|group| group.to_string());
         // The subject comes from another node, and is printed on operators' terminals.
         let printable = self.subject.chars().filter(|character| matches!(character, ' '..='~'));
         let subject: String = printable.take(SUBJECT_CHARS_MAX).collect();
@@ -227,7 +228,8 @@ impl Condition {
         if self.omitted == 0 {
             return None;
         }
-        let (code, amount) = (self.kind.code_and_key().0, self.omitted.to_string());
+        let code = self.kind.code_and_key().0;
+        let amount = self.omitted.to_string();
         let named = [("id", node.id.as_str()), ("name", &node.name), ("code", code), ("amount", &amount)];
         let finding = new_finding(code, "finding-omitted", &named);
         Some(HealthFinding { node: Some(node.id.clone()), ..finding })

@@ -150,7 +150,8 @@ impl HealthBoard {
         services: &dyn NodeServices,
         cluster: &ClusterStatusBody,
     ) -> Vec<HealthFinding> {
-        let (conditions, reported) = (self.conditions.lock().clone(), self.reported.lock().clone());
+        let conditions = self.conditions.lock().clone();
+        let reported = self.reported.lock().clone();
         let mut findings = Vec::new();
         for (key, own) in [(CONDITIONS_GOSSIP_KEY, conditions), (REPORTED_GOSSIP_KEY, reported)] {
             for (node, condition) in collect_conditions(services, cluster, key, own) {
@@ -311,7 +312,8 @@ mod tests {
 
     #[test]
     fn conditions_beyond_the_limit_are_counted() {
-        let (board, kind) = (HealthBoard::default(), ConditionKind::PayoutImportFailing);
+        let board = HealthBoard::default();
+        let kind = ConditionKind::PayoutImportFailing;
         let omissions = |count: usize| -> Vec<HealthFinding> {
             let condition = |seller: usize| Condition::new(kind, 5).with_subject(&seller.to_string());
             board.report(kind, (0..count).map(condition).collect());

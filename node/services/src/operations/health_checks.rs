@@ -212,7 +212,9 @@ pub(super) fn placement_finding(problem: &PlacementProblem) -> HealthFinding {
         }
     };
     let venue = (code != "shard-misplaced").then_some(number);
-    let (number, assigned, found) = (number.to_string(), assigned.to_string(), found.to_string());
+    let number = number.to_string();
+    let assigned = assigned.to_string();
+    let found = found.to_string();
     let named = [("number", number.as_str()), ("assigned", &assigned), ("group", &found)];
     HealthFinding { venue, ..new_finding(code, key, &named).with_group(&found) }
 }
@@ -394,7 +396,8 @@ pub(super) fn check_commits(group: &GroupStatusBody, voters: Option<VoterCount>)
         Some(_home) => {}
     }
     if let Some(voters) = voters.filter(|voters| voters.spare().is_none()) {
-        let (there, all) = (voters.available.to_string(), voters.total.to_string());
+        let there = voters.available.to_string();
+        let all = voters.total.to_string();
         findings.push(new_finding(
             "no-quorum",
             "finding-no-quorum",
@@ -467,7 +470,8 @@ fn check_group(
     }
     for replica in &group.replicas {
         if let Some(lag) = replica.lag.filter(|lag| *lag > REPLICA_LAG_MAX && is_alive(&replica.node)) {
-            let (node, lag) = (&replica.node, lag.to_string());
+            let node = &replica.node;
+            let lag = lag.to_string();
             let named = [named, ("node", node), ("lag", &lag)];
             add(new_finding("replica-lags", "finding-replica-lags", &named).with_node(node));
         }
@@ -678,7 +682,8 @@ pub(super) mod tests {
             let stall = |ms: u64| {
                 move |cluster: &mut ClusterStatusBody| {
                     let group = &mut cluster.groups[0];
-                    (group.kind, group.preferred) = (kind.to_owned(), "n2".to_owned());
+                    group.kind = kind.to_owned();
+                    group.preferred = "n2".to_owned();
                     group.quorum_silent_ms = Some(ms);
                 }
             };
@@ -700,7 +705,8 @@ pub(super) mod tests {
             move |cluster: &mut ClusterStatusBody| {
                 let mut group = cluster.groups[0].clone();
                 cluster.groups[0].limits = limits(50);
-                (group.id, group.limits) = ("g3".to_owned(), second);
+                group.id = "g3".to_owned();
+                group.limits = second;
                 cluster.groups.push(group);
             }
         };

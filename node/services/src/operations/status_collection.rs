@@ -525,8 +525,10 @@ fn collect_venues(
 fn collect_counters(net: &ClusterNetwork) -> NetworkCounters {
     let named =
         |counts: &[(&str, u64)]| counts.iter().map(|(name, count)| ((*name).to_owned(), *count)).collect();
-    let (quic, membership) = (net.quic.metrics(), net.membership.metrics());
-    let (gossip, feed) = (net.gossip.metrics(), net.feed.metrics());
+    let quic = net.quic.metrics();
+    let membership = net.membership.metrics();
+    let gossip = net.gossip.metrics();
+    let feed = net.feed.metrics();
     let gossiping_nodes = net.gossip.watch_values().borrow().len();
     let refused = quic.refused.iter().map(|(reason, count)| (reason.name().to_owned(), *count));
     let others = [

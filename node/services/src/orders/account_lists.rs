@@ -123,13 +123,15 @@ impl SalesService {
         if before.is_none() {
             self.link_guest_orders(account).await;
         }
-        let (context, here) = (self.0.replica.context(), self.0.replica.id());
+        let context = self.0.replica.context();
+        let here = self.0.replica.id();
         let group_of = |id: OrderId| context.owning_group(Partition::Venue(id.partition()), here);
         let seller_of =
             |order: &Order| Resource::sale(order).organization(&self.0.replica.catalog_cache().read());
         // Read one extra order to find out whether there is another page.
         let batch_size = limit.saturating_add(1).max(ORDER_BATCH_SIZE);
-        let (mut page, mut silent) = (OrderPage::default(), BTreeSet::<GroupId>::new());
+        let mut page = OrderPage::default();
+        let mut silent = BTreeSet::<GroupId>::new();
         loop {
             let ids = context.account_order_ids(here, account, before, batch_size).await?;
             before = ids.last().copied();

@@ -119,7 +119,8 @@ pub async fn correct_answers(
     reason: &str,
 ) -> Result<(), Problem> {
     authorize_order(context, id, ActingAs::Seller, &[Permission::EditOrders])?;
-    let (reason, by) = (validate_required_reason(reason)?, context.account()?.account);
+    let reason = validate_required_reason(reason)?;
+    let by = context.account()?.account;
     let questions = answers.iter().map(|given| given.0.as_str()).collect::<Vec<_>>().join(", ");
     let command = Command::CorrectAnswers(Box::new(AnswerCorrection::new(id, answers, reason, by)));
     context.replica().submit(key, command).await?.result?;
@@ -135,7 +136,8 @@ pub fn buyer_proof(node: &dyn NodeServices, order: OrderId, secret: Secret) -> S
 }
 
 fn buyer_proof_under(key: &[u8; 32], order: OrderId, secret: Secret) -> Secret {
-    let (mut hasher, mut proof) = (blake3::Hasher::new_keyed(key), [0; 16]);
+    let mut hasher = blake3::Hasher::new_keyed(key);
+    let mut proof = [0; 16];
     for part in [b"buying browser".as_slice(), &order.0.to_be_bytes(), &secret.0.to_be_bytes()] {
         hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
     }

@@ -164,7 +164,8 @@ impl SalesService {
         orders: &[OrderId],
         wait: Duration,
     ) -> Result<BTreeSet<u32>, Failure> {
-        let (context, own) = (self.0.replica.context(), self.0.replica.id());
+        let context = self.0.replica.context();
+        let own = self.0.replica.id();
         let mut by_venue: BTreeMap<u32, Vec<OrderId>> = BTreeMap::new();
         let read = context.reachable_orders(own, orders, wait).await;
         let mut skipped: BTreeSet<u32> = read.unavailable.iter().map(|order| order.partition()).collect();

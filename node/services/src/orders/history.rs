@@ -138,7 +138,8 @@ pub fn is_dispute_posting(order: &Order, posting: &Posting) -> bool {
 
 /// Returns whether a posting is the cancellation or the grant that created a refund.
 fn creates(posting: &Posting, refund: &Refund) -> bool {
-    let (sales, owed) = (sum(posting, PostingAccount::Sales), sum(posting, PostingAccount::Owed));
+    let sales = sum(posting, PostingAccount::Sales);
+    let owed = sum(posting, PostingAccount::Owed);
     let untouched = [PostingAccount::Gateway, PostingAccount::Exchange, PostingAccount::Chargebacks];
     (refund.requested_at_ms, refund.amount) == (posting.at_ms, -owed)
         && refund.status.gateway_state().is_none()

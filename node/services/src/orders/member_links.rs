@@ -34,7 +34,8 @@ impl SalesService {
         for member in seller.iter().flat_map(|seller| &seller.members) {
             let access = &member.membership;
             if access.role.has(Permission::EditOrders) && access.covers(order.performance.partition()) {
-                let (mut hasher, mut token) = (blake3::Hasher::new_keyed(&key), [0; 16]);
+                let mut hasher = blake3::Hasher::new_keyed(&key);
+                let mut token = [0; 16];
                 hasher.update(&member.account.0.to_be_bytes()).update(&member.joined_ms.to_be_bytes());
                 hasher.finalize_xof().fill(&mut token);
                 tokens.push((member.account, Secret(u128::from_be_bytes(token))));

@@ -87,8 +87,10 @@ impl SellerOrders {
             Some(seller) => Some(context.authorize(Permission::ViewOrders, Resource::AnyVenueOf(seller))?),
             None => context.require(Role::Operator).map(|_claims| None)?,
         };
-        let (filter, venue) = (params.to_filter()?, parse_id::<VenueId>("venue_id", &params.venue_id)?);
-        let (from, to) = (parse_date_param("from", &params.from)?, parse_date_param("to", &params.to)?);
+        let filter = params.to_filter()?;
+        let venue = parse_id::<VenueId>("venue_id", &params.venue_id)?;
+        let from = parse_date_param("from", &params.from)?;
+        let to = parse_date_param("to", &params.to)?;
         if to.is_some() && from > to {
             return Err(invalid_param("to", "the last day is before the first day"));
         }
@@ -168,7 +170,8 @@ impl SellerOrders {
             let query = OrderListQuery::new(filter.clone(), cursor.clone(), limit);
             requests.push(self.context.replica().query_index(selection, query));
         }
-        let (mut groups, mut gaps) = (Vec::new(), Gaps::default());
+        let mut groups = Vec::new();
+        let mut gaps = Gaps::default();
         for (answers, missing) in join_all(requests).await {
             groups.extend(answers);
             gaps.merge(missing);

@@ -117,7 +117,8 @@ impl SalesService {
     /// events.
     #[compile_once]
     pub async fn orders_by_email(&self, address: &EmailAddress, seller: Option<AccountId>) -> OrderMatches {
-        let (replica, to) = (&self.0.replica, address.clone());
+        let replica = &self.0.replica;
+        let to = address.clone();
         let context = replica.context();
         let shard = context.owning_group(Partition::Shard(shard_of(address)), replica.id());
         let asked = with_timeout(context.query(shard, OrdersByEmailQuery { to, limit: usize::MAX })).await;

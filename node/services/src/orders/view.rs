@@ -107,7 +107,8 @@ impl<'o> OrderView<'o> {
         hall: &'o HallMap,
         door: Option<&DoorStatus>,
     ) -> OrderTicket<'o> {
-        let (ticket, exchanged_for) = (&self.order.tickets[index], self.order.exchanged_for(index));
+        let ticket = &self.order.tickets[index];
+        let exchanged_for = self.order.exchanged_for(index);
         let (seat, area) = match ticket.place.place {
             SeatOrArea::Seat(seat) => (hall.seat(seat), None),
             SeatOrArea::Area(area) => (None, hall.area(area)),

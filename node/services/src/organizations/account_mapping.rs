@@ -130,13 +130,14 @@ impl AccountMappingForm {
     /// # Errors
     /// With every invalid field.
     pub fn validate(&self) -> Result<AccountMapping, Problem> {
-        let (mut mapping, mut faults) = (AccountMapping::default(), FieldFaults::default());
+        let mut mapping = AccountMapping::default();
+        let mut faults = FieldFaults::default();
         if let Some(name) = self.program.as_deref() {
             let program = AccountingProgram::ALL.iter().copied().find(|program| program.name() == name);
             mapping.program = faults.ok_or_record("/program", program.ok_or(NOT_LISTED));
         }
-        let (is_datev, blank) =
-            (mapping.program == Some(AccountingProgram::Datev), DatevClientForm::default());
+        let is_datev = mapping.program == Some(AccountingProgram::Datev);
+        let blank = DatevClientForm::default();
         mapping.datev =
             self.datev.as_ref().or(is_datev.then_some(&blank)).map(|form| form.validate(&mut faults));
         mapping.no_tax_code = validate_text("/no_tax_code", &self.no_tax_code, &mut faults);

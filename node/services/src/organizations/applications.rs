@@ -34,7 +34,8 @@ const CLEANUP_INTERVAL: Duration = Duration::from_secs(600);
 pub async fn run_application_worker(replica: Replica, sends_email: bool) {
     let worker = replica.register_worker("applications");
     let start = || async {
-        let (mut notified, mut next_cleanup) = (BTreeSet::new(), Instant::now() + CLEANUP_INTERVAL);
+        let mut notified = BTreeSet::new();
+        let mut next_cleanup = Instant::now() + CLEANUP_INTERVAL;
         loop {
             let started = Instant::now();
             let sends_email = replica.context().setting_or(sends_email, |cluster| cluster.mail.is_enabled());
@@ -83,7 +84,8 @@ pub async fn end_abandoned(replica: &Replica, now_ms: u64, sends_email: bool) ->
 #[compile_once]
 pub async fn require_confirmed_email(context: &RequestContext) -> Result<(), Problem> {
     context.refuse_api_key()?;
-    let (by, replica) = (context.account()?, context.replica());
+    let by = context.account()?;
+    let replica = context.replica();
     if context.email_language().is_empty() || by.roles.contains(Role::Operator) {
         return Ok(());
     }
@@ -151,7 +153,8 @@ async fn end_if_abandoned(
     now_ms: u64,
     sends_email: bool,
 ) -> Result<(), WriteError> {
-    let (id, catalog) = (record.id, replica.catalog_cache());
+    let id = record.id;
+    let catalog = replica.catalog_cache();
     let change = |edit| {
         let command =
             Command::Change { organization: id, implicit_name: None, by: None, edit: Box::new(edit) };
@@ -221,7 +224,8 @@ async fn delete_catalog(replica: &Replica, id: OrganizationId) -> Result<(), Wri
 
 /// Returns the actions that delete an owner's catalog, in order, each with the time of its object's last change.
 fn list_deletions(catalog: &CatalogIndex, owner: AccountId) -> Vec<(u64, Action)> {
-    let (mut deletions, version) = (Vec::new(), None);
+    let mut deletions = Vec::new();
+    let version = None;
     if catalog.usage(owner) == CatalogUsage::default() {
         return deletions;
     }

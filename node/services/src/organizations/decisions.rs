@@ -41,7 +41,8 @@ impl OrganizationService<'_> {
 pub(super) async fn notify_owners(replica: &Replica, record: &Organization) {
     let mut sends = Vec::new();
     for member in record.members.iter().filter(|member| member.membership.role == MemberRole::Owner) {
-        let (owner, record) = (member.account, record.clone());
+        let owner = member.account;
+        let record = record.clone();
         sends.push(queue_notice(replica.clone(), owner, "organization status", move |replica| async move {
             // A late retry must not contradict the e-mail about a newer decision.
             if is_superseded(&replica, &record) {
@@ -67,7 +68,8 @@ pub(super) async fn notify(
     account: AccountId,
 ) -> Result<(), Failure> {
     let Some((to, language)) = account_contact(replica, account).await? else { return Ok(()) };
-    let (organization, version) = (record.id.0.to_be_bytes(), version.to_be_bytes());
+    let organization = record.id.0.to_be_bytes();
+    let version = version.to_be_bytes();
     let id = MessageId::from_cause(&to, &[b"organization decision", &organization, &version]);
     let about = MessageSubject::OrganizationDecision { organization: record.id, status: record.status };
     let draft = MessageDraft { id, to, account: Some(account), language, about, performance: None };

@@ -171,7 +171,8 @@ async fn check_ownership(
 /// Accepts an alias of the shop or of any node, so that the result does not depend on the node that checks. An apex
 /// domain cannot be an alias, so the shop's IP addresses count too.
 async fn check_routing(node: &dyn NodeServices, claim: &HostClaim) -> Result<HostCheck, LookupError> {
-    let (resolver, hosts) = (resolver(node)?, cluster_hosts(node));
+    let resolver = resolver(node)?;
+    let hosts = cluster_hosts(node);
     for record in resolver.look_up(&claim.name, RecordType::CNAME).await? {
         if let RData::CNAME(alias) = record
             && hosts.contains(&alias.0.to_ascii().trim_end_matches('.').to_ascii_lowercase())

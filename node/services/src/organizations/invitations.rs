@@ -61,7 +61,8 @@ impl OrganizationService<'_> {
     /// [`Refusal::InvitationOver`].
     pub fn find_invitation(&self, token: &str) -> Result<(Arc<Organization>, Invitation), Error> {
         let organization = unverified_organization(token).ok_or(Refusal::InvitationOver)?;
-        let (hash, open) = (blake3::hash(token.as_bytes()), self.open_invitations(organization)?);
+        let hash = blake3::hash(token.as_bytes());
+        let open = self.open_invitations(organization)?;
         let invitation = open.into_iter().find(|open| blake3::Hash::from_bytes(open.hash) == hash);
         let record = self.replica.catalog_cache().read().organizations().get(organization).cloned();
         Ok(record.zip(invitation).ok_or(Refusal::InvitationOver)?)

@@ -148,7 +148,8 @@ async fn load_settings(context: &RequestContext, id: OrganizationId) -> Result<I
 }
 
 fn validate_settings(form: &InvoiceSettingsForm) -> Result<InvoiceSettings, Problem> {
-    let (mut settings, mut faults) = (InvoiceSettings::default(), FieldFaults::default());
+    let mut settings = InvoiceSettings::default();
+    let mut faults = FieldFaults::default();
     settings.checks_content = form.checks_content;
     settings.payment_days = form.payment_days;
     settings.bank = form.bank.as_ref().and_then(|bank| validate_bank(bank, &mut faults));
@@ -172,7 +173,8 @@ fn validate_settings(form: &InvoiceSettingsForm) -> Result<InvoiceSettings, Prob
 }
 
 fn validate_bank(form: &BankDetailsForm, faults: &mut FieldFaults) -> Option<BankDetails> {
-    let (holder, bic) = (normalize_text(&form.holder), normalize_text(&form.bic).to_ascii_uppercase());
+    let holder = normalize_text(&form.holder);
+    let bic = normalize_text(&form.bic).to_ascii_uppercase();
     faults.check_line("/bank/holder", &holder);
     if !matches!(bic.len(), 0 | 8 | 11) || !bic.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         faults.add("/bank/bic", "must be a BIC of 8 or 11 letters and digits");
@@ -189,7 +191,8 @@ fn validate_tax(form: &TaxDescriptionForm, faults: &mut FieldFaults) -> TaxDescr
             .and_then(|rate| faults.ok_or_record("/rate_percent", parse_percent(rate))),
         ..TaxDescription::default()
     };
-    (tax.name, tax.exemption) = (normalize_text(&form.name), normalize_text(&form.exemption));
+    tax.name = normalize_text(&form.name);
+    tax.exemption = normalize_text(&form.exemption);
     faults.check_optional_line("/name", &tax.name);
     faults.check_optional_line("/exemption", &tax.exemption);
     if !tax.exemption.is_empty() && tax.rate.is_some_and(|rate| rate.0 > 0) {

@@ -150,7 +150,8 @@ impl<'a> OrganizationService<'a> {
     /// Returns the organizations that the caller belongs to, including an organizer's own.
     #[must_use]
     pub fn ids_of(&self, by: &Claims) -> BTreeSet<OrganizationId> {
-        let (catalog, own) = (self.replica.catalog_cache().read(), OrganizationId::from_owner(by.account));
+        let catalog = self.replica.catalog_cache().read();
+        let own = OrganizationId::from_owner(by.account);
         let mut ids: BTreeSet<_> =
             catalog.organizations().of_member(by.account).map(|record| record.id).collect();
         if !by.roles.may_act_as(Role::Organizer) {
@@ -266,7 +267,8 @@ impl<'a> OrganizationService<'a> {
     }
 
     fn validate(&self, id: OrganizationId, edit: &mut Edit) -> Result<(), Error> {
-        let (catalog, mut faults) = (self.replica.catalog_cache().read(), FieldFaults::default());
+        let catalog = self.replica.catalog_cache().read();
+        let mut faults = FieldFaults::default();
         match edit {
             Edit::Profile(fields) => fields.iter_mut().for_each(|field| field.check(&mut faults)),
             Edit::Policy(policy) => {

@@ -59,7 +59,8 @@ pub(super) async fn exempt_if_operator(context: &RequestContext, id: Organizatio
     }
     let mut controls = context.replica().catalog_cache().read().organizations().extension(id).controls;
     controls.may_use_operator_account = true;
-    let (edit, detail) = (Edit::Controls(controls), "may_use_operator_account=true".to_owned());
+    let edit = Edit::Controls(controls);
+    let detail = "may_use_operator_account=true".to_owned();
     context
         .organizations()
         .apply_validated(None, context.account()?, id, edit, detail)

@@ -110,7 +110,8 @@ impl Logo {
     }
 
     pub(crate) fn scaled(hash: ImageHash, width: u32, height: u32) -> Self {
-        let (full_width, full_height) = (width.max(1), height.max(1));
+        let full_width = width.max(1);
+        let full_height = height.max(1);
         let width = full_width.min(LOGO_BOX.0).min(full_width * LOGO_BOX.1 / full_height).max(1);
         let height = (full_height * width / full_width).clamp(1, LOGO_BOX.1);
         // High-density screens need twice the displayed width.

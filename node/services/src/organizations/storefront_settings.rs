@@ -65,7 +65,8 @@ pub async fn set_slug(
 ) -> Result<(), Problem> {
     let record = load(context, id, Permission::EditProfile).await?;
     context.require_capability(Capability::Publish, id)?;
-    let (replica, caller) = (context.replica(), context.account()?);
+    let replica = context.replica();
+    let caller = context.account()?;
     let is_unchanged_derived = {
         let catalog = replica.catalog_cache().read();
         catalog.organizations().extension(id).slugs.is_empty() && catalog.storefront_slug(id) == slug

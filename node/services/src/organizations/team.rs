@@ -32,7 +32,8 @@ pub async fn set_access(
     mut access: Option<Membership>,
     revokes_integrations: bool,
 ) -> Result<Arc<Organization>, Problem> {
-    let (by, service) = (context.account()?, context.organizations());
+    let by = context.account()?;
+    let service = context.organizations();
     let only_leaves = member == by.account && access.is_none() && !revokes_integrations;
     let before =
         load(context, id, if only_leaves { Permission::View } else { Permission::ManageTeam }).await?;
@@ -55,7 +56,8 @@ pub async fn set_access(
 
 /// Returns the organizations to pass to [`after_account_deletion`].
 pub(crate) fn teams_of(node: &dyn NodeServices, account: AccountId) -> Vec<Arc<Organization>> {
-    let (catalog, own) = (node.replica().catalog_cache().read(), OrganizationId::from_owner(account));
+    let catalog = node.replica().catalog_cache().read();
+    let own = OrganizationId::from_owner(account);
     let mut teams: Vec<_> = catalog.organizations().of_member(account).cloned().collect();
     if catalog.organizations().get(own).is_none() && catalog.owners().any(|owner| owner == account) {
         teams.push(record_or_implicit(&catalog, own));
@@ -92,7 +94,8 @@ async fn settle_credentials(
     member: AccountId,
     revokes_webhooks: bool,
 ) {
-    let (replica, id) = (node.replica(), before.id);
+    let replica = node.replica();
+    let id = before.id;
     let record = record_or_implicit(&replica.catalog_cache().read(), id);
     if record.permits(member, Permission::ManageTeam, None) {
         return;

@@ -65,7 +65,8 @@ pub async fn change(
     id: OrganizationId,
     edit: Edit,
 ) -> Result<Arc<Organization>, Problem> {
-    let (by, service) = (context.account()?, context.organizations());
+    let by = context.account()?;
+    let service = context.organizations();
     match (&edit, edit.permission()) {
         (Edit::PayoutAccount(_), _) | (_, None) => _ = context.require(Role::Operator)?,
         (Edit::RemoveMember(member), _) if *member == by.account => authorize(context, id, Permission::View)?,
@@ -157,7 +158,9 @@ pub async fn invite(
     authorize(context, id, Permission::ManageTeam)?;
     context.require_capability(Capability::Invite, id)?;
     confirm(context, key).await?;
-    let (by, service, language) = (context.account()?, context.organizations(), context.email_language());
+    let by = context.account()?;
+    let service = context.organizations();
+    let language = context.email_language();
     let url = language.is_empty().then(|| {
         let shop_url = context.replica().context().shop_names().link_url(context.public_url());
         format!("{shop_url}/invitations/{}", service.invitation_token(id, invitation))

@@ -263,8 +263,8 @@ impl Outbox {
         name: &'static str,
         start: impl Fn(Self, Worker) -> F + Send + Sync + 'static,
     ) {
-        let (outbox, worker) =
-            (self.clone(), self.0.replica.register_worker(name).with_stop_token(self.stop_token()));
+        let outbox = self.clone();
+        let worker = self.0.replica.register_worker(name).with_stop_token(self.stop_token());
         let supervised = async move { worker.run(|| start(outbox.clone(), worker.clone())).await };
         // These loops are canceled on stop, because each may be waiting for a ledger response that will never
         // come.
@@ -465,7 +465,9 @@ impl Outbox {
                     (None, Some(tickets)) => gateway_metadata::encode_cancellations(tickets, fees),
                     (None, None) => String::new(),
                 };
-                let (gateway, intent, connected) = (gateway.clone(), intent.clone(), connected.clone());
+                let gateway = gateway.clone();
+                let intent = intent.clone();
+                let connected = connected.clone();
                 let task = gateway_refunds::RefundTask {
                     order,
                     refund,
@@ -551,7 +553,8 @@ impl Outbox {
                     Command::SettleRefund { order, refund: *refund, result: result.clone() }
                 }
                 (Ok(OwningLedger::Partition), GatewayResult::AtGateway { intent, name, amount, act }) => {
-                    let (intent, name) = (intent.clone(), name.clone());
+                    let intent = intent.clone();
+                    let name = name.clone();
                     Command::NoteAtGateway { order, intent, name, amount: *amount, act: *act }
                 }
                 (Ok(OwningLedger::NotYet), _) => {

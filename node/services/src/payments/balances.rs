@@ -169,7 +169,8 @@ pub fn list_balances(
     after: Option<OrderId>,
     limit: usize,
 ) -> Result<(Vec<Order>, Option<OrderId>), Problem> {
-    let (selling, is_support) = (context.selling(), context.account()?.roles.may_act_as(Role::Support));
+    let selling = context.selling();
+    let is_support = context.account()?.roles.may_act_as(Role::Support);
     if context.replica().catalog_cache().read().venue(venue).is_none() {
         return Err(Problem::not_found("venue"));
     }
@@ -182,7 +183,8 @@ pub fn list_balances(
     let is_visible = |order: &Order| selling.may_manage_order(order, &context.credentials());
     let mut orders = match list {
         BalanceList::Open | BalanceList::UsedReturns => {
-            let (mut visible, mut cursor) = (Vec::new(), after);
+            let mut visible = Vec::new();
+            let mut cursor = after;
             loop {
                 let batch = if matches!(list, BalanceList::Open) {
                     selling.open_balances(venue, cursor, limit + 1)?
@@ -198,8 +200,10 @@ pub fn list_balances(
         }
         BalanceList::OpenOf(performance) => {
             // Unlike the venue's index, a scan also finds refunds that failed below feature level 9.
-            let (snapshot, mut open) = (selling.venue_snapshot(venue.partition())?, Vec::new());
-            let (ledger, mut charged_back) = (snapshot.ledger()?, Vec::new());
+            let snapshot = selling.venue_snapshot(venue.partition())?;
+            let mut open = Vec::new();
+            let ledger = snapshot.ledger()?;
+            let mut charged_back = Vec::new();
             let mut payers = BTreeSet::new();
             try_for_each_order(&ledger, performance, |order| {
                 payers.extend(

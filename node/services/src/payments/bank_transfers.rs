@@ -20,7 +20,8 @@ impl SalesService {
     #[must_use]
     pub fn transfer_due_at_ms(&self, details: &PerformanceDetails) -> Option<u64> {
         let rule = details.performance.rules().pay_later.as_ref()?;
-        let (now_ms, starts_at_ms) = (self.0.replica.now_ms(), details.performance.schedule.starts_at_ms);
+        let now_ms = self.0.replica.now_ms();
+        let starts_at_ms = details.performance.schedule.starts_at_ms;
         TransferDeadlines::new(utc_offset_table(&details.zone, now_ms), starts_at_ms).due_at_ms(rule, now_ms)
     }
 

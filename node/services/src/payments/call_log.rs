@@ -33,7 +33,8 @@ pub(crate) struct CallAttempts {
 impl CallAttempts {
     /// Counts a call and stores its result.
     pub(crate) fn add(&mut self, said: String) {
-        (self.tries, self.said) = (self.tries.saturating_add(1), said);
+        self.tries = self.tries.saturating_add(1);
+        self.said = said;
     }
 }
 
@@ -62,7 +63,9 @@ impl Outbox {
 
     pub(crate) async fn log_calls(&self, order: OrderId, calls: &CallAttempts, next_ms: u64) {
         let CallAttempts { refund, from_ms, tries, ref said } = *calls;
-        let (event, at_ms, said) = (String::new(), self.0.replica.now_ms(), said.clone());
+        let event = String::new();
+        let at_ms = self.0.replica.now_ms();
+        let said = said.clone();
         self.append_call_log(order, GatewayCall { refund, event, from_ms, at_ms, tries, next_ms, said })
             .await;
     }

@@ -63,7 +63,9 @@ enum ChargeState {
 impl Outbox {
     /// Charges an order, retrying until the payment is captured or declined.
     pub(crate) async fn charge(&self, task: &ChargeTask<'_>, asked: PriorAttempt) {
-        let (mut calls, mut busy, mut capture) = (self.start_call_log(None), None, None);
+        let mut calls = self.start_call_log(None);
+        let mut busy = None;
+        let mut capture = None;
         if let Some(result) =
             self.charge_until_final(task, asked, &mut calls, (&mut busy, &mut capture)).await
         {
@@ -144,7 +146,8 @@ impl Outbox {
             // Even a decline or a rejection is outdated now. Fetch the captured payment by id, because a search
             // may not find it yet.
             if let Some(SkippedWebhook::Captured(id)) = skipped {
-                let (order, amount) = (request.order.clone(), request.amount.clone());
+                let order = request.order.clone();
+                let amount = request.amount.clone();
                 known = Some(Intent { id, order, amount, status: IntentStatus::Succeeded });
                 *busy = None;
                 continue;
@@ -386,7 +389,8 @@ impl Outbox {
             return;
         }
         // Another group can lose the result in a rollback while this node keeps running, and needs it again then.
-        let (replica, venue) = (&self.0.replica, Partition::Venue(order.partition()));
+        let replica = &self.0.replica;
+        let venue = Partition::Venue(order.partition());
         let is_own = replica.context().owning_group(venue, replica.id()) == replica.id();
         let outcome = card_outcome(&result);
         match self.report_gateway_result(order, GatewayResult::Payment(result)).await {

@@ -79,7 +79,8 @@ pub async fn start_comparison(node: &dyn NodeServices, books: &Books) -> Result<
 /// long.
 #[compile_once]
 pub(crate) async fn compare_or_resume(node: &dyn NodeServices, books: &Books) -> ComparisonState {
-    let (outbox, gateway) = (node.outbox(), node.selling().gateway_name());
+    let outbox = node.outbox();
+    let gateway = node.selling().gateway_name();
     let Some(scope) = job_scope(node, books) else {
         return (outbox.compare_settlement(gateway, books).await, None);
     };
@@ -121,7 +122,8 @@ impl Outbox {
         let Some(job) = &mut slot.value else { return Ok(true) };
         let Some(time) = job.days_left.last().cloned() else { return Ok(true) };
         // The two sides are read minutes apart, so sales during the job would appear on only one.
-        let (books, scope) = (Books::of_seller(replica, seller), job.scope.through(job.started_ms));
+        let books = Books::of_seller(replica, seller);
+        let scope = job.scope.through(job.started_ms);
         let reads_operator_account = match job.reads_operator_account {
             Some(known) => known,
             // Reading the account is always correct, and only slower.
@@ -137,7 +139,9 @@ impl Outbox {
         match self.compare_window(&books, &scope, &window, job.tally.clone()).await {
             Ok(tally) => {
                 job.days_left.pop();
-                (job.tally, job.error, job.progressed_ms) = (tally, None, replica.now_ms());
+                job.tally = tally;
+                job.error = None;
+                job.progressed_ms = replica.now_ms();
                 slot.save(replica).await?;
                 Ok(false)
             }
@@ -253,7 +257,8 @@ async fn load_slot(replica: &Replica, seller: OrganizationId, number: u8) -> Res
 
 /// Splits `time` at the start of each day that touches `active`, outside of which no sales are expected.
 fn split_into_days(time: &Range<u64>, active: Range<u64>, zone: &TimeZone) -> Vec<Range<u64>> {
-    let (mut days, mut end) = (Vec::new(), time.end);
+    let mut days = Vec::new();
+    let mut end = time.end;
     while end > time.start {
         let last_ms = (end - 1).min(active.end);
         let day = local_date(last_ms, zone);

@@ -93,7 +93,8 @@ impl Tally {
     /// Turns states, which repeat and come in any order, into movements. They must be older than those of earlier calls.
     pub(super) fn movements(&mut self, mut states: Vec<ObjectState>) -> Vec<(IntentId, Movement)> {
         states.sort_unstable();
-        let (mut movements, mut settled) = (Vec::new(), Vec::new());
+        let mut movements = Vec::new();
+        let mut settled = Vec::new();
         for ObjectState { effect, object, intent } in states.into_iter().rev() {
             let ended_ms = self.next_changes.insert(object.clone(), effect.at_ms);
             if effect.amount == 0 {
@@ -185,7 +186,8 @@ mod tests {
     #[test]
     fn repeated_and_reordered_refund_events_move_the_amount_once() {
         let state = |created_ms, status| {
-            let (intent, amount) = (IntentId::new("pi"), Money { minor: 700, currency: "USD".to_owned() });
+            let intent = IntentId::new("pi");
+            let amount = Money { minor: 700, currency: "USD".to_owned() };
             let refund =
                 Refund { id: RefundId::new("re"), intent: intent.clone(), key: None, amount, status };
             let event = GatewayEvent {
@@ -201,7 +203,8 @@ mod tests {
         let at_once = vec![vec![failed(), paid(9), paid(5), state(1, RefundStatus::Pending)]];
         let day_by_day = vec![vec![failed()], Vec::new(), vec![paid(5), paid(5)]];
         for days in [at_once, day_by_day] {
-            let (mut tally, mut moved) = (Tally::default(), BTreeMap::<u64, i64>::new());
+            let mut tally = Tally::default();
+            let mut moved = BTreeMap::<u64, i64>::new();
             for states in days {
                 for (_intent, movement) in tally.movements(states.into_iter().flatten().collect()) {
                     *moved.entry(movement.at_ms).or_default() += movement.amount;

@@ -69,7 +69,8 @@ impl Outbox {
 
     /// Returns the members of the order's organization who handle its disputes and failed refunds.
     pub(crate) fn members_to_alert(&self, owner: AccountId, order: &Order) -> Vec<AccountId> {
-        let (organization, venue) = (OrganizationId::from_owner(owner), order.performance.partition());
+        let organization = OrganizationId::from_owner(owner);
+        let venue = order.performance.partition();
         let mut members = recipients(&self.0.replica, organization, Permission::SettleBalances);
         let catalog = self.0.replica.catalog_cache().read();
         members.retain(|member| is_notified_about(&catalog, organization, *member, Some(venue)));

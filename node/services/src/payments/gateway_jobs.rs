@@ -77,7 +77,8 @@ struct Schedule {
 /// Runs the jobs while this node leads the directory.
 #[compile_once]
 pub async fn run_gateway_jobs(node: &dyn NodeServices) {
-    let (context, mut schedule) = (node.replica().context(), Schedule::default());
+    let context = node.replica().context();
+    let mut schedule = Schedule::default();
     loop {
         let is_busy = context.load.is_shedding(WorkClass::Background) || context.rush.is_rush(Instant::now());
         let directory = context
@@ -107,7 +108,8 @@ impl Job {
     /// Returns the job, and whether it is finished.
     #[compile_once]
     async fn take_turn(self, node: &dyn NodeServices) -> (Self, Result<bool, ComparisonError>) {
-        let (outbox, started) = (node.outbox(), Instant::now());
+        let outbox = node.outbox();
+        let started = Instant::now();
         loop {
             let result = match self {
                 Self::Comparison(seller, slot) => outbox.compare_next_day(seller, slot).await,
@@ -126,7 +128,8 @@ impl Schedule {
     async fn run_round(&mut self, node: &dyn NodeServices, directory: &Replica) -> Result<(), Failure> {
         let record = directory.snapshot()?.directory().named_record(QUEUE_RECORD)?;
         let queue: Queue = decode(QUEUE_RECORD, &record)?;
-        let (mut waiting, mut running) = (self.due_jobs(node, &queue), FuturesUnordered::new());
+        let mut waiting = self.due_jobs(node, &queue);
+        let mut running = FuturesUnordered::new();
         loop {
             while running.len() < CONCURRENT_JOBS_MAX
                 && let Some(job) = waiting.pop_first()
@@ -145,7 +148,8 @@ impl Schedule {
     }
 
     fn report_failures(&self, node: &dyn NodeServices) {
-        let (kind, now_ms) = (ConditionKind::PayoutImportFailing, node.replica().clock_ms());
+        let kind = ConditionKind::PayoutImportFailing;
+        let now_ms = node.replica().clock_ms();
         let conditions =
             self.failing.iter().map(|seller| Condition::new(kind, now_ms).with_subject(&seller.to_string()));
         node.health().report(kind, conditions.collect());
@@ -221,7 +225,8 @@ impl Pace {
         if self == Self::Request {
             return call().await;
         }
-        let (mut delay, mut attempts) = (CALL_INTERVAL, 0);
+        let mut delay = CALL_INTERVAL;
+        let mut attempts = 0;
         loop {
             tokio::time::sleep(delay).await;
             attempts += 1;
@@ -266,7 +271,8 @@ mod tests {
 
     #[test]
     fn an_import_counts_as_failing_until_it_succeeds() {
-        let (mut schedule, seller) = (Schedule::default(), OrganizationId(1));
+        let mut schedule = Schedule::default();
+        let seller = OrganizationId(1);
         schedule.record_turn(Job::PayoutImport(seller), Err(Failure::Overloaded.into()));
         assert!(schedule.failing.contains(&seller));
         assert!(schedule.imports[&seller] <= Instant::now() + IMPORT_RETRY_DELAY);

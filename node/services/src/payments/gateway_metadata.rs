@@ -125,7 +125,8 @@ pub(crate) fn decode_cancellations(text: &str) -> Option<(Vec<u8>, i64)> {
 
 /// Returns the one-time pad for an order's secret, and a value that shows whether the reader has the same key.
 fn keystream(key: &MetadataKey, order: OrderId) -> (u128, u64) {
-    let (mut pad, mut check) = ([0; 16], [0; 8]);
+    let mut pad = [0; 16];
+    let mut check = [0; 8];
     let hash = blake3::keyed_hash(key, &order.0.to_be_bytes());
     pad.copy_from_slice(&hash.as_bytes()[..16]);
     check.copy_from_slice(&hash.as_bytes()[16..24]);
@@ -153,7 +154,8 @@ mod tests {
             pricing: None,
             replaces: None,
         };
-        let (order, key) = (OrderId(3), [1; 32]);
+        let order = OrderId(3);
+        let key = [1; 32];
         let text = encode_purchase(order, &purchase, Some(&key));
         assert_eq!(decode_purchase(order, &text, Some(&key)).as_ref(), Some(&purchase));
         assert_ne!(decode_purchase(order, &text, Some(&[2; 32])).unwrap().secret, purchase.secret);

@@ -122,8 +122,10 @@ mod tests {
     fn webhook_is_skipped_only_while_call_is_in_flight() {
         use crate::payments::in_flight::FinalPaymentStatus::Captured;
 use crate::payments::in_flight::FinalPaymentStatus::Declined;
-        let (asking, intent) = (InFlightCalls::default(), IntentId::new("pi_0"));
-        let (one, two) = (OrderId(1 << 8), OrderId(2 << 8));
+        let asking = InFlightCalls::default();
+        let intent = IntentId::new("pi_0");
+        let one = OrderId(1 << 8);
+        let two = OrderId(2 << 8);
         let skip = |order, reported| asking.try_skip_webhook(order, None, reported, &intent);
         let call = asking.begin(one, None);
         assert!(!skip(two, Captured));
@@ -137,7 +139,8 @@ use crate::payments::in_flight::FinalPaymentStatus::Declined;
 
     #[test]
     fn only_recent_payments_are_remembered() {
-        let (settled, generation) = (SettledPayments::default(), SETTLED_GENERATION_LEN as u128);
+        let settled = SettledPayments::default();
+        let generation = SETTLED_GENERATION_LEN as u128;
         (0..=2 * generation).for_each(|id| settled.insert(OrderId(id), FinalPaymentStatus::Captured));
         assert_eq!(settled.status(OrderId(generation - 1)), None);
         assert_eq!(settled.status(OrderId(generation)), Some(FinalPaymentStatus::Captured));

@@ -40,8 +40,9 @@ impl Outbox {
     ) -> ReconciliationPage {
         let context = self.0.replica.context();
         let query = |group| context.query(group, LegacyFaultsQuery { after, limit: PAGE_SIZE });
-        let (mut page, mut orders, mut ends) =
-            (ReconciliationPage::default(), Vec::<LegacyOrder>::new(), Vec::<OrderId>::new());
+        let mut page = ReconciliationPage::default();
+        let mut orders = Vec::<LegacyOrder>::new();
+        let mut ends = Vec::<OrderId>::new();
         for scan in join_all(self.0.replica.selling_groups().into_iter().map(query)).await {
             match scan {
                 Ok(scan) => {
@@ -91,7 +92,8 @@ impl Outbox {
         // These orders are older than connected accounts.
         let merchant = Merchant::operator(gateway);
         let Some(known) = self.client(merchant) else { return Ok(None) };
-        let (order, mut intent) = (found.order, None);
+        let order = found.order;
+        let mut intent = None;
         for name in &found.chargebacks {
             let Some(dispute) = unless_refused(order, known.dispute(DisputeId::new(name.as_str())).await)?
             else {

@@ -75,8 +75,8 @@ impl Outbox {
         let account = match onboarding.account {
             Some(account) => account.to_owned(),
             None => {
-                let (organization, email) =
-                    (onboarding.organization.to_string(), onboarding.email.to_owned());
+                let organization = onboarding.organization.to_string();
+                let email = onboarding.email.to_owned();
                 client.create_account_with(AccountRequest { organization, email }, options).await?.id
             }
         };
@@ -160,7 +160,8 @@ impl Outbox {
         merchant: Merchant<'_>,
         fee_minor: i64,
     ) -> Option<Arc<dyn PaymentGateway>> {
-        let (providers, name) = (self.0.providers.load(), merchant.gateway);
+        let providers = self.0.providers.load();
+        let name = merchant.gateway;
         let gateway = providers.gateways.get(name).or_else(|| providers.former_gateways.get(name))?;
         match merchant.account {
             Some(account) => gateway.for_account(AccountScope { account: account.to_owned(), fee_minor }),
@@ -206,7 +207,8 @@ impl Outbox {
         gateway: &str,
     ) -> Result<BTreeMap<String, String>, GatewayError> {
         let client = self.require_client(Merchant::operator(gateway))?;
-        let (mut accounts, mut after) = (BTreeMap::new(), None);
+        let mut accounts = BTreeMap::new();
+        let mut after = None;
         loop {
             let page = client.connected_accounts(after).await?;
             accounts.extend(

@@ -47,9 +47,11 @@ impl Outbox {
         after: OrderId,
         repairs: bool,
     ) -> ReconciliationPage {
-        let (context, groups) = (self.0.replica.context(), self.0.replica.selling_groups());
+        let context = self.0.replica.context();
+        let groups = self.0.replica.selling_groups();
         let wish = || PaidOrdersQuery { after, limit: PAGE_SIZE };
-        let (mut orders, mut unread) = (Vec::new(), 0);
+        let mut orders = Vec::new();
+        let mut unread = 0;
         for found in join_all(groups.into_iter().map(|group| context.query(group, wish()))).await {
             match found {
                 Ok(found) => orders.extend(found.into_iter().map(|(order, _receipt)| order)),
@@ -70,7 +72,8 @@ impl Outbox {
             let account = order.choice.account().map(str::to_owned);
             (account, self.reconcile_order(gateway, order, repairs).await)
         });
-        let (mut differences, mut failed_accounts) = (Vec::new(), Vec::new());
+        let mut differences = Vec::new();
+        let mut failed_accounts = Vec::new();
         for (account, found) in compared.buffered(MAX_CONCURRENT_CHECKS).collect::<Vec<_>>().await {
             match found {
                 Ok(found) => differences.extend(found),
@@ -102,9 +105,11 @@ impl Outbox {
         let (Some(known), Some(intent)) = (self.client(merchant), &order.intent) else {
             return Ok(Vec::new());
         };
-        let (id, intent) = (order.id, IntentId::new(intent.as_str()));
+        let id = order.id;
+        let intent = IntentId::new(intent.as_str());
         let found = compare_with_gateway(&*known, &order, &intent).await?;
-        let (mut remaining, mut has_unknown_tickets) = (None, false);
+        let mut remaining = None;
+        let mut has_unknown_tickets = false;
         if repairs && found.iter().any(|finding| finding.1.is_some()) {
             for finding in &found {
                 match &finding.1 {

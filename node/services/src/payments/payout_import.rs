@@ -117,8 +117,10 @@ impl Outbox {
         if current.is_empty() {
             return Ok(true);
         }
-        let (mut checkpoint, books) = (load(replica, seller).await?, Books::of_seller(replica, seller));
-        let (import, now_ms) = (&mut checkpoint.value, replica.clock_ms());
+        let mut checkpoint = load(replica, seller).await?;
+        let books = Books::of_seller(replica, seller);
+        let import = &mut checkpoint.value;
+        let now_ms = replica.clock_ms();
         let Some(venue) = choose_venue(&books, import.venue) else { return Ok(true) };
         import.move_to(&books, venue.id);
         for id in &current {
@@ -127,7 +129,8 @@ impl Outbox {
         }
         let mut result = Ok(true);
         for (id, account) in &mut import.accounts {
-            let (is_operator, is_former) = (id.is_none(), !current.contains(id));
+            let is_operator = id.is_none();
+            let is_former = !current.contains(id);
             if is_former
                 && (is_operator
                     || account.position.read_until_ms > account.current_at_ms + REPLACED_ACCOUNT_MS)
@@ -155,7 +158,8 @@ impl PayoutImport {
         }
         // The entries at a venue that the seller has left are no longer found, but they are not lost.
         for account in self.accounts.values_mut() {
-            (account.start, account.last_reference) = (account.position.clone(), None);
+            account.start = account.position.clone();
+            account.last_reference = None;
         }
     }
 }
@@ -178,7 +182,8 @@ impl AccountImport {
         if let Some(reference) = &self.last_reference
             && !has_entry(books, reference).await?
         {
-            (self.position, self.last_reference) = (self.start.clone(), None);
+            self.position = self.start.clone();
+            self.last_reference = None;
         }
         let mut position = self.position.clone();
         let complete_ms = books.replica.clock_ms().saturating_sub(client.balance_lag().as_millis() as u64);
@@ -207,7 +212,8 @@ impl Position {
     /// Adds the account's next transaction, and returns the entries that it completes. The journal already has the
     /// payments, refunds and chargebacks, in the buyer's currency.
     fn add(&mut self, transaction: &BalanceTransaction, zone: &TimeZone) -> Result<Vec<Entry>, GatewayError> {
-        let (settled, kind) = (to_ledger_money(&transaction.amount)?, &transaction.kind);
+        let settled = to_ledger_money(&transaction.amount)?;
+        let kind = &transaction.kind;
         let (original, platform_fee) = match &transaction.converted {
             Some((money, fee)) => (to_ledger_money(money)?, *fee),
             None => (settled, transaction.platform_fee_minor),
@@ -275,7 +281,8 @@ async fn list_oldest_first(
     client: &dyn PaymentGateway,
     time: &Range<u64>,
 ) -> Result<Vec<BalanceTransaction>, GatewayError> {
-    let (mut transactions, mut after) = (Vec::new(), None::<String>);
+    let mut transactions = Vec::new();
+    let mut after = None::<String>;
     loop {
         let page =
             Pace::Background.call(|| client.balance_transactions(to_timestamps(time), after.clone())).await?;
@@ -291,7 +298,8 @@ async fn list_oldest_first(
 /// Returns whether any of the seller's venues has the reference.
 async fn has_entry(books: &Books, reference: &str) -> Result<bool, Failure> {
     for venue in &books.venues {
-        let (replica, number) = (&books.replica, venue.id.partition());
+        let replica = &books.replica;
+        let number = venue.id.partition();
         let query = HasStatementQuery::new(number, books.seller, reference.to_owned());
         let answer = replica.context().query_owner(replica.id(), Partition::Venue(number), query);
         match tokio::time::timeout(QUERY_TIMEOUT, answer).await.map_err(|_elapsed| Failure::Overloaded)? {
@@ -313,7 +321,8 @@ fn to_operator_item(mut item: StatementItem) -> StatementItem {
 }
 
 async fn record(books: &Books, venue: &VenueBooks, entry: Entry) -> Result<(), ComparisonError> {
-    let ((reference, value_at_ms, items), number) = (entry, venue.id.partition());
+    let (reference, value_at_ms, items) = entry;
+    let number = venue.id.partition();
     let command = StatementCommand::record(
         number,
         books.seller,
@@ -348,13 +357,15 @@ mod tests {
             |minor: i64, currency: &str| marquee_payments::Money { minor, currency: currency.to_owned() };
         let zone = TimeZone::fixed(jiff::tz::offset(-5));
         let mut charge = BalanceTransaction::new(BalanceKind::Payment, 1, money(600, "EUR"));
-        (charge.fee_minor, charge.platform_fee_minor, charge.converted) =
-            (30, 60, Some((money(1_000, "JPY"), 100)));
+        charge.fee_minor = 30;
+        charge.platform_fee_minor = 60;
+        charge.converted = Some((money(1_000, "JPY"), 100));
         let reserve = BalanceTransaction::new(BalanceKind::Other, 2, money(-10, "EUR"));
         let kind = BalanceKind::Payout { id: "po_1".to_owned(), arrival_ms: 86_400_000 };
         let payout = BalanceTransaction::new(kind, 3, money(-500, "EUR"));
 
-        let (mut position, mut entries) = (Position::default(), Vec::new());
+        let mut position = Position::default();
+        let mut entries = Vec::new();
         for transaction in [charge, reserve, payout] {
             entries.extend(position.add(&transaction, &zone).unwrap());
             position = rmp_serde::from_slice(&rmp_serde::to_vec(&position).unwrap()).unwrap();
@@ -369,7 +380,8 @@ mod tests {
             item(StatementItemKind::Conversion, 900, "JPY"),
             item(StatementItemKind::GatewayAdjustment, 10, "EUR"),
         ];
-        let (paid, value_at_ms) = (vec![item(StatementItemKind::Payout, 500, "EUR")], DAY_MS + 5 * 3_600_000);
+        let paid = vec![item(StatementItemKind::Payout, 500, "EUR")];
+        let value_at_ms = DAY_MS + 5 * 3_600_000;
         assert_eq!(
             entries,
             [("po_1 fees".to_owned(), value_at_ms, fees), ("po_1".to_owned(), value_at_ms, paid)]

@@ -97,7 +97,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn repeated_requests_are_merged_and_spaced() {
-        let (requests, order) = (PollRequests::default(), OrderId(1 << 8));
+        let requests = PollRequests::default();
+        let order = OrderId(1 << 8);
         let mut listener = requests.listen(order);
         requests.request(order);
         listener.next_request().await;

@@ -246,7 +246,8 @@ impl Outbox {
         let compared: Vec<_> = compared.buffered(MAX_CONCURRENT_CHECKS).collect().await;
         let unread = compared.iter().filter(|found| found.is_err()).count();
         // One payment, refund or dispute has several events, so deduplicate.
-        let (mut differences, mut lost_payments) = (BTreeSet::new(), BTreeMap::new());
+        let mut differences = BTreeSet::new();
+        let mut lost_payments = BTreeMap::new();
         for (difference, lost) in compared.into_iter().filter_map(Result::ok).flatten() {
             lost_payments.extend(lost.map(|lost| (lost.intent.clone(), lost)));
             differences.insert(difference);

@@ -47,7 +47,8 @@ impl Outbox {
         }
         let leaders = Arc::clone(&self.0.replica.context().home_client);
         let transport: RelayTransport = Box::new(move |call| {
-            let (leaders, request) = (Arc::clone(&leaders), RpcRequest::Gateway { order, call: call.into() });
+            let leaders = Arc::clone(&leaders);
+            let request = RpcRequest::Gateway { order, call: call.into() };
             Box::pin(async move {
                 let response = match leaders
                     .send(DIRECTORY_GROUP, &request, Instant::now() + RELAY_TIMEOUT, false)

@@ -240,7 +240,8 @@ impl Outbox {
         let merchant = Merchant { gateway: &scope.gateway, account };
         let client = self.require_client(merchant)?;
         let mut orders: BTreeMap<IntentId, Option<OrderId>> = BTreeMap::new();
-        let (mut states, mut after) = (Vec::new(), None::<EventId>);
+        let mut states = Vec::new();
+        let mut after = None::<EventId>;
         loop {
             let page =
                 window.pace.call(|| client.dated_events(to_timestamps(&window.time), after.clone())).await?;
@@ -292,7 +293,8 @@ impl Tally {
             *total = (total.0.saturating_add(*journal), total.1.saturating_add(*gateway));
         }
         for (&(order, currency), [ours, theirs]) in &self.differences {
-            let (journal, gateway) = (ours.inside, theirs.inside);
+            let journal = ours.inside;
+            let gateway = theirs.inside;
             if journal != gateway {
                 // Stripe dates a dispute by its opening, and the journal by its loss, which can be months later.
                 let gap = ours.with_margin.abs_diff(theirs.with_margin);

@@ -39,7 +39,8 @@ pub fn wallet_domains(node: &dyn NodeServices) -> BTreeSet<String> {
 #[compile_once]
 pub async fn run_wallet_registration(node: &dyn NodeServices) {
     let context = node.replica().context();
-    let (mut progress, mut settings_changes) = (Progress::default(), context.watch_settings());
+    let mut progress = Progress::default();
+    let mut settings_changes = context.watch_settings();
     loop {
         // A new API key may belong to another account.
         if settings_changes.has_changed().unwrap_or(false) {
@@ -163,7 +164,8 @@ mod tests {
 
     #[test]
     fn failing_registrations_take_turns() {
-        let (mut progress, mut now) = (Progress::default(), Instant::now());
+        let mut progress = Progress::default();
+        let mut now = Instant::now();
         let domains: BTreeSet<String> =
             (0..2 * REGISTRATIONS_PER_ROUND).map(|number| format!("{number}.test")).collect();
         for _pass in 0..2 {
@@ -181,7 +183,8 @@ mod tests {
 
     #[test]
     fn a_later_name_is_registered_for_every_account_and_failures_are_retried() {
-        let (mut progress, now) = (Progress::default(), Instant::now());
+        let mut progress = Progress::default();
+        let now = Instant::now();
         let accounts = [None, Some("acct_1".to_owned())];
         let mut domains = BTreeSet::from(["a.test".to_owned()]);
         for registration in progress.due(for_every_account(&accounts, &domains), now) {

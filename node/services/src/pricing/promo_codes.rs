@@ -87,7 +87,8 @@ impl SalesService {
         search: &str,
         limit: usize,
     ) -> Result<CodeList, SalesError> {
-        let (replica, mut limited) = (&self.0.replica, None);
+        let replica = &self.0.replica;
+        let mut limited = None;
         if limit <= MAX_CODES_PER_PAGE {
             let selection =
                 Selection::new(None, event_venues(replica, event, 0).into_iter().map(VenueId::partition));
@@ -110,7 +111,8 @@ impl SalesService {
         only: Option<&str>,
         limited: Option<Vec<(PromoCode, CodeUsage)>>,
     ) -> Result<CodeList, SalesError> {
-        let (replica, skips_limited) = (&self.0.replica, limited.is_some());
+        let replica = &self.0.replica;
+        let skips_limited = limited.is_some();
         let mut list = CodeList { codes: limited.unwrap_or_default(), unreachable: Vec::new() };
         let original = read_codes(replica, EVENT_PARTITION, event, 0, 0).await?.unlimited;
         let mut usage = BTreeMap::<String, CodeUsage>::new();

@@ -55,7 +55,8 @@ impl ReadQuery for PromoCodesQuery {
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<StoredCodes, Failure> {
-        let (ledger, Self { partition, event, first, limit }) = (state.ledger()?, self);
+        let ledger = state.ledger()?;
+        let Self { partition, event, first, limit } = self;
         let usage = |code: &PromoCode| ledger.code_usage(partition, event, &code.code);
         let unlimited = ledger.unlimited_codes(partition, event)?;
         let unlimited_usage = unlimited.codes.iter().map(usage).collect::<Result<_, FatalError>>()?;
@@ -97,7 +98,8 @@ impl IndexQuery for CodePageQuery {
         index: &SalesIndex,
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
-        let (limit, mut found) = (self.limit.min(MAX_CODES_PER_PAGE), Vec::<(String, u32)>::new());
+        let limit = self.limit.min(MAX_CODES_PER_PAGE);
+        let mut found = Vec::<(String, u32)>::new();
         for &venue in &selection.venues {
             let texts = index.limited_code_texts(venue, self.event, &self.first)?;
             for text in texts
@@ -108,7 +110,8 @@ impl IndexQuery for CodePageQuery {
             }
         }
         found.sort_unstable();
-        let (ledger, mut codes) = (state.ledger()?, Vec::new());
+        let ledger = state.ledger()?;
+        let mut codes = Vec::new();
         for (text, venue) in found.chunk_by(|one, other| one.0 == other.0).take(limit).flatten() {
             if let Some(code) = ledger.limited_codes(*venue, self.event, code_key(text), 1)?.pop() {
                 codes.push((code, ledger.code_usage(*venue, self.event, text)?));

@@ -32,7 +32,8 @@ impl SalesService {
 
     /// Counts an attempt to change a hold, and returns the hold.
     pub(crate) fn admit_change(&self, repricing: &Repricing) -> Result<Hold, SalesError> {
-        let (id, secret) = (repricing.hold, repricing.secret);
+        let id = repricing.hold;
+        let secret = repricing.secret;
         // Only the hold's owner may use up its changes, and other requests are not worth a log entry.
         let Some(hold) = self.find_hold(id)?.filter(|found| found.secret == secret) else {
             return Err(self.missing_hold_refusal(id, Some(secret), None)?.into());

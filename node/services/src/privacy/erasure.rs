@@ -112,7 +112,8 @@ impl SalesService {
         &self,
         email: &EmailAddress,
     ) -> Result<GuestErasureReport, SalesError> {
-        let (replica, context) = (&self.0.replica, self.0.replica.context());
+        let replica = &self.0.replica;
+        let context = self.0.replica.context();
         let shard = context.owning_group(Partition::Shard(shard_of(email)), replica.id());
         let query = GuestOrdersQuery { of: email.clone(), limit: usize::MAX };
         let mut found = Candidates { orders: context.query(shard, query).await?, ..Candidates::default() };
@@ -188,7 +189,9 @@ impl SalesService {
     /// sales index.
     async fn search_for_email(&self, email: &EmailAddress, found: &mut Candidates) {
         let selection = OrganizerScope::All.selection(&self.0.replica.catalog_cache().read());
-        let (filter, mut cursor, mut gaps) = (OrderFilter::matching(email.as_str()), None, Gaps::default());
+        let filter = OrderFilter::matching(email.as_str());
+        let mut cursor = None;
+        let mut gaps = Gaps::default();
         loop {
             let page = self.list_orders(&selection, &filter, cursor, READ_BATCH_SIZE).await;
             for order in &page.orders {
@@ -211,7 +214,8 @@ impl SalesService {
 
     /// Reads all orders that the sales index may lack, to find those with an e-mail address.
     pub(crate) async fn scan_gaps(&self, email: &EmailAddress, gaps: &Gaps) -> Candidates {
-        let (scans, mut found) = (self.performances_in_gaps(gaps).into_values(), Candidates::default());
+        let scans = self.performances_in_gaps(gaps).into_values();
+        let mut found = Candidates::default();
         for scanned in join_all(scans.map(|venues| self.scan_group(email, venues))).await {
             found.orders.extend(scanned.orders);
             found.unavailable.extend(scanned.unavailable);
@@ -265,7 +269,8 @@ impl SalesService {
         performances: Vec<PerformanceId>,
         found: &mut Vec<OrderId>,
     ) -> Result<(), Failure> {
-        let (replica, words) = (&self.0.replica, Keywords::new(email.as_str()));
+        let replica = &self.0.replica;
+        let words = Keywords::new(email.as_str());
         let mut query = OrderSearchQuery { performances, after: START_CURSOR, words, limit: READ_BATCH_SIZE };
         while let Some(first) = query.performances.first().copied() {
             let read = replica.context().query_performances(replica.id(), first, &query);

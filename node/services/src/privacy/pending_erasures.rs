@@ -102,7 +102,8 @@ impl PendingErasure {
         deleted: &mut BTreeSet<AccountId>,
     ) -> Result<BTreeSet<u32>, Failure> {
         let Ok(email) = self.email.parse::<EmailAddress>() else { return Ok(BTreeSet::new()) };
-        let (view, mut venues) = (replica.context().views.current(), self.venues.clone());
+        let view = replica.context().views.current();
+        let mut venues = self.venues.clone();
         venues.retain(|venue| !view.is_written_off(view.group_of_venue(*venue)));
         let is_overdue = replica.now_ms().saturating_sub(self.requested_ms) > DELETION_TIMEOUT_MS;
         // A rejected deletion must expire even while its venues are offline, or such entries would fill the record.
@@ -121,7 +122,8 @@ impl PendingErasure {
                 && renewal.previous_order.is_none_or(|order| order.millis() <= self.requested_ms)
         });
         offline.extend(subscriber.erase(replica).await);
-        let (filter, mut cursor) = (OrderFilter::matching(email.as_str()), None);
+        let filter = OrderFilter::matching(email.as_str());
+        let mut cursor = None;
         let online = Selection::new(None, venues.difference(offline).copied());
         let request = ErasureRequest::Account(self.account, self.requested_ms);
         let mut unfinished =

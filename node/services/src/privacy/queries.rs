@@ -37,7 +37,8 @@ impl ReadQuery for RetainedDataQuery {
     }
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let (ledger, mut orders) = (state.ledger()?, Vec::new());
+        let ledger = state.ledger()?;
+        let mut orders = Vec::new();
         for id in self.orders {
             orders.extend(ledger.order(id)?.filter(|order| order.buyer.account == Some(self.account)));
         }
@@ -50,7 +51,8 @@ impl ReadQuery for RetainedDataQuery {
 /// # Errors
 /// If storage fails.
 pub fn retained_in(replica: &Replica, state: &Snapshot, orders: &[Order]) -> Result<RetainedData, Failure> {
-    let (ledger, mut retained) = (state.ledger()?, RetainedData::default());
+    let ledger = state.ledger()?;
+    let mut retained = RetainedData::default();
     for order in orders {
         retained = retained.union(ledger.retained_data(order, 0, replica.now_ms())?);
     }

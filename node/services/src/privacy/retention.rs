@@ -132,8 +132,10 @@ impl RetentionSchedule {
     ) -> Result<(), Failure> {
         let ago =
             |period: Duration| now_ms.saturating_sub(u64::try_from(period.as_millis()).unwrap_or(u64::MAX));
-        let (invoices_before_ms, ended_before_ms) = (ago(periods.invoices), ago(periods.orders));
-        let (is_enabled, is_complete) = (!periods.orders.is_zero(), self.periods.take() == Some(periods));
+        let invoices_before_ms = ago(periods.invoices);
+        let ended_before_ms = ago(periods.orders);
+        let is_enabled = !periods.orders.is_zero();
+        let is_complete = self.periods.take() == Some(periods);
         let changed =
             self.changes.as_ref().and_then(|changes| changes.0.lock().replace(ChangedRecords::default()));
         match changed.filter(|_records| is_complete) {

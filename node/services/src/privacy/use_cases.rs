@@ -56,7 +56,8 @@ pub fn preview_booking_erasure(context: &RequestContext, id: OrderId) -> Result<
 #[compile_once]
 pub async fn erase_booking(context: &RequestContext, id: OrderId) -> Result<ErasureReport, Problem> {
     let (order, _scope) = authorize_booking_erasure(context.node(), id, &context.credentials())?;
-    let ((orders, retained), mut obstacle) = (read_purchase(context.replica(), order)?, None);
+    let (orders, retained) = read_purchase(context.replica(), order)?;
+    let mut obstacle = None;
     // One command erases them all, but a restore repeats it only if its backup has the order that it names.
     for order in &orders {
         obstacle = obstacle.or(context.selling().erase(order, order.buyer_erasure_scope()).await?);
@@ -106,7 +107,8 @@ pub async fn erase_guest_and_attendee(
     if !attendee.is_empty() {
         context.selling().erase_attendee(&attendee, &mut report.erasure).await?;
     }
-    let (erased, deferred) = (report.erasure.erased.len(), report.erasure.deferred.len());
+    let erased = report.erasure.erased.len();
+    let deferred = report.erasure.deferred.len();
     tracing::info!(%by, erased, deferred, has_more = report.erasure.has_more, "support erased a guest");
     Ok(report)
 }
@@ -165,7 +167,8 @@ pub fn authorize_ticket_erasure(
 pub(crate) async fn preview_account_erasure(replica: &Replica, account: AccountId) -> Option<RetainedData> {
     let mut ids = replica.account_order_ids(&replica.snapshot().ok()?, account, None, usize::MAX).ok()?;
     ids.sort_unstable_by_key(|id| id.partition());
-    let (deadline, mut retained) = (tokio::time::Instant::now() + REPORT_TIMEOUT, RetainedData::default());
+    let deadline = tokio::time::Instant::now() + REPORT_TIMEOUT;
+    let mut retained = RetainedData::default();
     while let Some(venue) = ids.last().map(|id| id.partition()) {
         let query =
             RetainedDataQuery::new(account, ids.split_off(ids.partition_point(|id| id.partition() < venue)));

@@ -174,7 +174,8 @@ async fn fetch_changes(
 ) -> Result<Vec<ChangeSummary>, Failure> {
     // This fails quickly for a group without a leader.
     replica.fetch_group_status(group).await?;
-    let (context, query) = (replica.context(), DiscardedChangesQuery::new(first, limit));
+    let context = replica.context();
+    let query = DiscardedChangesQuery::new(first, limit);
     let mut changes = context.query_owner(group, Partition::Here, query).await?;
     // A box office may have answered, and is trusted only about its own venues.
     let is_owned = |venue: u32| context.owning_group(Partition::Venue(venue), replica.id()) == group;
@@ -213,7 +214,8 @@ async fn cancel_performance(
     change: ChangeSummary,
 ) -> Result<Option<String>, Problem> {
     let performance = change.performance;
-    let (venue, query) = (Partition::Venue(performance.partition()), HasDiscardedOrdersQuery(performance));
+    let venue = Partition::Venue(performance.partition());
+    let query = HasDiscardedOrdersQuery(performance);
     if replica.context().query_owner(replica.id(), venue, query).await? {
         return Ok(Some(
             "resolve its bookings first, because they may have been refunded already".to_owned(),

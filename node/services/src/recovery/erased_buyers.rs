@@ -30,7 +30,8 @@ impl Outbox {
         let Ok(deferred) = self.with_deferred_erasure(orders) else {
             return orders.keys().copied().collect();
         };
-        let (deadline, mut unchecked) = (Instant::now() + SHARD_TIMEOUT, BTreeSet::new());
+        let deadline = Instant::now() + SHARD_TIMEOUT;
+        let mut unchecked = BTreeSet::new();
         for id in deferred {
             let Some(order) = orders.get_mut(&id) else { continue };
             let result = timeout_at(deadline, Box::pin(self.clear_if_erased(id, &mut order.buyer))).await;
@@ -46,7 +47,8 @@ impl Outbox {
     /// Returns the orders whose current buyer waits to be erased.
     fn with_deferred_erasure(&self, orders: &BTreeMap<OrderId, Order>) -> Result<Vec<OrderId>, Failure> {
         let state = self.0.replica.snapshot()?;
-        let (ledger, mut ids) = (state.ledger()?, Vec::new());
+        let ledger = state.ledger()?;
+        let mut ids = Vec::new();
         for order in orders.values().filter(|order| !order.buyer.email.is_empty()) {
             let previous = order.id.0.checked_sub(1).map(OrderId);
             for (id, requests) in ledger.deferred_erasures(order.performance.partition(), previous, 1)? {

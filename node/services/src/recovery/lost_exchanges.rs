@@ -111,10 +111,12 @@ impl Outbox {
         is_outbox_waiting: bool,
     ) -> Result<bool, Failure> {
         let Some(first) = history.orders.first() else { return Ok(false) };
-        let (orders, venue) = (self.fetch_purchase(first.id).await?, exchange.partition());
+        let orders = self.fetch_purchase(first.id).await?;
+        let venue = exchange.partition();
         let has_refund =
             |is_waiting| orders.iter().any(|order| order.has_refunded_since(exchange, is_waiting));
-        let (is_paid, may_be_sent) = (has_refund(true), has_refund(is_outbox_waiting));
+        let is_paid = has_refund(true);
+        let may_be_sent = has_refund(is_outbox_waiting);
         Ok(is_paid || (may_be_sent && !has_pause(&self.0.replica, |pause| pause.venue == venue).await?))
     }
 

@@ -442,7 +442,8 @@ impl Outbox {
         let Some(order) = self.order_for_intent(Merchant { gateway, account }, intent).await? else {
             return Ok(false);
         };
-        let (replica, venue) = (&self.0.replica, Partition::Venue(order.partition()));
+        let replica = &self.0.replica;
+        let venue = Partition::Venue(order.partition());
         Ok(replica.context().query_owner(replica.id(), venue, IsDiscardedOrderQuery::from(order)).await?)
     }
 
@@ -485,10 +486,12 @@ impl Outbox {
     }
 
     fn decode_payment(&self, record: &PaymentRecord, purchase: &str) -> Option<LostPayment> {
-        let (intent, key) = (&record.intent, self.0.metadata_key.get());
+        let intent = &record.intent;
+        let key = self.0.metadata_key.get();
         let order: OrderId = intent.order.parse().ok()?;
         let paid = Money { amount: intent.amount.minor, currency: intent.amount.currency.parse().ok()? };
-        let (mut refunds, mut later_refunds) = (Vec::new(), Vec::new());
+        let mut refunds = Vec::new();
+        let mut later_refunds = Vec::new();
         for (refund, history) in self.decode_refunds(record) {
             later_refunds.extend(history.map(|_history| refund.name.clone()));
             refunds.push(refund);
@@ -556,7 +559,8 @@ fn latest_history(
         return Some(merged);
     };
     // The last refund names tickets instead of a history, so it followed a rollback that gave up the exchanges.
-    (first.void_tickets, first.fees) = (tickets, fees);
+    first.void_tickets = tickets;
+    first.fees = fees;
     let mut latest = merged.clone();
     latest.orders = vec![first];
     Some(latest.with_cancellations_of(merged))

@@ -199,7 +199,8 @@ impl Outbox {
     /// Returns the venue's latest rollback and the orders of the purchase, if the purchase is older. Returns `None` for a
     /// takeover's conflict, because this ledger has lost nothing.
     fn read_rolled_back_purchase(&self, id: OrderId) -> Result<Option<(Rollback, Vec<Order>)>, Failure> {
-        let (replica, venue) = (&self.0.replica, id.partition());
+        let replica = &self.0.replica;
+        let venue = id.partition();
         let state = replica.snapshot()?;
         let ledger = state.ledger()?;
         let Some(rollback) = ledger.rollbacks(venue)?.pop() else { return Ok(None) };

@@ -35,7 +35,8 @@ impl Outbox {
         orders: &BTreeMap<OrderId, Order>,
         unresponsive: &UnresponsiveShards,
     ) -> BTreeSet<u64> {
-        let (replica, mut left) = (&self.0.replica, BTreeSet::new());
+        let replica = &self.0.replica;
+        let mut left = BTreeSet::new();
         if !self.0.writes.load(Ordering::Relaxed) {
             return left;
         }
@@ -133,7 +134,8 @@ impl<'o> PendingAlert<'o> {
     }
 
     fn draft(&self, owner: AccountId, to: &EmailAddress, language: &str) -> MessageDraft {
-        let (order, alert) = (self.order.id, self.alert);
+        let order = self.order.id;
+        let alert = self.alert;
         let (refund, epoch) = match alert {
             RefundAlert::Failed(refund) => {
                 let entry = self.order.refunds.get(usize::from(refund.0));

@@ -77,8 +77,10 @@ enum DisputeEffect {
 impl Outbox {
     /// Requests a refund, retrying until it succeeds or fails permanently.
     pub(crate) async fn refund(&self, task: RefundTask, asked: PriorAttempt) {
-        let (order, refund) = (task.order, task.refund);
-        let (mut calls, mut busy) = (self.start_call_log(Some(refund)), None);
+        let order = task.order;
+        let refund = task.refund;
+        let mut calls = self.start_call_log(Some(refund));
+        let mut busy = None;
         if !self.await_clearance(&task, &mut calls).await {
             return;
         }
@@ -90,7 +92,8 @@ impl Outbox {
     /// Waits until the refund cannot [repeat a lost one](crate::recovery::refund_clearance). Returns `false` if the ledger has settled
     /// or dropped it meanwhile.
     async fn await_clearance(&self, task: &RefundTask, calls: &mut CallAttempts) -> bool {
-        let (mut pause, mut is_compared) = (RetryBackoff::new(), false);
+        let mut pause = RetryBackoff::new();
+        let mut is_compared = false;
         loop {
             match Box::pin(self.clear_refund(task, &mut is_compared)).await {
                 Ok(true) => return true,
@@ -209,7 +212,8 @@ impl Outbox {
                     doubt_since = Some(Instant::now())
                 }
                 Err(error) if known.is_some() && error.outcome() == FailureOutcome::Refused => {
-                    (known, doubt_since) = (None, Some(Instant::now()));
+                    known = None;
+                    doubt_since = Some(Instant::now());
                 }
                 Err(error) => {
                     if let Some(failure) =

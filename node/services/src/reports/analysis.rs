@@ -174,7 +174,8 @@ impl SalesService {
     ) -> Result<SalesAnalysis, Failure> {
         let mut sets: BTreeMap<(GroupId, PerformanceSetKey<'_>), Vec<&Arc<Performance>>> = BTreeMap::new();
         for performance in performances {
-            let (hall, version) = (performance.hall, performance.seat_map_version);
+            let hall = performance.hall;
+            let version = performance.seat_map_version;
             let set = (performance.event, hall, version, performance.sale.concessions.as_slice());
             sets.entry((self.owning_group(performance.id), set)).or_default().push(performance);
         }
@@ -234,7 +235,8 @@ impl SalesService {
         sets: impl Iterator<Item = (GroupId, &'p [&'p Arc<Performance>])>,
         period: DayRange,
     ) -> Result<Vec<SalesSummary>, Failure> {
-        let (mut inquiries, mut count): (Vec<QueryBatch>, _) = (Vec::new(), 0);
+        let mut inquiries: Vec<QueryBatch> = Vec::new();
+        let mut count = 0;
         for (place, (group, performances)) in sets.enumerate() {
             count = place + 1;
             for some in performances.chunks(MAX_PERFORMANCES_PER_QUERY) {
@@ -258,7 +260,9 @@ impl SalesService {
             let query = SalesQuery { sets, period };
             (places, missing, replica.context().query_performances(replica.id(), first, &query).await)
         };
-        let (mut sums, mut failure, mut has_answer) = (vec![SalesSummary::default(); count], None, false);
+        let mut sums = vec![SalesSummary::default(); count];
+        let mut failure = None;
+        let mut has_answer = false;
         for (places, missing, answer) in join_all(inquiries.into_iter().map(ask)).await {
             has_answer |= answer.is_ok();
             let found = answer.unwrap_or_else(|error| {

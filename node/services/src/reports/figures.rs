@@ -131,7 +131,8 @@ impl SalesService {
         &self,
         ids: &[PerformanceId],
     ) -> Result<Vec<Option<SeatStatusCounts>>, Failure> {
-        let (replica, local) = (&self.0.replica, self.seat_counts(ids)?);
+        let replica = &self.0.replica;
+        let local = self.seat_counts(ids)?;
         // A confined box office may not read other venues' sales.
         if replica.context().views.current().is_run_by_office(replica.id()) {
             return Ok(local);
@@ -143,7 +144,8 @@ impl SalesService {
                 replica.query_nearest(Partition::Venue(*venue), InventoryQuery::new(performances.clone()));
             queries.push(tokio::time::timeout(SEAT_COUNTS_TIMEOUT, query));
         }
-        let (answers, mut remote) = (join_all(queries).await, BTreeMap::new());
+        let answers = join_all(queries).await;
+        let mut remote = BTreeMap::new();
         for (performances, answer) in venues.into_values().zip(answers) {
             let Ok(Ok(inventories)) = answer else { continue };
             for (id, inventory) in performances.into_iter().zip(inventories) {

@@ -28,7 +28,8 @@ impl ReportPeriod {
     /// # Errors
     /// `invalid-query`.
     pub fn days(&self, zone: &TimeZone, now_ms: u64) -> Result<(Date, Date), Problem> {
-        let (today, from) = (local_date(now_ms, zone), parse_date_param("from", &self.from)?);
+        let today = local_date(now_ms, zone);
+        let from = parse_date_param("from", &self.from)?;
         let to = parse_date_param("to", &self.to)?.unwrap_or_else(|| from.unwrap_or(today).max(today));
         let from = from.unwrap_or_else(|| to.first_of_month());
         if from > to {

@@ -204,8 +204,10 @@ fn outdated_performances(
     venue: VenueId,
     zone: &TimeZone,
 ) -> Result<Vec<PerformanceId>, Failure> {
-    let (state, number) = (replica.snapshot()?, venue.partition());
-    let (ledger, index) = (state.ledger()?, state.sales_index()?);
+    let state = replica.snapshot()?;
+    let number = venue.partition();
+    let ledger = state.ledger()?;
+    let index = state.sales_index()?;
     let schedule: Vec<_> = replica.catalog_cache().read().performance_ids_at(venue).collect();
     if !index.covers(&[number])?
         || !index.uses_offsets(number, &|start_ms| utc_offset_table(zone, start_ms))?
@@ -234,7 +236,8 @@ async fn count_outdated(replica: &Replica, performances: Vec<PerformanceId>) -> 
         let mut wanted = Vec::new();
         for id in performances {
             let Some(performance) = catalog.performance_or_draft(id) else { continue };
-            let (venue, start_ms) = (performance.venue, offset_table_start_ms(id));
+            let venue = performance.venue;
+            let start_ms = offset_table_start_ms(id);
             let clock = clocks
                 .entry((venue, start_ms))
                 .or_insert_with(|| utc_offset_table(&catalog.time_zone(venue), start_ms));
@@ -279,7 +282,8 @@ pub(crate) fn utc_offset_table(zone: &TimeZone, from_ms: u64) -> UtcOffsets {
     let instant = |ms: u64| {
         i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok()).unwrap_or(Timestamp::MAX)
     };
-    let (from, until) = (instant(from_ms), instant(from_ms.saturating_add(OFFSET_TABLE_SPAN_MS)));
+    let from = instant(from_ms);
+    let until = instant(from_ms.saturating_add(OFFSET_TABLE_SPAN_MS));
     let mut changes = vec![(0, zone.to_offset(from).seconds())];
     for change in zone.following(from).take_while(|change| change.timestamp() <= until) {
         let ahead_s = change.offset().seconds();

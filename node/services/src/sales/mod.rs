@@ -308,7 +308,8 @@ impl SalesService {
     /// # Errors
     /// If storage fails or the map is missing.
     pub fn seat_map(&self, performance: &Performance) -> Result<Arc<HallMap>, Failure> {
-        let (hall, version) = (performance.hall, performance.seat_map_version);
+        let hall = performance.hall;
+        let version = performance.seat_map_version;
         // This map changes with the product's name, so it is not cached.
         if performance.is_undated()
             && let Some(map) = self.0.replica.catalog_cache().read().undated_seat_map(performance)
@@ -338,7 +339,8 @@ impl SalesService {
             return Ok(None);
         };
         let Some(availability) = ledger.availability(id)? else { return Ok(None) };
-        let (hall, version) = (performance.terms.hall, performance.terms.layout_version);
+        let hall = performance.terms.hall;
+        let version = performance.terms.layout_version;
         let map = self.0.halls.get(hall, version, || Ok(snapshot.catalog().seat_map(hall, version)?))?;
         Ok(Some(SeatMapState { performance, availability, map }))
     }

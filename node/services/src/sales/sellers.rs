@@ -118,7 +118,8 @@ fn missing_records(replica: &Replica, performances: &[PerformanceId]) -> Result<
     let catalog = replica.catalog_cache().read();
     let mut venues: BTreeMap<(u32, OrganizationId), BTreeMap<EventId, OrganizationId>> = BTreeMap::new();
     for performance in performances.iter().filter_map(|id| catalog.performance_or_draft(*id)) {
-        let (venue, event) = (performance.id.partition(), performance.event);
+        let venue = performance.id.partition();
+        let event = performance.event;
         if ledger.event_seller(venue, event)?.organization.is_none()
             && ledger.migration_state(venue)?.is_selling()
             && let Some(venue_owner) = Resource::Venue(performance.venue).organization(&catalog)

@@ -492,7 +492,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn continuous_changes_extend_the_delay_up_to_a_limit() {
-        let ((sender, mut changes), started) = (watch::channel(0), Instant::now());
+        let (sender, mut changes) = watch::channel(0);
+        let started = Instant::now();
         let delays = || started.elapsed().as_millis() / DEBOUNCE_DELAY.as_millis();
         debounce(&mut changes).await;
         assert_eq!(delays(), 1);

@@ -273,7 +273,8 @@ impl SearchService {
             interests.near = Some(spot.middle);
             interests.radius_km = spot.radius_km;
         }
-        let (limit, commits) = (interests.limit, self.generation());
+        let limit = interests.limit;
+        let commits = self.generation();
         let find = async {
             let found = self.run_search(move |index| index.feed_candidates(&interests, None)).await;
             found.ok_or(SearchError::Stopping)?.map_err(SearchError::Index)

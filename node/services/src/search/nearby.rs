@@ -146,7 +146,8 @@ impl NearbyCache {
     /// global.
     fn last_commit_near(&self, spot: GridCell) -> Option<u64> {
         let lat_reach = spot.radius_km / KM_PER_DEGREE;
-        let (lat, lon) = (spot.middle.lat_deg(), spot.middle.lon_deg());
+        let lat = spot.middle.lat_deg();
+        let lon = spot.middle.lon_deg();
         if spot.radius_km == 0.0
             || spot.radius_km > MAX_LOCAL_RADIUS_KM
             || lat.abs() + lat_reach > POLAR_LATITUDE_DEG
@@ -210,7 +211,8 @@ mod tests {
             assert!(nearby.get_or_find(Preferences::default(), Some(spot), 20, commits, find).await.is_ok());
             found.load(Ordering::Relaxed) > before
         };
-        let (new_york, fiji) = (grid_cell(40.71, -74.0, 100.0), grid_cell(-17.7, 179.9, 100.0));
+        let new_york = grid_cell(40.71, -74.0, 100.0);
+        let fiji = grid_cell(-17.7, 179.9, 100.0);
         assert!(ask(new_york, 1).await && ask(fiji, 1).await);
         assert!(!ask(new_york, 1).await);
         // Changes far away, in New Jersey, and across the antimeridian.

@@ -247,7 +247,8 @@ pub async fn suggest_for_seller(
 }
 
 fn current_event_ids(node: &dyn NodeServices, seller: OrganizationId) -> Vec<u128> {
-    let (now_ms, catalog) = (node.replica().now_ms(), node.replica().catalog_cache().read());
+    let now_ms = node.replica().now_ms();
+    let catalog = node.replica().catalog_cache().read();
     catalog.current_listed_events_of(Some(seller), now_ms).map(|event| event.id.0).collect()
 }
 

@@ -69,7 +69,8 @@ mod tests {
 
     #[test]
     fn only_an_account_or_a_confirmed_email_proves_ownership() {
-        let (own, other) = (Some(AccountId(1)), Some(AccountId(2)));
+        let own = Some(AccountId(1));
+        let other = Some(AccountId(2));
         for (account, email, is_email_verified, bought_by, expected) in [
             (None, "vera@example.com", false, None, Claimed),
             (None, "vera@example.com", false, other, Unrelated),

@@ -344,7 +344,8 @@ pub async fn list_for_agent(
             tokio::time::timeout(GROUP_QUERY_TIMEOUT, asked).await.unwrap_or(Err(Failure::OutcomeUnknown))
         }
     };
-    let (mut found, mut silent) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut silent = 0;
     for answer in join_all(groups.into_iter().map(ask)).await {
         match answer {
             Ok(some) => found.push(some),
@@ -396,7 +397,9 @@ mod tests {
     use super::*;
 
     fn conversation_at(since_ms: u64) -> Conversation {
-        let (account, name, language) = (None, String::new(), "en".to_owned());
+        let account = None;
+        let name = String::new();
+        let language = "en".to_owned();
         let email = "ann@example.org".parse().unwrap();
         Conversation {
             id: ConversationId::from_parts(since_ms, 1, 1),

@@ -106,8 +106,11 @@ impl ReadQuery for ConversationSearchQuery {
     const READS_MANY: bool = true;
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let (support, shards) = (state.support(), state.shards()?);
-        let (mut conversations, mut after, mut looked) = (Vec::new(), self.after, 0);
+        let support = state.support();
+        let shards = state.shards()?;
+        let mut conversations = Vec::new();
+        let mut after = self.after;
+        let mut looked = 0;
         loop {
             let chunk = support.conversations_by_status(self.state, after, SCAN_BATCH_SIZE)?;
             let is_end = chunk.len() < SCAN_BATCH_SIZE;

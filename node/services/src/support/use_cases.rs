@@ -123,7 +123,8 @@ pub async fn add_message(
         Some(account) if is_note => Author::Note(account),
         Some(account) => Author::Agent(account),
     };
-    let (text, seen) = (validate_message(message)?, seen.unwrap_or(thread.conversation.lines));
+    let text = validate_message(message)?;
+    let seen = seen.unwrap_or(thread.conversation.lines);
     let is_mailed = context.settings().cluster.mail.is_enabled();
     Ok(super::add_message(context.replica(), key, id, NewSupportMessage { by, text, seen, is_mailed })
         .await?)

@@ -122,7 +122,8 @@ impl TicketKeys {
     /// Returns a ticket's signed code.
     #[must_use]
     pub fn sign_code(&self, claims: &TicketClaims) -> String {
-        let (view, venue) = (self.views.current(), claims.performance.partition());
+        let view = self.views.current();
+        let venue = claims.performance.partition();
         let office = view.office_of(view.group_of_venue(venue));
         let office = office.filter(|office| office.stolen_ms.is_none() && may_sign(office, claims));
         let derived = office.and_then(|office| self.office_signing_key(office));
@@ -156,7 +157,8 @@ impl TicketKeys {
         let (payload, signature) = bytes.split_first_chunk::<CLAIMS_BYTES>().ok_or(CodeError::Invalid)?;
         let signature: [u8; SIGNATURE_BYTES] = signature.try_into().map_err(|_length| CodeError::Invalid)?;
         let (claims, number) = TicketClaims::from_bytes(payload).ok_or(CodeError::Invalid)?;
-        let (signature, message) = (Signature::from_bytes(&signature), signing_payload(payload));
+        let signature = Signature::from_bytes(&signature);
+        let message = signing_payload(payload);
         let check =
             |key: VerifyingKey| key.verify_strict(&message, &signature).map_err(|_forged| CodeError::Invalid);
         if let Err(error) = self.verifying_key(number, &claims).and_then(check)

@@ -115,7 +115,8 @@ pub async fn accept_transfer(
     id: TicketId,
     holder: Contact,
 ) -> Result<(), Problem> {
-    let (holder, network) = (holder.into_caller(context).await?, context.buyer_network());
+    let holder = holder.into_caller(context).await?;
+    let network = context.buyer_network();
     complete_transfer_from(context.node(), network, id, context.ticket_token, key, holder, secret).await
 }
 

@@ -225,7 +225,8 @@ async fn notify_waitlist(
     seats: u32,
     was_free: bool,
 ) -> Result<(), Failure> {
-    let (calls, at_ms) = (replica.snapshot()?.messages().waitlist_progress(performance)?, replica.now_ms());
+    let calls = replica.snapshot()?.messages().waitlist_progress(performance)?;
+    let at_ms = replica.now_ms();
     let people = match next_action(&calls, seats, at_ms) {
         WaitlistAction::Call(people) if was_free => people as usize,
         WaitlistAction::Nothing | WaitlistAction::Call(_) => return Ok(()),
@@ -234,7 +235,9 @@ async fn notify_waitlist(
             return submit_message_command(replica, Command::NoteCalls { performance, calls }).await;
         }
     };
-    let (mut place, mut mailboxes, mut gone) = (calls.place, BTreeSet::<String>::new(), Vec::new());
+    let mut place = calls.place;
+    let mut mailboxes = BTreeSet::<String>::new();
+    let mut gone = Vec::new();
     let mut telling = MessageFanout::default();
     while mailboxes.len() < people {
         let most = (people - mailboxes.len()).min(MESSAGE_BATCH_MAX);
@@ -262,7 +265,8 @@ async fn notify_waitlist(
 
 /// Notifies everyone who is still waiting for a canceled performance, then deletes the waitlist.
 async fn close_cancelled_waitlist(replica: &Replica, performance: PerformanceId) -> Result<(), Failure> {
-    let (mut place, mut fanout) = (0, MessageFanout::default());
+    let mut place = 0;
+    let mut fanout = MessageFanout::default();
     loop {
         let line = replica.snapshot()?.messages().waitlist_entries(performance, place, MESSAGE_BATCH_MAX)?;
         let Some((last, _wish)) = line.last() else { break };

@@ -56,7 +56,8 @@ impl SalesService {
     /// Returns whether parties can join a performance's waitlist: its event has opted in, and offers have not ended.
     #[must_use]
     pub fn takes_waiting_parties(&self, id: PerformanceId) -> bool {
-        let (replica, now_ms) = (&self.0.replica, self.0.replica.now_ms());
+        let replica = &self.0.replica;
+        let now_ms = self.0.replica.now_ms();
         self.0.settings.load().writes
             && accepts_offers(replica, id)
             && self.performance_details(id).is_some_and(|showing| {
@@ -98,12 +99,15 @@ impl SalesService {
             return Err(closed.into());
         }
         self.check_on_sale(None, performance).await?;
-        let (replica, key) = (&self.0.replica, CustomerKey::from_email(&contact.email));
-        let (previous, mut counted) = (self.live_party(performance, key)?.map(|entry| entry.party), None);
+        let replica = &self.0.replica;
+        let key = CustomerKey::from_email(&contact.email);
+        let previous = self.live_party(performance, key)?.map(|entry| entry.party);
+        let mut counted = None;
         if let (Some(network), Some(known)) = (network, self.performance(performance))
             && previous.as_ref() != Some(&party)
         {
-            let (capacity, until_ms) = (self.capacity(performance), known.schedule.starts_at_ms);
+            let capacity = self.capacity(performance);
+            let until_ms = known.schedule.starts_at_ms;
             // A changed party replaces the previous one, so only its additional seats need room.
             let replaced =
                 if previous.is_some() { self.0.unpaid.party_seats(network, performance, key) } else { 0 };
@@ -422,7 +426,8 @@ fn draft_message(
     cause: &[&[u8]],
 ) -> Option<MessageDraft> {
     let to: EmailAddress = entry.contact.email.parse().ok()?;
-    let (id, language) = (MessageId::from_cause(&to, cause), entry.contact.language.clone());
+    let id = MessageId::from_cause(&to, cause);
+    let language = entry.contact.language.clone();
     Some(MessageDraft {
         id,
         to,

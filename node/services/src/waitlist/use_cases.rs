@@ -84,7 +84,8 @@ pub async fn add_party(
     request: PartyRequest,
     secret: Secret,
 ) -> Result<Option<EntryToken>, Problem> {
-    let (party, replica) = (request.validate(context.node(), id)?, context.replica());
+    let party = request.validate(context.node(), id)?;
+    let replica = context.replica();
     let (email, verified_account) = match context.account_id() {
         Some(account) => {
             let account = replica.context().account(replica.id(), account).await?;

@@ -140,7 +140,8 @@ impl WebhookDispatcher {
     /// Starts the due deliveries that fit the concurrency limits. Returns when the next one is due.
     fn start_due_deliveries(&mut self, worker: &Worker) -> Result<Option<u64>, Failure> {
         let guard = self.replica.context().deliveries.begin();
-        let (state, now_ms) = (self.replica.snapshot()?, self.replica.now_ms());
+        let state = self.replica.snapshot()?;
+        let now_ms = self.replica.now_ms();
         let waiting = state.webhooks().endpoints_with_pending()?;
         let has_more: BTreeSet<EndpointId> =
             waiting.iter().map(|(endpoint, _first_ms)| endpoint.id).collect();
@@ -164,8 +165,10 @@ impl WebhookDispatcher {
             for delivery in begun.by_ref().take(places).collect::<Vec<_>>() {
                 line.under_way.insert(delivery.id);
                 self.in_flight.insert((endpoint.id, delivery.id), guard.clone());
-                let (sender, endpoint) = (Arc::clone(&self.sender), endpoint.clone());
-                let (replica, clock_ms) = (self.replica.clone(), self.replica.clock_ms());
+                let sender = Arc::clone(&self.sender);
+                let endpoint = endpoint.clone();
+                let replica = self.replica.clone();
+                let clock_ms = self.replica.clock_ms();
                 let worker = worker.clone();
                 let trace =
                     delivery.happening.order.and_then(|order| self.replica.context().traces.get(order));
@@ -338,10 +341,12 @@ mod tests {
 
     #[test]
     fn delivery_is_retried_for_three_days() {
-        let (mut delivery, mut now_ms) = (delivery(), 0);
+        let mut delivery = delivery();
+        let mut now_ms = 0;
         while let DeliveryStatus::Waiting(next_ms) = retry_or_give_up(&delivery, now_ms) {
             assert!(next_ms > now_ms);
-            (delivery.failures, now_ms) = (delivery.failures + 1, next_ms);
+            delivery.failures = delivery.failures + 1;
+            now_ms = next_ms;
         }
         let hours = now_ms / 3_600_000;
         assert!((64..=72).contains(&hours), "{hours}");

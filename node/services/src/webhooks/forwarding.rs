@@ -46,8 +46,8 @@ impl Outbox {
         orders: &BTreeMap<OrderId, Order>,
         silence: &UnresponsiveShards,
     ) -> BTreeSet<u64> {
-        let (mut left, mut by_account) =
-            (BTreeSet::new(), BTreeMap::<AccountId, (Vec<u64>, Vec<EventWithId>)>::new());
+        let mut left = BTreeSet::new();
+        let mut by_account = BTreeMap::<AccountId, (Vec<u64>, Vec<EventWithId>)>::new();
         let now_ms = self.0.replica.now_ms();
         for task in some {
             let mut events = self.payment_webhook_events(task, orders).unwrap_or_else(|failure| {

@@ -142,7 +142,8 @@ impl<'r> WebhookEndpoints<'r> {
     /// [`Refusal::UnknownEndpoint`].
     #[compile_once]
     pub async fn send_test_event(self, id: EndpointId) -> Result<DeliveryId, Error> {
-        let (delivery, at_ms) = (DeliveryId(u128::from_be_bytes(random_bytes())), self.replica.now_ms());
+        let delivery = DeliveryId(u128::from_be_bytes(random_bytes()));
+        let at_ms = self.replica.now_ms();
         let happening = WebhookEvent {
             kind: WebhookEventType::Test,
             at_ms,
@@ -170,7 +171,8 @@ impl<'r> WebhookEndpoints<'r> {
     /// [`Refusal::UnknownEndpoint`].
     #[compile_once]
     pub async fn replay_since(self, id: EndpointId, since_ms: u64) -> Result<u32, Error> {
-        let (mut count, mut after) = (0, (since_ms.saturating_sub(1), DeliveryId(u128::MAX)));
+        let mut count = 0;
+        let mut after = (since_ms.saturating_sub(1), DeliveryId(u128::MAX));
         loop {
             self.replica.context().pacer.admit(Lane::Commands, 4 * SLICE_COST).await;
             let command = Command::ReplayAfter { account: self.account, id, after };

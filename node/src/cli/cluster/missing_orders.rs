@@ -67,9 +67,11 @@ pub(super) async fn list_missing_orders(
     if let Some(data_dir) = data_dir {
         options.data_dir = data_dir.to_path_buf();
     }
-    let (log, state) = (inspect_log(&options)?, inspect_state(&options)?);
+    let log = inspect_log(&options)?;
+    let state = inspect_state(&options)?;
     let state = state.begin_read()?;
-    let (mut missing, mut unexamined) = (Vec::new(), Unexamined::default());
+    let mut missing = Vec::new();
+    let mut unexamined = Unexamined::default();
     let stop_after = if all { usize::MAX } else { MATCHES_BEFORE_STOP };
     for group in list_groups(&state)? {
         let applied = applied_index(&state, group)?;
@@ -104,7 +106,8 @@ async fn find_missing_orders(
     missing: &mut Vec<MissingOrder>,
 ) -> Result<bool, CliError> {
     let last = ledger.chain_head()?.map_or(0, |head| head.index);
-    let (mut asked, mut entries) = (BTreeMap::new(), INITIAL_SCAN_ENTRIES);
+    let mut asked = BTreeMap::new();
+    let mut entries = INITIAL_SCAN_ENTRIES;
     loop {
         let since = last.saturating_sub(entries);
         let mut orders = ledger.orders_since(since)?;

@@ -56,7 +56,8 @@ pub(in crate::cli) fn format_pauses(pauses: &SalesPausesBody) -> String {
 fn format_reopening(result: &SalesReopeningBody, has_no_gateway: bool) -> String {
     let venues: u32 = result.groups.iter().map(|group| group.venues).sum();
     let failures = result.groups.iter().filter_map(|group| {
-        let (id, error) = (&group.group, group.error.as_ref()?);
+        let id = &group.group;
+        let error = group.error.as_ref()?;
         Some(format!("{id} may still be paused: {error}. Run this command again when it has a leader.\n"))
     });
     let failures: String = failures.collect();

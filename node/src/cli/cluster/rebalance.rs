@@ -74,7 +74,8 @@ pub(super) async fn rebalance(
     for round in 0..=ROUNDS_MAX {
         let plan: RebalancePlanBody = client.request_json("GET", "/v1/cluster/rebalance", None).await?;
         let mut steps = planned_steps(&plan);
-        (report.warnings, report.finished) = (plan.warnings, steps.is_empty());
+        report.warnings = plan.warnings;
+        report.finished = steps.is_empty();
         if report.finished || round == ROUNDS_MAX {
             break;
         }

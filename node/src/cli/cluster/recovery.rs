@@ -129,7 +129,8 @@ fn format_recovery(summary: &RecoveryOutput, stranded: &[StrandedGroup], config:
         true => String::new(),
         false => format!(" These box offices stay in the cluster: {}.", box_offices.join(", ")),
     };
-    let (groups, lost) = (groups.join(", "), lost.join(", "));
+    let groups = groups.join(", ");
+    let lost = lost.join(", ");
     let missing = match missing.is_empty() {
         true => String::new(),
         false => format!(

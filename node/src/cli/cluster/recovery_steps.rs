@@ -162,7 +162,8 @@ impl OfficeSteps {
         let venues: Vec<_> =
             venues.filter(|venue| self.venues.insert(*venue)).map(|venue| venue.to_string()).collect();
         if !venues.is_empty() {
-            let (venues, node) = (venues.join(" "), &group.preferred);
+            let venues = venues.join(" ");
+            let node = &group.preferred;
             self.first.push(format!(
                 "A box office has all sales of its venues (numbers: {venues}). {REENROLLMENT_STEP} Only if it is permanently \
                  lost, run `marquee cluster move {venues} --to {node}`, and then `marquee payments reconcile --plan`."

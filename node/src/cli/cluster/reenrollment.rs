@@ -116,7 +116,9 @@ async fn stage(settings: &Settings, members: &[SocketAddr], token: &JoinToken) -
             options.data_dir.display()
         )));
     }
-    let (store, network, id) = (Store::open(options.clone())?, GroupNetwork::standalone(), GroupId(node.0));
+    let store = Store::open(options.clone())?;
+    let network = GroupNetwork::standalone();
+    let id = GroupId(node.0);
     // The group gets no command, so it needs no clock.
     let group =
         Group::open(&store, &network, GroupOptions::new(id, node, Arc::new(|| 0)), new_machine(id)).await?;
@@ -134,8 +136,10 @@ async fn enroll_and_copy(
     members: &[SocketAddr],
     token: &JoinToken,
 ) -> Result<Report, CliError> {
-    let (data_dir, files) = (&options.data_dir, SecretFiles::new(options.key.as_ref()));
-    let (state, id) = (group.snapshot()?, GroupId(former.0));
+    let data_dir = &options.data_dir;
+    let files = SecretFiles::new(options.key.as_ref());
+    let state = group.snapshot()?;
+    let id = GroupId(former.0);
     let rows = group.back_up(&state).map_err(|error| read_error(&error))?;
     let rows =
         rows.ok_or_else(|| CliError::new("the box office has no data; join with an empty data directory"))?;
@@ -286,7 +290,8 @@ mod tests {
         for done in 0..=2 * count {
             let folder = tempfile::tempdir().unwrap();
             let data_dir = folder.path();
-            let (staging, former) = (data_dir.join(STAGING_DIR), data_dir.join("former"));
+            let staging = data_dir.join(STAGING_DIR);
+            let former = data_dir.join("former");
             let aside = if done > count { former.clone() } else { former.with_extension("incomplete") };
             fs::create_dir(&staging).unwrap();
             fs::create_dir(&aside).unwrap();

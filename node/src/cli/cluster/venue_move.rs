@@ -65,7 +65,8 @@ async fn move_venue(
     output::text(&client.options.complete(&format_change(&started)));
     let destination = started.steps.iter().find_map(|step| step.to.as_deref());
     let Some((before, destination)) = before.zip(destination) else { return Ok(ExitCode::SUCCESS) };
-    let (mut last, mut deadline) = (String::new(), move_deadline(venue));
+    let mut last = String::new();
+    let mut deadline = move_deadline(venue);
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let status: VenueMoveBody = client.request_json("GET", &path, None).await?;
@@ -142,7 +143,8 @@ mod tests {
     fn progress_is_reported_for_each_phase() {
         let mut status = VenueMoveBody { moving_to: Some("g2".to_owned()), ..placed("g1", 0) };
         assert_eq!(format_progress(&status), "Waiting to move the venue to g2.\n");
-        (status.phase, status.rows_sent) = (Some("copying".to_owned()), 1_200);
+        status.phase = Some("copying".to_owned());
+        status.rows_sent = 1_200;
         assert_eq!(format_progress(&status), "Copying the venue to g2: 1200 rows so far.\n");
         status.halted = Some("no leader".to_owned());
         assert!(

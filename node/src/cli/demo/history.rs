@@ -85,7 +85,8 @@ fn real_time_ms() -> u64 {
 }
 
 async fn populate(node: &Node, lag_ms: &AtomicU64) -> Result<(), CliError> {
-    let (app, replica) = (node.app(), &node.app().replica);
+    let app = node.app();
+    let replica = &node.app().replica;
     create_demo_accounts(node).await?;
     let file = SourceFile { name: "config/demo-history.json".to_owned(), text: CATALOG.to_owned() };
     let owner = import::import_demo_files(node, ORGANIZER_EMAIL, &[file]).await?;
@@ -136,8 +137,8 @@ impl History<'_> {
             let Some(performance) = run.get(day + nth % 3) else { continue };
             self.buyers += 1;
             let number = self.buyers;
-            let (first, last) =
-                (FIRST_NAMES[number % FIRST_NAMES.len()], LAST_NAMES[number % LAST_NAMES.len()]);
+            let first = FIRST_NAMES[number % FIRST_NAMES.len()];
+            let last = LAST_NAMES[number % LAST_NAMES.len()];
             let hold = HoldRequest {
                 performance: performance.id,
                 holder: Holder::Guest(number as u128),
@@ -168,7 +169,8 @@ impl History<'_> {
 
     /// Runs one till session and admits the audience, unless the evening is not over yet.
     async fn run_evening(&self, run: &[Arc<Performance>], day: usize) -> Result<(), CliError> {
-        let (tonight, starts_ms) = (run[day].id, run[day].schedule.starts_at_ms);
+        let tonight = run[day].id;
+        let starts_ms = run[day].schedule.starts_at_ms;
         if starts_ms > real_time_ms() {
             return Ok(());
         }
@@ -265,7 +267,8 @@ impl History<'_> {
     }
 
     fn orders(&self, performance: PerformanceId) -> Result<Vec<Order>, CliError> {
-        let (snapshot, mut orders) = (self.replica.snapshot()?, Vec::new());
+        let snapshot = self.replica.snapshot()?;
+        let mut orders = Vec::new();
         for_each_order(&snapshot.ledger()?, performance, |order| orders.push(order.clone()))?;
         Ok(orders)
     }

@@ -230,7 +230,8 @@ impl DemoOutput {
         }
         if !arguments.empty {
             text.push_str(&format!("  museum      {MUSEUM_EMAIL}\n  club        {CLUB_EMAIL}\n"));
-            let (title, code) = (sales_rules::EVENT_TITLE, PROMO_CODE);
+            let title = sales_rules::EVENT_TITLE;
+            let code = PROMO_CODE;
             text.push_str(&format!(
                 "\nTo try fees and add-ons, book \"{title}\" with the promo code {code}.\n\
                  \"Halcyon All Night\" is a standing night, and the Grand Lake Theatre uses price lists.\n"

@@ -54,7 +54,8 @@ pub(super) async fn run(url: String, edge_url: EdgeUrl) {
         Ok(show) => show,
         Err(error) => return output::notice(&format!("Failed to set up the rush: {}", error.words)),
     };
-    let (url, id) = (&api.url, &show.performance);
+    let url = &api.url;
+    let id = &show.performance;
     output::notice(&format!(
         "\nA sale with {BUYERS} simulated buyers opens in {OPENS_IN_SECONDS} seconds.\n  \
          Visitor    {url}/performances/{id}\n  Organizer  {url}/organizer/performances/{id}/waiting-room"

@@ -64,7 +64,9 @@ pub(super) async fn apply(node: &Node) -> Result<(), CliError> {
         let performance = seller.first_performance(film)?;
         let mut list = TermsLayer::new(node.app().replica.catalog_cache().read().current_terms(&performance));
         list.terms.retain(&|field| LIST_FIELDS.contains(&field));
-        (list.name, list.is_automatic, list.conditions.minutes) = (name.to_owned(), true, Some(minutes));
+        list.name = name.to_owned();
+        list.is_automatic = true;
+        list.conditions.minutes = Some(minutes);
         list.conditions.venues.insert(cinema);
         seller.add_layer(TermsScope::List(PriceListId(number)), list).await?;
     }
@@ -75,7 +77,8 @@ pub(super) async fn apply(node: &Node) -> Result<(), CliError> {
     Box::pin(super::season::add(&seller.context, concert_hall))
         .await
         .map_err(|problem| CliError::new(problem.message()))?;
-    let (selling, event) = (&node.app().selling, seller.first_performance(EVENT_KEY)?.event);
+    let selling = &node.app().selling;
+    let event = seller.first_performance(EVENT_KEY)?.event;
     if Box::pin(selling.promo_codes(event, Some(PROMO_CODE))).await?.codes.is_empty() {
         let code = PromoCode {
             code: PROMO_CODE.to_owned(),
@@ -121,8 +124,9 @@ impl DemoSeller {
 
     /// Makes the performances whose imported terms equal their list's inherit them.
     async fn remove_redundant_overrides(&self, venue: VenueId) -> Result<(), CliError> {
-        let (replica, settings, now_ms) =
-            (self.context.replica(), self.context.settings(), self.context.now_ms());
+        let replica = self.context.replica();
+        let settings = self.context.settings();
+        let now_ms = self.context.now_ms();
         let writer = CatalogWriter::new(replica.clone(), self.organization.owner(), false);
         let mut updates = Vec::new();
         {

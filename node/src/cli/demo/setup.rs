@@ -91,8 +91,8 @@ pub(super) fn run_step(step: SetupStep, arguments: &DemoArguments) -> Result<Exi
     let first = &settings[0];
     logging::start(&first.logging)?;
     if !is_member(first)? {
-        let (files, lifetime) =
-            (SecretFiles::from_settings(&first.storage), first.cluster.trust.certificate_lifetime);
+        let files = SecretFiles::from_settings(&first.storage);
+        let lifetime = first.cluster.trust.certificate_lifetime;
         ClusterMembership::create_cluster_with(&first.storage.data_dir, &files, "demo", lifetime)?;
     }
     build_runtime()?.block_on(async {

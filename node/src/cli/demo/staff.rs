@@ -14,7 +14,8 @@ use marquee_server::node::Node;
 
 /// Returns claims with which this process can call use cases as a demo account.
 pub(super) async fn claims_for(node: &Node, email: &str) -> Result<Claims, CliError> {
-    let (replica, forms) = (&node.app().replica, [email.parse::<EmailAddress>()?]);
+    let replica = &node.app().replica;
+    let forms = [email.parse::<EmailAddress>()?];
     let account = replica.context().account_by_any_email(replica.id(), &forms).await?;
     let account = account.ok_or_else(|| CliError::new(format!("there is no account {email}")))?;
     let session = SessionId::random(replica.now_ms());
@@ -23,7 +24,8 @@ pub(super) async fn claims_for(node: &Node, email: &str) -> Result<Claims, CliEr
 
 /// Makes the box office account a clerk at a venue, unless it is one already.
 pub(super) async fn enroll_clerk(node: &Node, venue: VenueId) -> Result<(), CliError> {
-    let (replica, claims) = (&node.app().replica, claims_for(node, CLERK_EMAIL).await?);
+    let replica = &node.app().replica;
+    let claims = claims_for(node, CLERK_EMAIL).await?;
     if find_clerk_venues(replica, &claims, vec![venue.partition()]).await.found.is_empty() {
         let office = OfficeId::for_venue(venue.partition());
         // An account cannot sign in while the box office is offline.

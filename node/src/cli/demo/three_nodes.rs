@@ -57,7 +57,8 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
         let sandbox = gateway::start(listeners.gateway, Some(format!("http://{first}")))?;
         let mut configs = Vec::new();
         for (nth, (file, cluster)) in files.into_iter().zip(cluster_ports).enumerate() {
-            let (http, cluster) = (listeners.nodes[nth].local_addr()?, cluster?.keep());
+            let http = listeners.nodes[nth].local_addr()?;
+            let cluster = cluster?.keep();
             let region = REGIONS[nth].0;
             configs.push(DemoNodeConfig { name: region, region, http, cluster, file });
         }
@@ -126,7 +127,8 @@ fn write_settings(
     arguments: &DemoArguments,
 ) -> Result<(), CliError> {
     let DemoNodeConfig { name, region, http, cluster, file } = config;
-    let (folder, key) = (arguments.data.join(name), arguments.data.join(format!("{name}.key")));
+    let folder = arguments.data.join(name);
+    let key = arguments.data.join(format!("{name}.key"));
     std::fs::create_dir_all(&folder)?;
     // The data of a demo that began without a key stays unencrypted.
     if !file.exists() && !folder.join("state.redb").exists() && !key.exists() {

@@ -20,7 +20,8 @@ use marquee_server::https::read_acme_certificate;
 const EXPIRY_NOTICE: Duration = Duration::from_secs(14 * 86_400);
 
 pub(super) fn check_certificates(target: &Target) -> Vec<Finding> {
-    let (settings, now) = (&target.settings, SystemTime::now());
+    let settings = &target.settings;
+    let now = SystemTime::now();
     let files = SecretFiles::from_settings(&settings.storage);
     let host = settings.http.public_url.as_ref().map(PublicUrl::host);
     let mut findings = vec![match (&settings.http.tls, &settings.http.acme) {

@@ -115,7 +115,8 @@ fn public_files(target: &Target) -> Vec<(&'static str, &PathBuf)> {
 /// Lists the configured secrets by setting.
 fn secrets(settings: &Settings) -> Vec<(String, SecretSource)> {
     let cluster = &settings.cluster;
-    let (apple, google) = (cluster.wallets.apple.as_ref(), cluster.wallets.google.as_ref());
+    let apple = cluster.wallets.apple.as_ref();
+    let google = cluster.wallets.google.as_ref();
     let storage_key = match &settings.storage.encryption {
         Encryption::Off => None,
         Encryption::KeyFile(file) => Some(SecretSource::File(file.clone())),
@@ -228,7 +229,8 @@ pub(super) fn check_permissions(target: &Target) -> Vec<Finding> {
 
 fn check_data_access(target: &Target) -> Vec<Finding> {
     let data_dir = target.data_dir();
-    let (existing, path) = (nearest_existing(data_dir), data_dir.display());
+    let existing = nearest_existing(data_dir);
+    let path = data_dir.display();
     if let Err(error) = access(existing, Access::WRITE_OK | Access::EXEC_OK) {
         let fix = format!("make {path} a directory that the node's user can write, and {RUN_AS_NODE_USER}");
         return vec![Finding::failed(format!("cannot write to {}: {error}", existing.display()), fix)];
@@ -253,7 +255,8 @@ fn check_data_access(target: &Target) -> Vec<Finding> {
         entry.ends_with("lost+found") || entry.canonicalize().is_ok_and(|entry| configured.contains(&entry))
     };
     // Keys may be mounted read-only.
-    let (read, write) = (Access::READ_OK, Access::READ_OK | Access::WRITE_OK);
+    let read = Access::READ_OK;
+    let write = Access::READ_OK | Access::WRITE_OK;
     let inaccessible = [("", write), ("cluster", write), ("search", write), ("keys", read)]
         .into_iter()
         .flat_map(|(name, wanted)| list(&data_dir.join(name)).into_iter().map(move |entry| (entry, wanted)))

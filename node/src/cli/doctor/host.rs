@@ -59,7 +59,8 @@ fn bind(listener: &Listener) -> io::Result<OwnedFd> {
 }
 
 fn explain_bind_error(target: &Target, name: &str, listener: &Listener, error: &io::Error) -> Finding {
-    let (setting, port) = (&listener.setting, listener.address.port());
+    let setting = &listener.setting;
+    let port = listener.address.port();
     if error.kind() == ErrorKind::PermissionDenied {
         if target.unit().is_some_and(Unit::can_bind_privileged_ports) {
             return Finding::ok(format!("{name} is a privileged port, which marquee.service may bind"));
@@ -155,7 +156,8 @@ mod tests {
 
     #[test]
     fn the_clock_is_compared_with_peers_and_with_the_last_write() {
-        let (now, day) = (SystemTime::now(), Duration::from_secs(86_400));
+        let now = SystemTime::now();
+        let day = Duration::from_secs(86_400);
         let stopped = |last_write: SystemTime| judge_clock(None, Some(last_write), true, now).status;
         assert_eq!(stopped(now - day), Status::Ok);
         assert_eq!(stopped(now - day * 40), Status::Warning);

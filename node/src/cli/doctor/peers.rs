@@ -29,7 +29,8 @@ pub(super) fn check_peers(target: &Target) -> Vec<Finding> {
     let Ok(Some(member)) = ClusterMembership::read_with(target.data_dir(), &files) else {
         return vec![Finding::skipped("the data directory has no usable cluster membership")];
     };
-    let (mut peers, lost) = (resolve_peers(&member, RESOLVE_TIMEOUT), member.lost_nodes());
+    let mut peers = resolve_peers(&member, RESOLVE_TIMEOUT);
+    let lost = member.lost_nodes();
     peers.retain(|(peer, _address)| !lost.contains(peer));
     if member.is_confined() {
         peers.retain(|(peer, _address)| !member.is_confined_office(*peer));

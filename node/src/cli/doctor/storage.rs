@@ -32,7 +32,8 @@ const TMPFS_MAGIC: i128 = 0x0102_1994;
 
 /// Checks the conditions under which a node refuses to open its data directory.
 pub(super) fn check_data(target: &Target) -> Vec<Finding> {
-    let (settings, data_dir) = (&target.settings, target.data_dir());
+    let settings = &target.settings;
+    let data_dir = target.data_dir();
     let path = data_dir.display();
     if nearest_existing(data_dir).is_file() {
         return vec![Finding::failed(format!("{path} is not a directory"), "correct storage.data_dir")];
@@ -140,7 +141,8 @@ fn measure_fsync(directory: &Path) -> io::Result<Duration> {
     let mut file = OpenOptions::new().write(true).create_new(true).open(&path)?;
     // Unlink it first, so that an interrupted measurement leaves nothing behind.
     fs::remove_file(&path)?;
-    let (began, mut times) = (Instant::now(), Vec::new());
+    let began = Instant::now();
+    let mut times = Vec::new();
     while times.is_empty() || (times.len() < FSYNC_SAMPLES && began.elapsed() < FSYNC_BUDGET) {
         let start = Instant::now();
         file.write_all(&[0x5a; 4_096])?;

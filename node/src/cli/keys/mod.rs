@@ -86,7 +86,8 @@ pub(super) fn run(command: KeysCommand) -> Result<ExitCode, CliError> {
         KeysCommand::Rotate(RotateCommand::Ticket(arguments)) => rotate(KeyKind::Ticket, &arguments),
         KeysCommand::Rotate(RotateCommand::Storage(arguments)) => storage::run(&arguments),
         KeysCommand::Retire { kind, number, connection } => {
-            let (path, form) = (routes::KEY_RETIREMENTS.path, json!({"kind": kind, "number": number}));
+            let path = routes::KEY_RETIREMENTS.path;
+            let form = json!({"kind": kind, "number": number});
             request_and_print(&connection, "POST", path, Some(&form), |key: KeyRetirementBody| {
                 output::line(&format!("Retired {} key {}.", key.kind, key.number));
             })
@@ -97,7 +98,8 @@ pub(super) fn run(command: KeysCommand) -> Result<ExitCode, CliError> {
 fn print_keys(list: SigningKeysBody) {
     let mut table = Table::new(&["kind", "number", "state", "signs from", "expires", "public key"]);
     for key in list.keys {
-        let (from, until) = (key.signs_from.unwrap_or_default(), key.expires_at.unwrap_or_default());
+        let from = key.signs_from.unwrap_or_default();
+        let until = key.expires_at.unwrap_or_default();
         table.add_row([key.kind, key.number.to_string(), key.state, from, until, key.public_key]);
     }
     output::text(&table.render());
@@ -129,7 +131,8 @@ fn rotate(kind: KeyKind, arguments: &RotateArgs) -> Result<ExitCode, CliError> {
         if arguments.connection.json {
             output::json(&key);
         } else {
-            let (number, from) = (key.number, key.signs_from.unwrap_or_default());
+            let number = key.number;
+            let from = key.signs_from.unwrap_or_default();
             output::line(&format!(
                 "Created {kind} key {number}. It signs from {from}. Issued {kind}s stay valid."
             ));

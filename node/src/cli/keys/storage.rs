@@ -135,7 +135,8 @@ fn read_or_generate(source: &Encryption, old: &StoreOptions) -> Result<StorageKe
 }
 
 fn reencrypt(old: &StoreOptions, new_key: &StorageKey) -> Result<(), CliError> {
-    let (old_files, new_files) = (SecretFiles::new(old.key.as_ref()), SecretFiles::new(Some(new_key)));
+    let old_files = SecretFiles::new(old.key.as_ref());
+    let new_files = SecretFiles::new(Some(new_key));
     // Find an unreadable key file while the node can still start with the old key.
     new_files.check_all(&old.data_dir, &old_files)?;
     let converted = reencrypt_store(old, new_key, &|| {

@@ -151,7 +151,8 @@ impl RecordChecker {
 /// Included records are not looked up.
 fn spf_problem(record: &str) -> Option<String> {
     let record = record.to_ascii_lowercase();
-    let (mut allows_some, mut redirects) = (false, false);
+    let mut allows_some = false;
+    let mut redirects = false;
     for term in record.split_whitespace().skip(1) {
         let allows = !term.starts_with(['-', '~', '?']);
         let mechanism = term.trim_start_matches(['+', '-', '~', '?']);

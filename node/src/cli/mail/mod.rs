@@ -75,7 +75,8 @@ pub(super) fn run(command: MailCommand) -> Result<ExitCode, CliError> {
         MailCommand::Key { config, ed25519 } => {
             let settings = load_file_settings(&config)?;
             let owner = NodeUser::of(&settings.storage.data_dir);
-            let (written, current) = (settings.cluster.mail, load_settings(&config)?.cluster.mail);
+            let written = settings.cluster.mail;
+            let current = load_settings(&config)?.cluster.mail;
             // A new key must exist before it can become a cluster setting.
             let selector = |mail: &Mail| mail.dkim.as_ref().map(|dkim| dkim.selector.clone());
             let is_new = written.dkim.is_some() && selector(&written) != selector(&current);
@@ -83,7 +84,8 @@ pub(super) fn run(command: MailCommand) -> Result<ExitCode, CliError> {
         }
         MailCommand::Check { config, to, dns, json } => {
             let settings = load_settings(&config)?;
-            let (mail, public_url) = (&settings.cluster.mail, settings.http.public_url.as_ref());
+            let mail = &settings.cluster.mail;
+            let public_url = settings.http.public_url.as_ref();
             if mail.is_withheld() {
                 let advice = "a full node sends this box office's e-mail; run the check there";
                 return Err(CliError::usage(advice.to_owned()));

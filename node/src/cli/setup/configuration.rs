@@ -140,7 +140,8 @@ impl NodeArgs {
         lines.push(format!("\n[http]\nlisten = \"{}\"", self.http_address()));
         lines.push(format!("public_url = \"{}\"", self.public_url));
         if let Some((cert, key)) = self.tls_cert.as_ref().zip(self.tls_key.as_ref()) {
-            let (cert, key) = (quote_path(&absolute(cert)?), quote_path(&absolute(key)?));
+            let cert = quote_path(&absolute(cert)?);
+            let key = quote_path(&absolute(key)?);
             lines.push(format!("tls = {{ cert = {cert}, key = {key} }}"));
         } else if self.acme {
             lines.push("# The node obtains and renews its certificate from Let's Encrypt.".to_owned());
@@ -171,7 +172,8 @@ impl NodeArgs {
             paths.key_file.display()
         );
         if self.needs_proxy() {
-            let (url, address) = (&self.public_url, self.http_address());
+            let url = &self.public_url;
+            let address = self.http_address();
             steps.push_str(&format!("  Forward {url} to {address} with a reverse proxy, or set http.tls.\n"));
         }
         steps.push_str(&format!(

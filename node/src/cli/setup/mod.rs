@@ -172,7 +172,8 @@ pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
     })?;
 
     report_omissions(&export, &paths.cluster_files);
-    let (cluster, confined) = (membership.cluster_name(), membership.is_confined());
+    let cluster = membership.cluster_name();
+    let confined = membership.is_confined();
     if args.json {
         output::json(
             &json!({"paths": paths, "cluster": cluster, "node": node.to_string(), "confined": confined}),

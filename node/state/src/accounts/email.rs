@@ -223,7 +223,8 @@ mod tests {
 
     #[test]
     fn international_domain_is_stored_as_ascii_and_found_in_every_form() {
-        let (read, plain) = ("Jan@bücher.example", "Jan@xn--bcher-kva.example");
+        let read = "Jan@bücher.example";
+        let plain = "Jan@xn--bcher-kva.example";
         let forms = |text: &str| {
             let forms = EmailAddress::lookup_forms(text).unwrap();
             forms.iter().map(|form| form.as_str().to_owned()).collect::<Vec<_>>()

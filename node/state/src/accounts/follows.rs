@@ -227,7 +227,8 @@ pub(super) fn count_follows(
     rows_max: usize,
 ) -> Result<Vec<u64>, FatalError> {
     let mut counts: BTreeMap<Vec<u8>, u64> = targets.iter().map(|target| (target.key(), 0)).collect();
-    let (mut rows, mut read) = (table.iter()?, 0_u64);
+    let mut rows = table.iter()?;
+    let mut read = 0_u64;
     for turn in 0..rows_max {
         let Some(row) = (if turn.is_multiple_of(2) { rows.next() } else { rows.next_back() }) else { break };
         let (key, _follow) = row?;

@@ -117,7 +117,8 @@ impl PasswordHash {
         // The settings limit the memory cost to 1 GiB, so the conversion cannot overflow.
         let memory_kib = u32::try_from(cost.memory.as_u64() / 1_024).unwrap_or(u32::MAX);
         let salt = crate::keys::random_bytes();
-        let (iterations, parallelism) = (cost.iterations, cost.parallelism);
+        let iterations = cost.iterations;
+        let parallelism = cost.parallelism;
         let mut made = Self { memory_kib, iterations, parallelism, salt, hash: [0; HASH_BYTES] };
         made.hash = made.compute_hash(password)?;
         Ok(made)
@@ -237,7 +238,8 @@ impl PasswordHasher {
     ) -> Result<PasswordCheck, PasswordError> {
         let (cost, decoy) = Arc::unwrap_or_clone(self.0.cost.load_full());
         let wanted = decoy.cost();
-        let (known, hash) = (hash.is_some(), hash.unwrap_or(decoy));
+        let known = hash.is_some();
+        let hash = hash.unwrap_or(decoy);
         self.run_blocking(move || {
             if !(hash.matches_password(&password)? && known) {
                 return Ok(PasswordCheck::Wrong);

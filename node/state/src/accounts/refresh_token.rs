@@ -84,10 +84,12 @@ impl FromStr for RefreshToken {
         let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).map_err(|_garbage| NotARefreshToken)?;
         let (ids, secret) = bytes.split_at_checked(32).ok_or(NotARefreshToken)?;
         let secret = secret.try_into().map_err(|_other_length| NotARefreshToken)?;
-        let (mut account, mut session) = ([0; 16], [0; 16]);
+        let mut account = [0; 16];
+        let mut session = [0; 16];
         account.copy_from_slice(&ids[..16]);
         session.copy_from_slice(&ids[16..]);
-        let (account, session) = (u128::from_be_bytes(account), u128::from_be_bytes(session));
+        let account = u128::from_be_bytes(account);
+        let session = u128::from_be_bytes(session);
         Ok(Self { account: AccountId(account), session: SessionId(session), secret })
     }
 }
@@ -127,7 +129,8 @@ mod tests {
 
     #[test]
     fn repeated_exchange_yields_the_same_token() {
-        let (ours, theirs) = (SecretKey::new([1; 32]), SecretKey::new([2; 32]));
+        let ours = SecretKey::new([1; 32]);
+        let theirs = SecretKey::new([2; 32]);
         let first = RefreshToken::new(AccountId(7), SessionId(9), [3; 32]);
         let second = first.next(&ours);
         assert_eq!(second, first.next(&ours));

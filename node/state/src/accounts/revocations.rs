@@ -95,7 +95,8 @@ mod tests {
     #[test]
     fn a_session_is_forgotten_when_its_tokens_have_expired() {
         let revocations = Revocations::default();
-        let (one, two) = (SessionId(1), SessionId(2));
+        let one = SessionId(1);
+        let two = SessionId(2);
         revocations.add(one, 1_000, 0);
         assert!(revocations.contains(one) && !revocations.contains(two));
         revocations.add(two, 3_000, 2_000);

@@ -173,7 +173,8 @@ impl SecondFactor {
             }
         };
         if is_accepted {
-            (self.failures, self.locked_until_ms) = (0, 0);
+            self.failures = 0;
+            self.locked_until_ms = 0;
             return CodeCheck::Accepted;
         }
         if is_locked {

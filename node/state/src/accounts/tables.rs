@@ -413,7 +413,8 @@ impl<'t> Snapshot<'t> {
         let Some(orders) = self.names.orders.read(self.state)? else {
             return Ok(Vec::new());
         };
-        let (first, last) = ((account.0, 0), (account.0, u128::MAX));
+        let first = (account.0, 0);
+        let last = (account.0, u128::MAX);
         let rows = match before {
             Some(before) => orders.range(first..(account.0, before.0))?,
             None => orders.range(first..=last)?,

@@ -356,7 +356,8 @@ mod tests {
 
     #[test]
     fn foreign_key_is_rejected_and_rotated_key_is_accepted() {
-        let (dir, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let dir = tempfile::tempdir().unwrap();
+        let other = tempfile::tempdir().unwrap();
         let (stranger, _claims) =
             open_tokens(other.path()).issue(ACCOUNT, SessionId(1), Roles::default(), NOW_MS);
         assert_eq!(open_tokens(dir.path()).check(&stranger, NOW_MS), Err(TokenError::Invalid));

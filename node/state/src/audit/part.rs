@@ -101,7 +101,8 @@ impl Part for Audit {
         if entries.len() > ENTRIES_MAX || entries.iter().any(is_too_long) {
             return Ok(Err(Refusal::TooLarge));
         }
-        let (mut tables, now_ms) = (Tables::open(entry.state, &self.names)?, entry.at.now_ms);
+        let mut tables = Tables::open(entry.state, &self.names)?;
+        let now_ms = entry.at.now_ms;
         self.has_expired_rows |=
             tables.delete_before(now_ms.saturating_sub(RETENTION_MS), 2 * ENTRIES_MAX)?;
         for new in entries {

@@ -104,7 +104,8 @@ impl<'s> Snapshot<'s> {
         let end = before.map_or(period_end, |before| before.min(period_end));
         let table = self.names.entries.read(self.state)?;
         let Some(table) = table.filter(|_table| start < end) else { return Ok(AuditPage::default()) };
-        let (mut entries, mut last) = (Vec::new(), end);
+        let mut entries = Vec::new();
+        let mut last = end;
         for (scanned, row) in table.range((log.0, start.0, start.1)..(log.0, end.0, end.1))?.rev().enumerate()
         {
             if entries.len() >= limit || scanned == SCANNED_MAX {

@@ -49,7 +49,9 @@ fn append(
 
 /// Returns the ids of all matches, read in pages of two.
 fn search(state: &Database, filter: &AuditFilter, now_ms: u64) -> Vec<u128> {
-    let (read, mut ids, mut before) = (state.begin_read().unwrap(), Vec::new(), None);
+    let read = state.begin_read().unwrap();
+    let mut ids = Vec::new();
+    let mut before = None;
     loop {
         let page = Snapshot::new(&read, "g1").search(LOG, filter, before, 2, now_ms).unwrap();
         ids.extend(page.entries.iter().map(|entry| entry.id));
@@ -62,7 +64,8 @@ fn search(state: &Database, filter: &AuditFilter, now_ms: u64) -> Vec<u128> {
 
 #[test]
 fn search_filters_and_pages_within_one_log() {
-    let (state, all) = (database(), AuditFilter::default);
+    let state = database();
+    let all = AuditFilter::default;
     append(&state, 10, LOG, (1..=4).map(|id| entry(id, "venues.update")).collect()).unwrap();
     append(&state, 10, LOG, vec![entry(5, "venues.delete")]).unwrap();
     append(&state, 10, PLATFORM_LOG, vec![entry(6, "venues.update")]).unwrap();
@@ -99,7 +102,8 @@ fn replays_and_oversized_commands_change_nothing() {
 
 #[test]
 fn expired_entries_are_hidden_and_then_deleted() {
-    let (state, all) = (database(), AuditFilter::default());
+    let state = database();
+    let all = AuditFilter::default();
     append(&state, 10, LOG, vec![entry(1, "a"), entry(2, "a")]).unwrap();
     assert_eq!((search(&state, &all, 10), search(&state, &all, RETENTION_MS + 2)), (vec![2, 1], vec![2]));
     append(&state, RETENTION_MS + 2, PLATFORM_LOG, Vec::new()).unwrap();

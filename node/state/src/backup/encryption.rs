@@ -166,7 +166,8 @@ mod tests {
     }
 
     fn decrypt(file: &[u8], key: &[u8; 32]) -> Result<String, DecryptError> {
-        let (mut opener, mut text) = (DecryptingReader::new(file, key)?, String::new());
+        let mut opener = DecryptingReader::new(file, key)?;
+        let mut text = String::new();
         while let Some(frame) = opener.next_frame()? {
             text.push_str(std::str::from_utf8(&frame).unwrap());
         }

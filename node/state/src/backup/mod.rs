@@ -159,7 +159,8 @@ impl RecordSequence {
                 return Err(SequenceError::Later(beginning.version.clone()));
             }
             (BackupRecord::Beginning(beginning), None) => {
-                let (entries, found) = (BTreeMap::new(), GroupAudits::new());
+                let entries = BTreeMap::new();
+                let found = GroupAudits::new();
                 *summary =
                     Some(BackupSummary { beginning: beginning.clone(), entries, found, coverage: None });
             }

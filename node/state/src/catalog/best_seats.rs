@@ -88,14 +88,16 @@ pub(super) fn sight_from_map(map: &SeatMap) -> Option<Sightlines> {
 fn cinema_focal_point(map: &SeatMap) -> Option<BestSeatsRule> {
     let screen = map.stage.as_ref().filter(|stage| stage.shape == "screen")?;
     let seats = || map.seats.x.iter().copied().zip(map.seats.y.iter().copied());
-    let (from, through) = (centroid(screen.outline.iter().copied())?, centroid(seats())?);
+    let from = centroid(screen.outline.iter().copied())?;
+    let through = centroid(seats())?;
     let length = (through.0 - from.0).hypot(through.1 - from.1);
     if length < 1.0 {
         return None;
     }
     let axis = ((through.0 - from.0) / length, (through.1 - from.1) / length);
     let depths = || seats().map(|(x, y)| (f64::from(x) - from.0) * axis.0 + (f64::from(y) - from.1) * axis.1);
-    let (front, back) = (depths().reduce(f64::min)?, depths().reduce(f64::max)?);
+    let front = depths().reduce(f64::min)?;
+    let back = depths().reduce(f64::max)?;
     let ranks = map.rows.iter().flat_map(|row| std::iter::repeat_n(row.rank, row.seats as usize));
     let best_rank = ranks.clone().min()?;
     let mut best_ranked = ranks.zip(depths()).filter(|(rank, _depth)| *rank == best_rank);

@@ -456,7 +456,9 @@ impl<'a> EventSearch<'a> {
             }
             return firsts.into_values().take(count).collect();
         }
-        let (mut matches, mut seen, mut current) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+        let mut matches = Vec::new();
+        let mut seen = BTreeSet::new();
+        let mut current = BTreeSet::new();
         let mut uncollected = self.candidate_events();
         let mut started = self.started(self.filter.venue.map_or(LateSaleScope::All, LateSaleScope::Venue));
         if let Some(CursorPosition::Performance(start, id)) = after {
@@ -514,7 +516,8 @@ impl<'a> EventSearch<'a> {
 
     /// Iterates over the events that may have a matching performance. An event can occur several times.
     fn candidate_events(&self) -> Box<dyn Iterator<Item = &'a Arc<Event>> + 'a> {
-        let (index, from_ms) = (self.index, self.from_ms);
+        let index = self.index;
+        let from_ms = self.from_ms;
         if self.venues.is_none()
             && let Some((prefix, _)) = self.rare_word
         {
@@ -574,7 +577,8 @@ impl<'a> EventSearch<'a> {
         if let Some(first) = started.into_iter().find(|performance| self.matches_performance(performance)) {
             return Some(first);
         }
-        let (index, window) = (self.index, self.from_ms..self.to_ms);
+        let index = self.index;
+        let window = self.from_ms..self.to_ms;
         let first =
             index.event_schedule(event, window.clone()).next().filter(|_first| self.matches_kind(event))?;
         if self.matches_performance(first) {

@@ -289,7 +289,8 @@ mod tests {
 
     #[test]
     fn optional_fields_round_trip_in_every_combination() {
-        let (drawing, best) = (Some("{}"), Some(BestSeatsRule::Around(100, 300)));
+        let drawing = Some("{}");
+        let best = Some(BestSeatsRule::Around(100, 300));
         for (drawing, best, fields) in
             [(None, None, 8), (drawing, None, 9), (None, best, 10), (drawing, best, 10)]
         {

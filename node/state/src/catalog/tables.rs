@@ -601,7 +601,8 @@ impl<'t> Snapshot<'t> {
         let Some(venues) = self.names.venues.read(self.state)? else {
             return Ok(Vec::new());
         };
-        let (away, mut updating) = (self.venues_elsewhere()?, Vec::new());
+        let away = self.venues_elsewhere()?;
+        let mut updating = Vec::new();
         for row in venues.range::<u128>(..)?.inspect(count_key) {
             let (id, record) = row?;
             if !away.contains(&venue_number_of(id.value()))
@@ -649,7 +650,8 @@ impl<'t> Snapshot<'t> {
         let Some(maps) = self.names.maps.read(self.state)? else {
             return Ok(Vec::new());
         };
-        let (away, mut all) = (self.venues_elsewhere()?, Vec::new());
+        let away = self.venues_elsewhere()?;
+        let mut all = Vec::new();
         for row in maps.range::<(u128, u32)>(..)? {
             let (hall, version) = row?.0.value();
             if !away.contains(&venue_number_of(hall)) {

@@ -188,11 +188,13 @@ pub fn validate_event(facts: &mut EventDetails, faults: &mut FieldFaults) {
         }
     }
     if facts.duration_min.is_some_and(|minutes| !DURATION_MINUTES_RANGE.contains(&minutes)) {
-        let (least, most) = (DURATION_MINUTES_RANGE.start(), DURATION_MINUTES_RANGE.end());
+        let least = DURATION_MINUTES_RANGE.start();
+        let most = DURATION_MINUTES_RANGE.end();
         faults.add("/duration_min", format!("must be between {least} and {most} minutes"));
     }
     if facts.reminder_hours.is_some_and(|hours| hours != 0 && !REMINDER_HOURS_RANGE.contains(&hours)) {
-        let (least, most) = (REMINDER_HOURS_RANGE.start(), REMINDER_HOURS_RANGE.end());
+        let least = REMINDER_HOURS_RANGE.start();
+        let most = REMINDER_HOURS_RANGE.end();
         faults.add(
             "/reminder_hours",
             format!("must be between {least} and {most} hours, or 0 for no reminder"),

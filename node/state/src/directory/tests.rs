@@ -239,7 +239,9 @@ fn join_token_is_single_use_and_expires() {
 #[test]
 fn join_can_be_retried_with_the_same_key_for_a_minute_until_the_node_starts() {
     const LATER_MS: u64 = 1_000 + 60_000;
-    let (token, own, strange) = ([7; 32], [1; 32], [2; 32]);
+    let token = [7; 32];
+    let own = [1; 32];
+    let strange = [2; 32];
     let removed = Command::SetStatus { node: NodeId(2), status: NodeStatus::Removed };
     let started = Command::Describe { node: NodeId(2), facts: node_description("west") };
     for (what, meanwhile, expires_ms, now_ms, key, is_answered) in [
@@ -345,7 +347,8 @@ fn venue_has_one_move_at_a_time_and_its_epoch_increases() {
 fn epoch_of_an_aborted_move_is_not_reused() {
     let mut office = Fixture::with_first_node();
     office.join("west").unwrap();
-    let (venue, west) = (1, GroupId(2));
+    let venue = 1;
+    let west = GroupId(2);
     office.apply_command(Command::PlaceVenue { group: DIRECTORY_GROUP }).unwrap();
     office.apply_command(Command::BeginMove { venue, to: west }).unwrap();
     assert_eq!(office.apply_command(Command::AbortMove { venue, epoch: 1 }), Ok(Outcome::Done));
@@ -577,7 +580,8 @@ fn only_the_empty_group_of_a_removed_node_is_retired() {
         assert_eq!(fixture.apply_command(retire(kept)), Err(Refusal::GroupInUse), "{kept}");
     }
 
-    let (venue, to) = (1, DIRECTORY_GROUP);
+    let venue = 1;
+    let to = DIRECTORY_GROUP;
     fixture.apply_command(Command::PlaceVenue { group: to }).unwrap();
     for command in [
         Command::BeginMove { venue, to: group },
@@ -633,7 +637,8 @@ fn written_off_group_loses_its_shards_and_accepts_nothing() {
 
 #[test]
 fn signing_keys_are_added_activated_and_retired() {
-    let (mut fixture, kind) = (Fixture::new(), KeyKind::Token);
+    let mut fixture = Fixture::new();
+    let kind = KeyKind::Token;
     let add = |byte| Command::AddSigningKey {
         kind,
         public_key: [byte; 32],
@@ -672,7 +677,8 @@ fn reenrolled_box_office_gets_only_its_own_or_confirmed_venues() {
         fixture.apply_command(Command::IssueOfficeToken { hash: [id; 32], expires_ms: 9_000 }).unwrap();
     }
     for id in [2_u8, 3] {
-        let (node, facts) = (NodeId(id.into()), node_description(&format!("office-{id}")));
+        let node = NodeId(id.into());
+        let facts = node_description(&format!("office-{id}"));
         fixture
             .apply_command(Command::JoinOffice { token: [id; 32], facts: facts.clone(), keys: keys(id) })
             .unwrap();
@@ -760,7 +766,8 @@ fn reenrolled_box_office_gets_only_its_own_or_confirmed_venues() {
 #[test]
 fn recovery_keeps_the_records_that_a_survivor_remembers() {
     let join = |fixture: &mut Fixture, id: u8| {
-        let (node, facts) = (NodeId(id.into()), node_description(&format!("node-{id}")));
+        let node = NodeId(id.into());
+        let facts = node_description(&format!("node-{id}"));
         fixture.apply_command(Command::IssueToken { hash: [id; 32], expires_ms: 9_000 }).unwrap();
         let command = Command::Join { token: [id; 32], facts: facts.clone(), group: GroupKind::Shared };
         assert_eq!(fixture.apply_command(command), Ok(Outcome::Joined(node)));
@@ -771,7 +778,8 @@ fn recovery_keeps_the_records_that_a_survivor_remembers() {
         fixture.directory.open(&fixture.database.begin_write().unwrap(), &mut records).unwrap();
         records
     };
-    let (mut lost, mut survivor) = (Fixture::with_first_node(), Fixture::with_first_node());
+    let mut lost = Fixture::with_first_node();
+    let mut survivor = Fixture::with_first_node();
     for fixture in [&mut lost, &mut survivor] {
         assert_eq!(
             fixture.apply_command(Command::PlaceVenue { group: DIRECTORY_GROUP }),
@@ -782,7 +790,8 @@ fn recovery_keeps_the_records_that_a_survivor_remembers() {
     lost.apply_command(Command::BeginMove { venue: 1, to: GroupId(2) }).unwrap();
     lost.apply_command(Command::FinishMove { venue: 1, epoch: 1, to: GroupId(2) }).unwrap();
 
-    let (view, before) = (lost.views.current(), stored(&mut survivor));
+    let view = lost.views.current();
+    let before = stored(&mut survivor);
     let unmoved = Change::Placement(Placement { epoch: 1, ..Placement::initial(1, DIRECTORY_GROUP) });
     assert!(
         view.records_to_recover(&before, &BTreeSet::from([DIRECTORY_GROUP, GroupId(2)])).contains(&unmoved)

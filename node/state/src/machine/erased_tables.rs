@@ -19,7 +19,8 @@ const ACCOUNT_TABLES: Prefixes = &["accounts_accounts", "accounts_credentials", 
 impl GroupStateMachine {
     /// See [`marquee_replication::Machine::take_erased_tables`].
     pub(super) fn take_erased_prefixes(&mut self) -> Vec<String> {
-        let (mut erased, parts) = (take(&mut self.erased_tables), &mut self.parts);
+        let mut erased = take(&mut self.erased_tables);
+        let parts = &mut self.parts;
         erased.extend(self.ledger.take_erased_tables());
         erased.extend(take(&mut parts.audit.part.has_expired_rows).then_some("audit_entries"));
         erased.extend(take(&mut parts.messages.part.has_expired_rows).then_some("messages_messages"));

@@ -96,7 +96,9 @@ fn join_third_node(count: u32, first_shard: u32) -> (u64, Vec<u32>) {
     };
     // The state machine would count the rows together with those of other tests.
     let counter = RowCounter::named("test", "join");
-    let (before, _attribution, mut changes) = (counter.rows(), counter.enter(), Vec::new());
+    let before = counter.rows();
+    let _attribution = counter.enter();
+    let mut changes = Vec::new();
     machine.parts.directory.part.apply(&mut entry, &start_command(3), &mut changes).unwrap().unwrap();
     let mut given = Vec::new();
     for change in changes {
@@ -110,7 +112,8 @@ fn join_third_node(count: u32, first_shard: u32) -> (u64, Vec<u32>) {
 #[test]
 fn join_reads_accounts_only_until_no_shard_can_be_empty() {
     let half = SHARD_COUNT / 2;
-    let (small, large) = (join_third_node(50, half), join_third_node(500, half));
+    let small = join_third_node(50, half);
+    let large = join_third_node(500, half);
     assert_eq!(small, large);
     assert!(large.0 >= u64::from(half) && large.1.is_empty(), "{large:?}");
     assert_eq!(join_third_node(50, half + 1).1, [half]);

@@ -211,8 +211,10 @@ impl GroupStateMachine {
         // The buffer held the whole catalog.
         self.parts.catalog.changes.shrink_to_fit();
         // The journal has an entry for every change to the parts, so its last index dates the public data.
-        let (index, catalog) = (self.journal.head().index, &self.parts.catalog.part);
-        let (stamp, away) = (index + catalog.change_stamp_offset(), catalog.venues_elsewhere());
+        let index = self.journal.head().index;
+        let catalog = &self.parts.catalog.part;
+        let stamp = index + catalog.change_stamp_offset();
+        let away = catalog.venues_elsewhere();
         let extensions = self.take_extensions();
         self.publisher.opened(self.group, PublicSnapshot { index, stamp, all, away }, &extensions);
         Ok(())
@@ -250,7 +252,8 @@ impl GroupStateMachine {
             audit: &self.audit,
             state,
         };
-        let (mut followed, mut is_recovery) = (0, false);
+        let mut followed = 0;
+        let mut is_recovery = false;
         for command in commands {
             let command = Command::decode(command);
             let _attribution = command.as_ref().map(|command| row_counters::for_command(command).enter());
@@ -542,7 +545,8 @@ mod tests {
         index: u64,
         command: &Command,
     ) -> Answer {
-        let (at, mut answers) = (EntryPosition { index, now_ms: index, level: Level::FIRST }, Vec::new());
+        let at = EntryPosition { index, now_ms: index, level: Level::FIRST };
+        let mut answers = Vec::new();
         machine.apply(state, at, &[command.encode()], &mut answers).unwrap();
         answers.remove(0)
     }
@@ -654,7 +658,8 @@ mod tests {
         let state = database.begin_write().unwrap();
         let mut machine = open_machine(&state);
         let mut apply = |index, level| {
-            let (at, mut answers) = (EntryPosition { index, now_ms: index, level }, Vec::new());
+            let at = EntryPosition { index, now_ms: index, level };
+            let mut answers = Vec::new();
             let applied = machine.apply(&state, at, &[Bytes::from_static(b"?")], &mut answers);
             applied.map(|()| answers).map_err(|error| error.format_chain())
         };

@@ -85,7 +85,8 @@ impl Part for Messages {
         changes: &mut Vec<Change>,
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
         let mut tables = Tables::open(entry.state, &self.names.email)?;
-        let (state, now_ms) = (entry.state, entry.at.now_ms);
+        let state = entry.state;
+        let now_ms = entry.at.now_ms;
         let people = || RecipientTables::open(state, &self.names, entry.level);
         let short = || PhoneMessageTables::open(state, &self.names.short);
         let announcements = || AnnouncementTables::open(state, &self.names.announcements);

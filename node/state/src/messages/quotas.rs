@@ -184,7 +184,8 @@ impl QuotaTables<'_> {
         charges: &[QuotaCharge],
         now_ms: u64,
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
-        let (action, mut added) = (action.max(TOTAL + 1), Vec::new());
+        let action = action.max(TOTAL + 1);
+        let mut added = Vec::new();
         for (index, charge) in (0u32..).zip(charges) {
             if charge.counter().row(&self.rows, action, now_ms)?.is_some() {
                 continue;

@@ -165,7 +165,8 @@ impl ScheduledTables<'_> {
     /// Deletes a message and up to `limit` of its send records. Returns whether more remain.
     pub(super) fn remove(&mut self, by: AccountId, id: u128, limit: u32) -> Result<bool, FatalError> {
         self.all.remove((by.0, id))?;
-        let (first, last): (SentKey, SentKey) = ((by.0, id, 0), (by.0, id, u128::MAX));
+        let first: SentKey = (by.0, id, 0);
+        let last: SentKey = (by.0, id, u128::MAX);
         let kept = self.sent.range(first..=last)?.nth(limit as usize).transpose()?.map(|row| row.0.value().2);
         let last = kept.map_or(last, |performance| (by.0, id, performance.saturating_sub(1)));
         self.sent.retain_in(first..=last, |_sent, _recipients| false)?;
@@ -211,7 +212,8 @@ pub(super) fn stored_ids(
     let Some(sent) = names.sent.read(state)? else { return Ok(ids) };
     let mut next = Some(0_u128);
     while let Some(from) = next {
-        let (first, last): (SentKey, SentKey) = ((by.0, from, 0), (by.0, u128::MAX, u128::MAX));
+        let first: SentKey = (by.0, from, 0);
+        let last: SentKey = (by.0, u128::MAX, u128::MAX);
         let found = sent.range(first..=last)?.next().transpose()?.map(|row| row.0.value().1);
         ids.extend(found);
         next = found.and_then(|id| id.checked_add(1));

@@ -170,7 +170,8 @@ impl PhoneMessageTables<'_> {
         note: &NewNotification,
         now_ms: u64,
     ) -> Result<bool, FatalError> {
-        let (profile, mut waits) = (read_profile(&self.profiles, note.account)?, false);
+        let profile = read_profile(&self.profiles, note.account)?;
+        let mut waits = false;
         for channel in Channel::ALL.into_iter().filter(|channel| profile.is_enabled(*channel, &note.noted)) {
             waits |= self.enqueue(
                 note.account,
@@ -213,7 +214,8 @@ impl PhoneMessageTables<'_> {
         content: PhoneMessageContent,
         now_ms: u64,
     ) -> Result<bool, FatalError> {
-        let (known, urgency) = (read_messages(&self.messages, account)?, content.urgency());
+        let known = read_messages(&self.messages, account)?;
+        let urgency = content.urgency();
         let today = known.iter().filter(|known| known.written_ms.saturating_add(DAY_MS) > now_ms);
         let alike = today.filter(|known| known.channel == channel && known.content.urgency() == urgency);
         if alike.count() >= if urgency == Urgency::Code { CODES_PER_DAY_MAX } else { MESSAGES_PER_DAY_MAX } {
@@ -281,7 +283,8 @@ impl PhoneMessageReader<'_> {
     ) -> Result<(Vec<PhoneMessage>, Option<u64>), FatalError> {
         let waiting = self.names.waiting.read(self.state)?;
         let messages = self.names.messages.read(self.state)?;
-        let (mut due, mut later) = (Vec::new(), Vec::new());
+        let mut due = Vec::new();
+        let mut later = Vec::new();
         let Some((waiting, messages)) = waiting.zip(messages) else { return Ok((due, None)) };
         let shards = ShardStates::read(self.state, self.namespace)?;
         for urgency in Urgency::Code as u8..=Urgency::Optional as u8 {

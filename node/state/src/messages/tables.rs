@@ -127,7 +127,8 @@ impl Tables<'_> {
         before: Option<&StoredMessage>,
         level: Level,
     ) -> Result<(), FatalError> {
-        let (shard, id) = (shard_of(message.recipient()), message.id().0);
+        let shard = shard_of(message.recipient());
+        let id = message.id().0;
         if let Some(before) = before {
             self.dequeue(shard, before)?;
         }
@@ -187,7 +188,8 @@ impl Tables<'_> {
 
     /// Returns all messages to an e-mail address.
     pub(super) fn messages_to(&self, to: &EmailAddress) -> Result<Vec<StoredMessage>, FatalError> {
-        let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
+        let shard = shard_of(to);
+        let ids = MessageId::range_for_recipient(to);
         let rows = self.messages.range((shard, *ids.start())..=(shard, *ids.end()))?;
         rows.map(|row| StoredMessage::decode(row?.1.value())).collect()
     }
@@ -199,7 +201,8 @@ impl Tables<'_> {
         account: AccountId,
         level: Level,
     ) -> Result<(), FatalError> {
-        let (shard, first) = (shard_of(to), first_message_id(to));
+        let shard = shard_of(to);
+        let first = first_message_id(to);
         let mut theirs = self.messages_to(to)?;
         // Invitations and direct e-mails name no account. An unsent one stays, because the account may not own the
         // e-mail address.
@@ -342,7 +345,8 @@ impl<'t> Snapshot<'t> {
             return Ok((Vec::new(), None));
         };
         let shards = ShardStates::read(self.state, &self.namespace)?;
-        let (mut due, mut next) = (Vec::new(), None);
+        let mut due = Vec::new();
+        let mut next = None;
         for begins_ms in [0, AUDIENCE_QUEUE_OFFSET_MS, BULK_QUEUE_OFFSET_MS] {
             for row in waiting.range((begins_ms, 0, 0)..(begins_ms + AUDIENCE_QUEUE_OFFSET_MS, 0, 0))? {
                 let (queued_ms, shard, id) = row?.0.value();
@@ -372,7 +376,8 @@ impl<'t> Snapshot<'t> {
         now_ms: u64,
         limit: usize,
     ) -> Result<(Vec<Message>, u64), FatalError> {
-        let (mut found, mut reached_ms) = (Vec::new(), from_ms.min(now_ms));
+        let mut found = Vec::new();
+        let mut reached_ms = from_ms.min(now_ms);
         let Some(waiting) = self.names.email.waiting.read(self.state)? else {
             return Ok((found, reached_ms));
         };
@@ -478,7 +483,8 @@ impl<'t> Snapshot<'t> {
         let Some(messages) = self.names.email.messages.read(self.state)? else {
             return Ok(None);
         };
-        let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
+        let shard = shard_of(to);
+        let ids = MessageId::range_for_recipient(to);
         let mut last: Option<Message> = None;
         for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))?.take(LANGUAGE_SCAN_MAX) {
             let StoredMessage::Listed(message) = StoredMessage::decode(row?.1.value())? else { continue };
@@ -536,7 +542,8 @@ impl<'t> Snapshot<'t> {
         let Some(orders) = self.names.email.orders.read(self.state)? else {
             return Ok(Vec::new());
         };
-        let (shard, first) = (shard_of(of), first_message_id(of));
+        let shard = shard_of(of);
+        let first = first_message_id(of);
         let mut found: Vec<OrderId> = Vec::new();
         for row in orders.range((shard, first, 0, 0)..=(shard, first, u128::MAX, u128::MAX))?.rev() {
             let (key, whose) = row?;
@@ -563,7 +570,8 @@ impl<'t> Snapshot<'t> {
         let Some(orders) = self.names.email.orders.read(self.state)? else {
             return Ok(Vec::new());
         };
-        let (shard, first) = (shard_of(to), first_message_id(to));
+        let shard = shard_of(to);
+        let first = first_message_id(to);
         let mut messages = Vec::new();
         for row in orders.range((shard, first, order.0, 0)..=(shard, first, order.0, u128::MAX))? {
             messages.extend(self.message(shard, MessageId(row?.0.value().3))?);
@@ -724,7 +732,8 @@ impl<'t> Snapshot<'t> {
         let Some(messages) = self.names.email.messages.read(self.state)? else {
             return Ok(false);
         };
-        let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
+        let shard = shard_of(to);
+        let ids = MessageId::range_for_recipient(to);
         for row in messages.range((shard, *ids.start())..=(shard, *ids.end()))? {
             let StoredMessage::Listed(message) = StoredMessage::decode(row?.1.value())? else { continue };
             if is_booking(&message.draft.about, message.draft.performance, message.written_ms) {

@@ -121,7 +121,8 @@ fn message_is_stored_once_and_pending_until_sent() {
         ((vec![], None), 0),
         "the table does not exist yet"
     );
-    let (ann, bob) = (booking_draft("ann", 1), booking_draft("bob", 2));
+    let ann = booking_draft("ann", 1);
+    let bob = booking_draft("bob", 2);
     assert_eq!((bench.queue_message(&ann), bench.queue_message(&ann), bench.queue_message(&bob)), (1, 0, 1));
     assert_eq!(bench.due_messages().0.len(), 2);
     bench.record_send_result(&ann, SendResult::Later { next_ms: 5_000, because: "busy".to_owned() });
@@ -225,9 +226,11 @@ fn messages_that_anyone_can_trigger_are_rate_limited() {
 #[test]
 fn deleting_an_account_does_not_reset_the_recipients_limit() {
     for (level, expected) in [(Level(8), 8), (levels::MESSAGE_QUOTAS, 5)] {
-        let (mut bench, mut written) = (Fixture { level, ..Fixture::new() }, 0);
+        let mut bench = Fixture { level, ..Fixture::new() };
+        let mut written = 0;
         for nth in 1..=8 {
-            let (account, draft) = (AccountId(nth), booking_draft("ann", nth));
+            let account = AccountId(nth);
+            let draft = booking_draft("ann", nth);
             let about = MessageSubject::Address { account };
             written += bench.queue_message(&MessageDraft { account: Some(account), about, ..draft });
             bench.apply_ok(&Command::Forget { to: email_for("ann"), account });
@@ -246,12 +249,14 @@ fn strangers_cannot_leave_the_owner_without_a_valid_reset_link() {
             ..booking_draft("ann", 1_000 + nth)
         });
     }
-    let (mut written, mut last_ms) = (0, 0);
+    let mut written = 0;
+    let mut last_ms = 0;
     // One request every five minutes for a day.
     for nth in 0..288 {
         let about = MessageSubject::Password { account: AccountId(7), credential: 1 };
         if bench.queue_message(&MessageDraft { about, ..booking_draft("ann", nth) }) == 1 {
-            (written, last_ms) = (written + 1, bench.now_ms);
+            written = written + 1;
+            last_ms = bench.now_ms;
         }
         assert!(bench.now_ms - last_ms < 45 * MINUTE_MS, "request {nth} leaves no recent link");
         bench.now_ms += 5 * MINUTE_MS;
@@ -387,7 +392,8 @@ fn tables_and_commands_respect_the_feature_level() {
 #[test]
 fn opt_outs_apply_to_topics_but_not_to_purchases() {
     let mut bench = Fixture::new();
-    let (ann, at) = (account_in_same_shard("ann"), MailboxId::from_email(&email_for("ann")));
+    let ann = account_in_same_shard("ann");
+    let at = MailboxId::from_email(&email_for("ann"));
     assert_eq!(at, MailboxId::from_email(&email_for("ANN")));
     let no_reminders = OptOuts::default().with(Topic::Reminders, true);
     bench.apply_ok(&Command::Choose { at, by: OptOutScope::Account(ann), unwanted: no_reminders });
@@ -441,7 +447,8 @@ fn hard_bounce_suppresses_all_but_expected_emails() {
         let read = bench.state.begin_read().unwrap();
         Snapshot::new(&read, "g1").message(shard_of(&draft.to), draft.id).unwrap().unwrap().state
     };
-    let (tickets, first) = (booking_draft("ann", 1), reminder_draft("ann", 1));
+    let tickets = booking_draft("ann", 1);
+    let first = reminder_draft("ann", 1);
     bench.apply_ok(&comes_back(&tickets, true));
     bench.queue_message(&tickets);
     bench.record_send_result(&tickets, SendResult::Sent);
@@ -513,7 +520,8 @@ fn cancellations_and_time_changes_bypass_suppression_from_level_9() {
         (OrderNotice::Ticket { ticket: 0, what: TicketNotice::ValidAgain }, true),
     ] {
         let about = MessageSubject::Order { order: OrderId(2), notice };
-        let (tickets, draft) = (booking_draft("ann", 1), MessageDraft { about, ..booking_draft("ann", 2) });
+        let tickets = booking_draft("ann", 1);
+        let draft = MessageDraft { about, ..booking_draft("ann", 2) };
         for (level, is_sent) in [(Level(8), false), (levels::ESSENTIAL_EMAILS, is_essential)] {
             let mut bench = Fixture::new();
             bench.level = level;
@@ -659,7 +667,8 @@ fn send_records_are_deleted_in_steps_from_level_16_on() {
     for (level, first) in
         [(levels::TRANSACTIONS, Outcome::Noted), (levels::BOUNDED_WORK, Outcome::Written { count: 250 })]
     {
-        let (mut bench, by) = (Fixture { level, ..Fixture::new() }, account_in_same_shard("ann"));
+        let mut bench = Fixture { level, ..Fixture::new() };
+        let by = account_in_same_shard("ann");
         bench.apply_ok(&Command::PutTimed { by, id: 1, timed: scheduled_content(1, -1) });
         for performance in (0..251).map(PerformanceId) {
             bench.apply_ok(&Command::FinishTimed { by, id: 1, performance, recipients: 1 });
@@ -673,7 +682,8 @@ fn send_records_are_deleted_in_steps_from_level_16_on() {
 #[test]
 fn waitlist_keeps_order_without_duplicates_and_allows_leaving() {
     let mut bench = Fixture::new();
-    let (one, other) = (PerformanceId(1), PerformanceId(2));
+    let one = PerformanceId(1);
+    let other = PerformanceId(2);
     let guest = |name: &str| WaitlistMember::Guest(email_for(name));
     let wish = |performance, who| Command::Wish { performance, who, language: "de".to_owned() };
     let ann = WaitlistMember::Account(account_in_same_shard("ann"));
@@ -712,7 +722,8 @@ fn waitlist_keeps_order_without_duplicates_and_allows_leaving() {
 #[test]
 fn booking_is_found_by_email_address_or_account() {
     let mut bench = Fixture::new();
-    let (ann, one) = (account_in_same_shard("ann"), PerformanceId(1));
+    let ann = account_in_same_shard("ann");
+    let one = PerformanceId(1);
     bench.queue_message(&MessageDraft { performance: Some(one), ..booking_draft("bob", 3) });
     let note = NewNotification::from_draft(&MessageDraft {
         account: Some(ann),
@@ -740,7 +751,8 @@ fn audience_notices_wait_for_confirmations_but_not_for_reminders() {
     let before_upgrade = notice_draft(1, OrderNotice::Cancelled { refund: None });
     let canceled = notice_draft(2, OrderNotice::Cancelled { refund: None });
     let moved = notice_draft(3, OrderNotice::Moved { from_ms: 0 });
-    let (reminder, tickets) = (reminder_draft("eve", 4), booking_draft("bob", 5));
+    let reminder = reminder_draft("eve", 4);
+    let tickets = booking_draft("bob", 5);
     fixture.level = levels::EXTENSIONS;
     fixture.queue_message(&before_upgrade);
     fixture.level = levels::BOUNDED_WORK;
@@ -815,7 +827,8 @@ fn transfer_offers_have_their_own_daily_limit() {
 
 #[test]
 fn short_messages_are_deduplicated_rate_limited_and_deleted_with_the_account() {
-    let (mut bench, account) = (Fixture::new(), AccountId(7));
+    let mut bench = Fixture::new();
+    let account = AccountId(7);
     let wanted =
         [(Channel::Push, NotificationKind::Bookings), (Channel::Push, NotificationKind::Returns)].into();
     let change = ProfileChange::Prefer(Preferences { wanted, ..Preferences::default() });
@@ -875,7 +888,8 @@ fn aliases_share_the_daily_limit_except_for_access_links_and_alerts() {
 
 #[test]
 fn aliases_share_one_waitlist_entry_that_only_its_exact_address_removes() {
-    let (mut fixture, performance) = (Fixture::new(), PerformanceId(7));
+    let mut fixture = Fixture::new();
+    let performance = PerformanceId(7);
     let guest = |name: &str| WaitlistMember::Guest(email_for(name));
     let join = |name: &str| Command::Wish { performance, who: guest(name), language: "en".to_owned() };
     let leave = |name: &str| Command::Unwish { performance, who: vec![guest(name)] };

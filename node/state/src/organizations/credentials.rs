@@ -143,7 +143,8 @@ impl OrganizationExtension {
             Some(access) => access.venues.clone(),
             None => Vec::new(),
         };
-        let (team_version, has_left) = (record.version, access.is_none());
+        let team_version = record.version;
+        let has_left = access.is_none();
         if self
             .revocations
             .last()

@@ -43,8 +43,8 @@ mod tests {
 
     #[test]
     fn only_removing_a_detail_erases_data() {
-        let (plain, extension) =
-            (Organization::implicit(OrganizationId(1), "Ada".to_owned()), OrganizationExtension::default());
+        let plain = Organization::implicit(OrganizationId(1), "Ada".to_owned());
+        let extension = OrganizationExtension::default();
         let mut detailed = plain.clone();
         detailed.profile.contact_phone.push_str("555 0100");
         assert!(!erases_data((&plain, &extension), (&detailed, &extension)));

@@ -162,7 +162,9 @@ impl HostClaim {
             HostCheck::Wallets(has_wallets) => claim.has_wallets = Some(has_wallets),
         }
         if !claim.is_verified {
-            (claim.expires_ms, claim.has_certificate, claim.has_wallets) = (None, false, None);
+            claim.expires_ms = None;
+            claim.has_certificate = false;
+            claim.has_wallets = None;
         }
         claim
     }
@@ -174,7 +176,8 @@ mod tests {
 
     #[test]
     fn verification_outlasts_a_missing_record_by_the_grace_period() {
-        let (found, missing) = (HostCheck::Ownership(true), HostCheck::Ownership(false));
+        let found = HostCheck::Ownership(true);
+        let missing = HostCheck::Ownership(false);
         let unverified = HostClaim::default();
         assert_eq!(unverified.after(missing, 0), unverified);
         let verified = unverified.after(found, 0).after(HostCheck::Certificate(true), 0);

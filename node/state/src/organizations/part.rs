@@ -210,7 +210,8 @@ impl ApplyContext<'_, '_> {
                 ensure(record.members.len() < MEMBERS_MAX, Refusal::TooManyMembers)?;
                 ensure(invitations.len() < INVITATIONS_MAX, Refusal::TooManyInvitations)?;
                 *self.has_erased |= self.tables.delete_expired_invitations(now_ms)?;
-                let (email, membership) = (email.clone(), membership.clone());
+                let email = email.clone();
+                let membership = membership.clone();
                 let expires_ms = now_ms + INVITATION_LIFETIME_MS;
                 invitations.push(Invitation { id: *id, hash: *hash, email, membership, by, expires_ms });
             }

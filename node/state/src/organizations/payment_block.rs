@@ -57,7 +57,8 @@ impl PaymentBlock {
     /// Creates a block of a whole account. The state machine dates it.
     #[must_use]
     pub fn new(gateway: &str, account: Option<&str>, reason: PaymentBlockReason) -> Self {
-        let (gateway, account) = (gateway.to_owned(), account.map(str::to_owned));
+        let gateway = gateway.to_owned();
+        let account = account.map(str::to_owned);
         Self { gateway, account, reason, currencies: BTreeSet::new(), since_ms: 0 }
     }
 

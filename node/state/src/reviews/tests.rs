@@ -43,7 +43,8 @@ impl Fixture {
     }
 
     fn write_review(&mut self, account: AccountId, stars: u8, text: &str) -> Result<Outcome, Refusal> {
-        let (author, text) = ("Ann A.".to_owned(), text.to_owned());
+        let author = "Ann A.".to_owned();
+        let text = text.to_owned();
         self.apply_command(&Command::Write {
             event: EVENT,
             account,
@@ -133,13 +134,15 @@ fn reply_is_kept_when_the_review_is_edited() {
 fn score_gives_little_weight_to_few_reviews() {
     let of = |counts| RatingSummary { counts };
     let everybody = of([10, 10, 20, 60, 50]);
-    let (one, many) = (of([0, 0, 0, 0, 1]), of([0, 0, 0, 60, 40]));
+    let one = of([0, 0, 0, 0, 1]);
+    let many = of([0, 0, 0, 60, 40]);
     assert_eq!(one.mean(), Some(5.0));
     assert!(
         one.score(&everybody) < many.score(&everybody),
         "one top rating scores lower than a hundred good ones"
     );
-    let (bad, none) = (of([40, 0, 0, 0, 0]), RatingSummary::default());
+    let bad = of([40, 0, 0, 0, 0]);
+    let none = RatingSummary::default();
     assert!(bad.score(&everybody) < none.score(&everybody));
     assert!((none.score(&RatingSummary::default()) - 3.7).abs() < 1e-9);
     assert_eq!((none.mean(), many.count(), many.total_stars()), (None, 100, 440));

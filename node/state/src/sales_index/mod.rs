@@ -86,7 +86,8 @@ impl Sale {
         let Some(value) = table.get(performance_key(SALE_PREFIX, performance, &[]).as_slice())? else {
             return Ok(None);
         };
-        let (event, seller) = (EventId(id_at(value.value(), 0)?), OrganizationId(id_at(value.value(), 16)?));
+        let event = EventId(id_at(value.value(), 0)?);
+        let seller = OrganizationId(id_at(value.value(), 16)?);
         Ok(Some(Self { scope: Scope::new(performance.partition(), seller), event }))
     }
 

@@ -124,8 +124,8 @@ impl IndexRows {
     }
 
     fn insert(&mut self, cursor: Box<(IndexRow, redb::Range<'static, Bytes, Bytes>)>) {
-        let (row, is_descending) =
-            ((cursor.0.key(), cursor.0.scope), self.direction == Direction::Descending);
+        let row = (cursor.0.key(), cursor.0.scope);
+        let is_descending = self.direction == Direction::Descending;
         let position =
             self.cursors.partition_point(|other| ((other.0.key(), other.0.scope) < row) == is_descending);
         self.cursors.insert(position, cursor);
@@ -176,7 +176,8 @@ impl SalesIndex {
         let mut is_complete = Status::read(table)?.is_some_and(|status| status.built_from.is_empty());
         let mut from = PerformanceId(0);
         while is_complete && let Some((performance, _name)) = next_waiting(table, from)? {
-            (is_complete, from) = (!is_wanted(performance.partition()), PerformanceId(performance.0 + 1));
+            is_complete = !is_wanted(performance.partition());
+            from = PerformanceId(performance.0 + 1);
         }
         Ok(is_complete)
     }
@@ -197,7 +198,8 @@ impl SalesIndex {
         let (Some(table), mut scopes) = (&self.0, Vec::new()) else { return Ok(Vec::new()) };
         for &venue in venues {
             let key = |seller| Scope::new(venue, OrganizationId(seller)).key(view, &[]);
-            let (mut from, end) = (key(0), key(u128::MAX));
+            let mut from = key(0);
+            let end = key(u128::MAX);
             while let Some(row) = table.range::<&[u8]>(from.as_slice()..end.as_slice())?.next() {
                 let seller = id_at(row?.0.value(), SCOPE_BYTES - 16)?;
                 scopes.push(Scope::new(venue, OrganizationId(seller)));
@@ -245,7 +247,9 @@ impl SalesIndex {
     pub fn first_difference(&self, ledger: &Reader<'_>) -> Result<Option<Vec<u8>>, FatalError> {
         let Some(table) = &self.0 else { return Ok(Some(Vec::new())) };
         let Some(status) = Status::read(table)? else { return Ok(Some(Vec::new())) };
-        let (mut batch, mut waiting, mut without_seller) = (Batch::default(), Vec::new(), None);
+        let mut batch = Batch::default();
+        let mut waiting = Vec::new();
+        let mut without_seller = None;
         ledger.for_each_source(&mut |name, bytes| {
             if name < status.built_from.as_slice() {
                 return Ok(());

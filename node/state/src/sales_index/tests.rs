@@ -141,7 +141,8 @@ impl TestGroup {
             now_ms: START_MS + self.log_index * 60_000,
             level: levels::LATEST,
         };
-        let (command, mut answers) = (machine::Command::Ledger(Request { key: None, command }), Vec::new());
+        let command = machine::Command::Ledger(Request { key: None, command });
+        let mut answers = Vec::new();
         self.step(|machine, state| machine.apply(state, at, &[command.encode()], &mut answers).unwrap());
         let Some(Answer::Ledger(answer)) = answers.pop() else { panic!("no answer to {command:?}") };
         answer.result.unwrap()
@@ -174,7 +175,8 @@ impl TestGroup {
     }
 
     fn cancel(&mut self, order: OrderId) {
-        let (ground, reason) = (CancellingParty::Seller, "Ill".to_owned());
+        let ground = CancellingParty::Seller;
+        let reason = "Ill".to_owned();
         self.apply(Command::CancelTickets { order, tickets: Vec::new(), ground, reason, by: None });
     }
 
@@ -192,7 +194,8 @@ impl TestGroup {
     }
 
     fn difference(&self) -> Option<Vec<u8>> {
-        let (state, namespace) = (self.database.begin_read().unwrap(), GROUP.table_prefix());
+        let state = self.database.begin_read().unwrap();
+        let namespace = GROUP.table_prefix();
         self.index().first_difference(&Reader::open(&state, &namespace).unwrap()).unwrap()
     }
 
@@ -217,7 +220,8 @@ impl TestGroup {
 
     /// Writes an index row without the state machine.
     fn overwrite(&self, key: &[u8], value: &[u8]) {
-        let (state, name) = (self.database.begin_write().unwrap(), table_name(&GROUP.table_prefix()));
+        let state = self.database.begin_write().unwrap();
+        let name = table_name(&GROUP.table_prefix());
         state.open_table(TableDefinition::<Bytes, Bytes>::new(&name)).unwrap().insert(key, value).unwrap();
         state.commit().unwrap();
     }

@@ -55,8 +55,8 @@ impl IndexWriter {
     /// Starts over, unless the stored index belongs to exactly this ledger. An installed snapshot, or a version without
     /// an index, can have changed the ledger alone.
     pub(crate) fn open(&mut self, state: &WriteTransaction, ledger: &Ledger) -> Result<(), FatalError> {
-        let (definition, ledger_hash) =
-            (TableDefinition::<Bytes, Bytes>::new(&self.table), ledger.chain_head().hash);
+        let definition = TableDefinition::<Bytes, Bytes>::new(&self.table);
+        let ledger_hash = ledger.chain_head().hash;
         let stored =
             Status::read(&state.open_table(definition)?)?.filter(|status| status.ledger_hash == ledger_hash);
         match stored {
@@ -108,7 +108,8 @@ impl IndexWriter {
         ledger: &Ledger,
         changes: &SourceChanges,
     ) -> Result<(), FatalError> {
-        let (mut changes, ledger_hash) = (changes.take(), ledger.chain_head().hash);
+        let mut changes = changes.take();
+        let ledger_hash = ledger.chain_head().hash;
         if changes.is_empty() && ledger_hash == self.status.ledger_hash {
             return Ok(());
         }
@@ -285,7 +286,8 @@ impl<'u, 't> Update<'u, 't> {
             && let Some(sale) = Sale::read(&self.table, performance)?
             && let Some(totals) = self.sources.get()?.sales_totals(performance)?
         {
-            let (mut removed, mut added) = (Entries::default(), Entries::default());
+            let mut removed = Entries::default();
+            let mut added = Entries::default();
             views::totals::add_all_time(&mut removed, &totals, sale, &old);
             views::totals::add_all_time(&mut added, &totals, sale, &new);
             self.batch.replace(removed, added);
@@ -306,7 +308,8 @@ impl<'u, 't> Update<'u, 't> {
 
     /// Indexes up to `limit` waiting rows whose sellers have become known, and returns their number.
     fn index_waiting(&mut self, limit: usize) -> Result<usize, FatalError> {
-        let (mut from, mut count) = (PerformanceId(0), 0);
+        let mut from = PerformanceId(0);
+        let mut count = 0;
         while count < limit
             && let Some((performance, name)) = next_waiting(&self.table, from)?
         {
@@ -346,7 +349,9 @@ impl<'u, 't> Update<'u, 't> {
         performance: PerformanceId,
         event: Option<EventId>,
     ) -> Result<Option<Sale>, FatalError> {
-        let (sources, catalog, venue) = (self.sources.get()?, &self.writer.catalog, performance.partition());
+        let sources = self.sources.get()?;
+        let catalog = &self.writer.catalog;
+        let venue = performance.partition();
         let event = if event.is_some() { event } else { sources.event(performance)? };
         let Some(event) = event.or_else(|| catalog.event_of(performance)) else { return Ok(None) };
         let Some(seller) = sources.seller(venue, event)?.or_else(|| catalog.owner_of(event)) else {

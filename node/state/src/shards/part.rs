@@ -54,7 +54,8 @@ use crate::shards::command::ShardPhase::Received;
 use crate::shards::command::ShardPhase::Receiving;
 use crate::shards::command::ShardPhase::Serving;
 
-        let (shard, epoch) = (command.shard, command.epoch);
+        let shard = command.shard;
+        let epoch = command.epoch;
         if shard >= SHARD_COUNT {
             return Ok(Err(Refusal::Malformed));
         }

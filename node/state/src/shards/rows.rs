@@ -168,7 +168,8 @@ impl<K: Key + 'static, V: Value + 'static> RawTable for TableName<K, V> {
         };
         for row in table.range::<K::SelfType<'_>>((start, Bound::Unbounded))? {
             let row = row?;
-            let (key, value) = (row.0.value(), row.1.value());
+            let key = row.0.value();
+            let value = row.1.value();
             if !visit(K::as_bytes(&key).as_ref(), V::as_bytes(&value).as_ref()) {
                 break;
             }
@@ -339,7 +340,9 @@ impl RowReader {
         }
         while let Some(&(name, owner)) = self.remaining.last() {
             let endpoints = self.endpoints.as_ref();
-            let (mut rows, mut bytes, mut is_full) = (Vec::new(), 0, false);
+            let mut rows = Vec::new();
+            let mut bytes = 0;
+            let mut is_full = false;
             self.tables.table(name)?.scan(state, self.after.as_deref(), &mut |key, value| {
                 let is_included = match owner {
                     Owner::Shard(offset) => has_shard(key, offset),

@@ -164,7 +164,8 @@ struct ApplyContext<'s> {
 
 impl ApplyContext<'_> {
     fn open_conversation(&mut self, opening: &OpenConversation) -> Result<Outcome, ApplyError> {
-        let (shard, person) = (opening.requester.shard(), opening.requester.index_key());
+        let shard = opening.requester.shard();
+        let person = opening.requester.index_key();
         let is_one_line = !opening.subject.chars().any(char::is_control);
         if !is_valid_text(&opening.subject, SUBJECT_CHARS_MAX)
             || !is_one_line

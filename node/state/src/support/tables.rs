@@ -231,7 +231,8 @@ impl<'t> Snapshot<'t> {
         let Some(people) = self.names.people.read(self.state)? else {
             return Ok(Vec::new());
         };
-        let (shard, end) = (account.partition(), before.map_or(u128::MAX, |before| before.0));
+        let shard = account.partition();
+        let end = before.map_or(u128::MAX, |before| before.0);
         let rows = people.range((shard, account.0, 0)..(shard, account.0, end))?.rev().take(limit);
         let ids = rows.map(|row| Ok(ConversationId(row?.0.value().2)));
         ids.filter_map(|id: Result<_, FatalError>| id.and_then(|id| self.conversation(id)).transpose())
@@ -253,7 +254,8 @@ impl<'t> Snapshot<'t> {
             return Ok(Vec::new());
         };
         let rank = state.key_byte();
-        let (first, last) = ((rank, 0, 0), (rank, u64::MAX, u128::MAX));
+        let first = (rank, 0, 0);
+        let last = (rank, u64::MAX, u128::MAX);
         let after = after.map(|(since_ms, id)| (rank, since_ms, id.0));
         let read = |row: Result<(redb::AccessGuard<'_, QueueKey>, _), redb::StorageError>| {
             let id = row.map_err(FatalError::from).map(|row: (_, redb::AccessGuard<'_, ()>)| row.0.value().2);

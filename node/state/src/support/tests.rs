@@ -34,7 +34,8 @@ fn new_conversation(name: &str, account: Option<AccountId>) -> OpenConversation 
         name: name.to_owned(),
         language: "en".to_owned(),
     };
-    let (subject, text) = ("No ticket".to_owned(), "I paid.".to_owned());
+    let subject = "No ticket".to_owned();
+    let text = "I paid.".to_owned();
     OpenConversation {
         requester,
         secret: Secret(7),
@@ -299,10 +300,8 @@ fn daily_message_limit_spans_all_conversations() {
 #[test]
 fn single_guest_conversation_can_be_deleted() {
     let mut bench = Fixture::new();
-    let (first, second) = (
-        bench.open_conversation(new_conversation("ann", None)),
-        bench.open_conversation(new_conversation("ann", None)),
-    );
+    let first = bench.open_conversation(new_conversation("ann", None));
+    let second = bench.open_conversation(new_conversation("ann", None));
     let remove = Command::Remove { conversation: first };
     assert_eq!(
         (bench.apply_command(&remove), bench.apply_command(&remove)),

@@ -49,7 +49,8 @@ impl Part for Wallets {
         command: &Command,
         _changes: &mut Vec<Infallible>,
     ) -> Result<CommandResult<Self>, FatalError> {
-        let (mut tables, revision) = (Tables::open(entry.state, &self.names)?, entry.at.index);
+        let mut tables = Tables::open(entry.state, &self.names)?;
+        let revision = entry.at.index;
         match command {
             Command::Register { key, push_token } => {
                 let is_first = tables.get(key)?.is_none();
@@ -57,7 +58,8 @@ impl Part for Wallets {
                 {
                     return Ok(Err(Refusal::TooManyDevices));
                 }
-                let (key, push_token) = (key.clone(), push_token.clone());
+                let key = key.clone();
+                let push_token = push_token.clone();
                 tables.put(&Registration {
                     key,
                     push_token,

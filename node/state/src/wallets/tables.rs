@@ -97,7 +97,8 @@ impl<'s> Snapshot<'s> {
             return Ok(Vec::new());
         };
         let (_performance, pass, device) = after.map(key_columns).unwrap_or_default();
-        let (from, to) = ((id.0, &*pass, device), (id.0.saturating_add(1), "", ""));
+        let from = (id.0, &*pass, device);
+        let to = (id.0.saturating_add(1), "", "");
         let rows = table.range((Bound::Excluded(from), Bound::Excluded(to)))?;
         rows.take(limit).map(|row| decode(row?.1.value())).collect()
     }

@@ -196,8 +196,8 @@ impl ApplyContext<'_> {
                 };
                 let before = self.tables.endpoint(account, id)?;
                 let outcome = self.apply_command(command)?;
-                let (after, mut extension) =
-                    (self.endpoint(account, id)?, self.tables.extension(account, id)?);
+                let after = self.endpoint(account, id)?;
+                let mut extension = self.tables.extension(account, id)?;
                 match before {
                     None => extension.creator = Some(*creator),
                     Some(before) if before.url != after.url => extension.url_changed_by = Some(*creator),
@@ -247,7 +247,8 @@ impl ApplyContext<'_> {
         mut endpoint: Endpoint,
         told: impl Iterator<Item = &'h (DeliveryId, WebhookEvent)>,
     ) -> Result<(), FatalError> {
-        let (now_ms, before) = (self.now_ms, endpoint.kept);
+        let now_ms = self.now_ms;
+        let before = endpoint.kept;
         for (id, happening) in told {
             if self.tables.delivery(endpoint.id, *id)?.is_some() {
                 continue;
@@ -278,7 +279,8 @@ impl ApplyContext<'_> {
     }
 
     fn replay(&mut self, before: &Delivery) -> Result<(), FatalError> {
-        let (tried_ms, state) = (self.now_ms, DeliveryStatus::Waiting(self.now_ms));
+        let tried_ms = self.now_ms;
+        let state = DeliveryStatus::Waiting(self.now_ms);
         let again = Delivery { tried_ms, failures: 0, state, ..before.clone() };
         self.changes.push(Change::Waiting);
         self.tables.put_delivery(&again, Some(before))

@@ -118,7 +118,8 @@ impl Tables<'_> {
         delivery: &Delivery,
         before: Option<&Delivery>,
     ) -> Result<(), FatalError> {
-        let (endpoint, id) = (delivery.endpoint.0, delivery.id.0);
+        let endpoint = delivery.endpoint.0;
+        let id = delivery.id.0;
         match before {
             Some(before) => self.dequeue_delivery(before)?,
             None => {
@@ -141,7 +142,8 @@ impl Tables<'_> {
     }
 
     fn remove_delivery(&mut self, delivery: &Delivery) -> Result<(), FatalError> {
-        let (endpoint, id) = (delivery.endpoint.0, delivery.id.0);
+        let endpoint = delivery.endpoint.0;
+        let id = delivery.id.0;
         self.dequeue_delivery(delivery)?;
         self.log.remove((endpoint, delivery.told_ms, id))?;
         self.ages.remove((delivery.told_ms, endpoint, id))?;
@@ -284,7 +286,8 @@ impl<'t> Snapshot<'t> {
             return Ok(Vec::new());
         };
         let shards = ShardStates::read(self.state, &self.namespace)?;
-        let (mut found, mut next) = (Vec::new(), Some(0));
+        let mut found = Vec::new();
+        let mut next = Some(0);
         while let Some(from) = next {
             let Some(row) = waiting.range((from, 0, 0)..)?.next().transpose()? else { break };
             let (id, next_ms, _delivery) = row.0.value();

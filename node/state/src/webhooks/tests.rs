@@ -49,7 +49,8 @@ impl Fixture {
         id: u128,
         kinds: &[WebhookEventType],
     ) -> Result<Outcome, Refusal> {
-        let (url, kinds) = (format!("https://example.com/{id}"), kinds.iter().copied().collect());
+        let url = format!("https://example.com/{id}");
+        let kinds = kinds.iter().copied().collect();
         self.apply_command(&Command::Add { account, id: EndpointId(id), url, kinds, secret: Secret([1; 32]) })
     }
 
@@ -288,7 +289,8 @@ fn removal_step_disables_the_endpoint_and_deletes_one_batch() {
     bench.queue_deliveries(ANN, (1..=252).map(booking_paid_event).collect());
     for account in [BOB, ANN] {
         let write = bench.state.begin_write().unwrap();
-        let (at, level) = (LogPosition { index: 1, now_ms: bench.now_ms }, levels::LATEST);
+        let at = LogPosition { index: 1, now_ms: bench.now_ms };
+        let level = levels::LATEST;
         let mut entry =
             EntryContext { state: &write, at, level, sales: &mut NoDependencies, residents: &NoDependencies };
         let step = Command::PrepareRemoval { account, id: EndpointId(1) };
@@ -301,7 +303,8 @@ fn removal_step_disables_the_endpoint_and_deletes_one_batch() {
 
 #[test]
 fn ids_round_trip_through_text() {
-    let (endpoint, delivery) = (EndpointId(u128::MAX - 1), DeliveryId::from_cause(&[b"a", b"b"]));
+    let endpoint = EndpointId(u128::MAX - 1);
+    let delivery = DeliveryId::from_cause(&[b"a", b"b"]);
     assert_eq!(endpoint.to_string().parse(), Ok(endpoint));
     assert_eq!(delivery.to_string().parse(), Ok(delivery));
     for wrong in ["", "whe_", "whe_+0000000000000000000000000000001", &delivery.to_string()] {

@@ -19,8 +19,8 @@ fn xero_lines(file: &TestResponse) -> Vec<String> {
 #[tokio::test]
 async fn a_closed_period_exports_once_its_accounts_are_mapped() {
     let show = Box::pin(SalesFixture::open()).await;
-    let (bearer, id) =
-        (show.bearer(ORGANIZER, &[Role::Organizer]), OrganizationId::from_owner(ORGANIZER).to_string());
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let id = OrganizationId::from_owner(ORGANIZER).to_string();
     let seller = [("authorization", bearer.as_str())];
     show.book(&show.hold(&[0]).await, "card_ok").await;
     let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
@@ -28,11 +28,12 @@ async fn a_closed_period_exports_once_its_accounts_are_mapped() {
         show.post(&format!("/v1/venues/{venue}/accounting-periods"), &seller, &json!({})).await.json();
     show.book(&show.hold(&[1]).await, "card_ok").await;
     let selection = format!("venue_id={venue}&period={}", closed["last_entry"]);
-    let (list, download) =
-        (format!("/v1/accounting/summary?{selection}"), format!("/v1/accounting/summary.csv?{selection}"));
+    let list = format!("/v1/accounting/summary?{selection}");
+    let download = format!("/v1/accounting/summary.csv?{selection}");
     let summary_page = format!("/organizer/accounting/summary?{selection}");
 
-    let (mut browser, path) = (organizer_browser(&show.house), "/organizer/account-mapping");
+    let mut browser = organizer_browser(&show.house);
+    let path = "/organizer/account-mapping";
     let page = browser.get(path).await;
     let fields = [
         ("organization", id.as_str()),

@@ -279,7 +279,8 @@ pub(crate) fn error_messages(read: Result<CheckedImport, Vec<Diagnostic>>) -> Ve
 async fn csv_import_is_idempotent() {
     let show = SalesFixture::open().await;
     let hall = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
-    let (event, hall) = (show.event.to_string(), hall["hall"]["id"].as_str().unwrap().to_owned());
+    let event = show.event.to_string();
+    let hall = hall["hall"]["id"].as_str().unwrap().to_owned();
     let header = "event,hall,starts_at,currency,prices,refund_percent";
     let text = format!(
         "{header},accessibility\n\
@@ -591,7 +592,8 @@ struct ImportCase {
 async fn risky_imports_are_rejected_or_flagged() {
     let show = SalesFixture::open().await;
     let known = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
-    let (event, hall) = (show.event.to_string(), known["hall"]["id"].as_str().unwrap().to_owned());
+    let event = show.event.to_string();
+    let hall = known["hall"]["id"].as_str().unwrap().to_owned();
     let given =
         ImportParams { event: Some(event.clone()), hall: Some(hall.clone()), ..ImportParams::default() };
     let table = |more: &str| format!("event,hall,starts_at,currency,prices\n{event},{hall},{more}\n");

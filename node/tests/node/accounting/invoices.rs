@@ -28,7 +28,8 @@ fn venue_path(show: &SalesFixture) -> String {
 
 /// The performance is half a year away, so its UTC offset usually differs from today's.
 async fn create_performance_in_berlin(show: &SalesFixture) -> PerformanceId {
-    let (country, time_zone) = ("DE".to_owned(), "Europe/Berlin".to_owned());
+    let country = "DE".to_owned();
+    let time_zone = "Europe/Berlin".to_owned();
     let facts = VenueDetails { country, time_zone, ..venue_facts("Volksbühne") };
     let action = Action::CreateVenue { number: None, key: None, facts };
     let CreatedEntity::Venue(venue) = create_in_catalog(&show.house, action).await else { panic!() };
@@ -48,8 +49,8 @@ async fn a_new_german_seller_gets_the_content_check_and_local_dates() {
     show.performance = Box::pin(create_performance_in_berlin(&show)).await;
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let id = order["id"].as_str().unwrap();
-    let (path, form) =
-        (format!("/v1/bookings/{id}/documents"), json!({"billing_address": "Acme\n1 Main St"}));
+    let path = format!("/v1/bookings/{id}/documents");
+    let form = json!({"billing_address": "Acme\n1 Main St"});
     let buyer = [("x-order-token", order["token"].as_str().unwrap())];
     show.post(&path, &buyer, &form).await.assert_problem(409, "invoice-incomplete");
 

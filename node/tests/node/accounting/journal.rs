@@ -166,7 +166,8 @@ async fn a_closed_period_never_changes() {
 async fn rescheduling_leaves_a_closed_periods_deferred_revenue_unchanged() {
     let show = Box::pin(SalesFixture::open()).await;
     let performance = show.house.app.selling.performance(show.performance).unwrap();
-    let (venue, mut terms) = (performance.venue, performance.terms());
+    let venue = performance.venue;
+    let mut terms = performance.terms();
     buy(&show, 0, "card_ok").await;
     request_ok(&show, "POST", &format!("venues/{venue}/accounting-periods"), json!({})).await;
     let closed = format!("accounting/balances?venue_id={venue}&period=1");
@@ -197,10 +198,12 @@ async fn rescheduling_leaves_a_closed_periods_deferred_revenue_unchanged() {
 async fn an_unconnected_seller_and_the_operator_see_the_same_amount_owed() {
     let show = Box::pin(SalesFixture::open()).await;
     Box::pin(refund(&show, &buy(&show, 0, "card_ok").await, 500)).await;
-    let (replica, seller) = (&show.house.app.replica, OrganizationId::from_owner(ORGANIZER));
+    let replica = &show.house.app.replica;
+    let seller = OrganizationId::from_owner(ORGANIZER);
     let money = Money { amount: 1_000, currency: "USD".parse().unwrap() };
     let items = vec![StatementItem::new(StatementItemKind::OperatorPayment, money)];
-    let (venue, now_ms) = (show.performance.partition(), replica.now_ms());
+    let venue = show.performance.partition();
+    let now_ms = replica.now_ms();
     let payment = StatementCommand::record(venue, seller, Initiator::System, "May".to_owned(), now_ms, items);
     replica.submit(None, Command::Statement(Box::new(payment))).await.unwrap().result.unwrap();
 
@@ -229,13 +232,14 @@ async fn an_unconnected_seller_and_the_operator_see_the_same_amount_owed() {
 async fn the_index_gives_the_same_books_as_a_scan() {
     let show = Box::pin(SalesFixture::open()).await;
     Box::pin(refund(&show, &buy(&show, 0, "card_ok").await, 500)).await;
-    let (replica, venue) =
-        (&show.house.app.replica, show.house.app.selling.performance(show.performance).unwrap().venue);
+    let replica = &show.house.app.replica;
+    let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
     let [host, guest] = [ORGANIZER, STRANGER].map(OrganizationId::from_owner);
     let money = Money { amount: 1_000, currency: "USD".parse().unwrap() };
     let kinds = [StatementItemKind::HostPayment(host), StatementItemKind::OperatorOpeningBalance];
     for kind in kinds {
-        let (reference, now_ms) = (kind.name().to_owned(), replica.now_ms());
+        let reference = kind.name().to_owned();
+        let now_ms = replica.now_ms();
         let items = vec![StatementItem::new(kind, money)];
         let command =
             StatementCommand::record(venue.partition(), guest, Initiator::System, reference, now_ms, items);

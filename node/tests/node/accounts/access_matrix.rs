@@ -35,7 +35,8 @@ pub(crate) async fn add_member(
     id: u8,
     membership: Membership,
 ) -> String {
-    let (account, hash) = (AccountId(id.into()), [id; 32]);
+    let account = AccountId(id.into());
+    let hash = [id; 32];
     let email: EmailAddress = format!("member{id}@example.com").parse().unwrap();
     let invite = Edit::Invite { id: id.into(), hash, email: email.clone(), membership };
     app.organizations().change(None, None, organization, invite).await.unwrap();
@@ -93,7 +94,8 @@ async fn an_api_key_is_not_a_customer_and_cannot_manage_the_team() {
 #[tokio::test]
 async fn membership_elsewhere_gives_no_access_to_an_organization() {
     let show = SalesFixture::open().await;
-    let (app, own) = (&show.house.app, OrganizationId::from_owner(ORGANIZER));
+    let app = &show.house.app;
+    let own = OrganizationId::from_owner(ORGANIZER);
     add_member(app, own, 10, Membership::OWNER).await;
     let other = create_organization(app, ORGANIZER, &[Role::Operator]).await.to_string();
     app.organizations().change(None, None, own, Edit::RemoveMember(ORGANIZER)).await.unwrap();
@@ -177,7 +179,8 @@ async fn keys_and_members_work_through_any_node_until_they_are_revoked() {
 async fn event_sales_are_the_same_on_the_page_and_in_the_api() {
     let show = SalesFixture::open().await;
     show.book(&show.hold(&[0]).await, "card_ok").await;
-    let (app, organization) = (&show.house.app, OrganizationId::from_owner(ORGANIZER));
+    let app = &show.house.app;
+    let organization = OrganizationId::from_owner(ORGANIZER);
     let action = Action::CreateVenue { number: None, key: None, facts: venue_facts("Annex") };
     let CreatedEntity::Venue(annex) = create_in_catalog(&show.house, action).await else {
         panic!("no venue")
@@ -186,7 +189,8 @@ async fn event_sales_are_the_same_on_the_page_and_in_the_api() {
         add_member(app, organization, id, Membership { role: MemberRole::Manager, venues }).await;
         // As an organizer, the member acts for their own organization by default.
         let token = app.tokens.sign(&claims(app, AccountId(id.into()), &[Role::Organizer]));
-        let (bearer, query) = (format!("Bearer {token}"), format!("?event={}", show.event));
+        let bearer = format!("Bearer {token}");
+        let query = format!("?event={}", show.event);
         let api = show.get(&format!("/v1/analytics{query}"), &[("authorization", &bearer)]).await;
         assert_eq!((api.status.as_u16(), api.json()["currencies"][0]["tickets"] == 1), (200, sees_sale));
         let mut browser = Browser::new(&show.house);

@@ -46,10 +46,8 @@ async fn move_start_to_past(show: &SalesFixture) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_past_attendees_can_review_an_event() {
     let show = SalesFixture::without_webhooks().await;
-    let (ann, bob) = (
-        show.sign_up("ann@example.com", "Ann Archer").await,
-        show.sign_up("bob@example.com", "Bob Baker").await,
-    );
+    let ann = show.sign_up("ann@example.com", "Ann Archer").await;
+    let bob = show.sign_up("bob@example.com", "Bob Baker").await;
     buy_a_seat(&show, 0, &ann).await;
     let reviews = format!("/v1/events/{}/reviews", show.event);
     let mine = format!("{reviews}/mine");
@@ -103,7 +101,8 @@ async fn organizers_answer_reviews_and_support_hides_them() {
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let other = show.bearer(STRANGER, &[Role::Organizer]);
     let support = show.bearer(STRANGER, &[Role::Support]);
-    let (answer, hidden) = (format!("{reviews}/1/answer"), format!("{reviews}/1/hidden"));
+    let answer = format!("{reviews}/1/answer");
+    let hidden = format!("{reviews}/1/hidden");
     let words = json!({"text": "We mended the heating."});
     put(&show, &answer, &other, &words).await.assert_problem(403, "forbidden");
     put(&show, &answer, &organizer, &json!({"text": " "})).await.assert_problem(422, "invalid");
@@ -137,7 +136,8 @@ async fn review_form_keeps_its_input() {
     move_start_to_past(&show).await;
     let event = format!("/events/{}", show.event);
     let review = format!("{event}/review");
-    let (mut ann, mut bob) = (Browser::new(&show.house), Browser::new(&show.house));
+    let mut ann = Browser::new(&show.house);
+    let mut bob = Browser::new(&show.house);
     for (browser, email) in [(&mut ann, "ann@example.com"), (&mut bob, "bob@example.com")] {
         let form = browser.get("/sign-in").await;
         browser.submit(&form, "/sign-in", &[("email", email), ("password", PASSWORD), ("then", "/")]).await;
@@ -239,7 +239,8 @@ async fn events_venues_and_performers_are_followed() {
     put(&show, &follow("city/Oakland"), &ann, &Value::Null).await.assert_problem(404, "not-found");
     put(&show, &follow("performer/%20"), &ann, &Value::Null).await.assert_problem(422, "invalid");
     let mut browser = sign_in_browser(&show, "ann@example.com").await;
-    let (page, unknown) = (browser.get("/account").await, EventId(1).to_string());
+    let page = browser.get("/account").await;
+    let unknown = EventId(1).to_string();
     for (kind, id) in [("event", unknown.as_str()), ("venue", "nonsense"), ("city", "Oakland")] {
         let fields = [("kind", kind), ("id", id), ("follow", "on")];
         assert_eq!(browser.submit(&page, "/account/following", &fields).await.status, 404, "{kind}");

@@ -316,8 +316,8 @@ async fn updates_need_a_version_and_credential_changes_the_password() {
 #[tokio::test]
 async fn access_to_other_accounts_depends_on_role() {
     let house = start_node().await;
-    let (ann, bob) =
-        (create_user(&house, "ann@example.com").await, create_user(&house, "bob@example.com").await);
+    let ann = create_user(&house, "ann@example.com").await;
+    let bob = create_user(&house, "bob@example.com").await;
     let support = create_staff_user(&house, "support@example.com", Role::Support).await;
     let operator = create_staff_user(&house, "operator@example.com", Role::Operator).await;
     let of = |person: &SignedInUser| format!("/v1/accounts/{}", person.id);
@@ -403,7 +403,8 @@ async fn organizer_with_performances_on_sale_cannot_be_deleted() {
 #[tokio::test]
 async fn equivalent_email_encodings_map_to_one_account() {
     let house = start_node().await;
-    let (typed, sent) = ("jan@bücher.example", "jan@xn--bcher-kva.example");
+    let typed = "jan@bücher.example";
+    let sent = "jan@xn--bcher-kva.example";
     assert_eq!(sign_up(&house, typed).await.json()["email"], sent);
     sign_up(&house, sent).await.assert_problem(409, "email-taken");
     for email in [typed, sent, "\u{202a}Jan@Bücher.example\u{202c}"] {
@@ -535,7 +536,8 @@ async fn wait_until(mut so: impl FnMut() -> bool) {
 
 /// Creates an order for one free general-admission ticket.
 async fn place_free_order(house: &TestNode, account: AccountId) -> OrderId {
-    let (hall, performance) = (HallId::from_parts(1, 1, 1), PerformanceId::from_parts(2, 1, 2));
+    let hall = HallId::from_parts(1, 1, 1);
+    let performance = PerformanceId::from_parts(2, 1, 2);
     let area = Area { section: 0, name: "Floor".to_owned(), category: 0, capacity: 10 };
     let layout = Layout {
         sections: vec!["Floor".to_owned()],

@@ -132,11 +132,13 @@ async fn staff_policy_withholds_roles_and_granted_roles_apply_at_once() {
     settings.cluster.accounts.staff_requires_second_factor = true;
     settings.cluster.accounts.staff_session_max = Some(Duration::from_secs(3_600));
     let (show, _catcher) = start_with_mail_settings(settings).await;
-    let (house, now_ms) = (&show.house, show.house.app.now_ms());
+    let house = &show.house;
+    let now_ms = show.house.app.now_ms();
     let operator = create_and_sign_in(house, "ops@example.org", Some(Role::Operator)).await;
     let ann = create_and_sign_in(house, "ann@example.com", None).await;
     let account_of = |token: &str| house.app.tokens.check(token, now_ms).unwrap().account;
-    let (path, body) = (format!("/v1/accounts/{}/roles", account_of(&ann)), json!({"roles": ["organizer"]}));
+    let path = format!("/v1/accounts/{}/roles", account_of(&ann));
+    let body = json!({"roles": ["organizer"]});
     send_with_token(house, &operator, "PUT", &path, &body)
         .await
         .assert_problem(403, "staff-two-factor-required");
@@ -178,7 +180,8 @@ async fn request_reset_link(show: &SalesFixture, catcher: &MailCatcher, email: &
 }
 
 async fn choose_password(show: &SalesFixture, link: &str) -> TestResponse {
-    let (mut browser, (path, token)) = (Browser::new(&show.house), link.split_once("?token=").unwrap());
+    let mut browser = Browser::new(&show.house);
+    let (path, token) = link.split_once("?token=").unwrap();
     let form = browser.get(link).await;
     browser.submit_once(&form, path, &[("token", token), ("password", "a staple of horses")]).await
 }
@@ -204,7 +207,8 @@ async fn owner_of_the_email_address_takes_over_an_unconfirmed_account() {
         let keep = first_link(&wait_for_email(&catcher, email, "Your e-mail address is being changed").await);
         assert_eq!(show.send("PUT", preferences, &headers, &json!({"push": ["bookings"]})).await.status, 200);
         // Enroll as earlier releases allowed.
-        let (app, password) = (&show.house.app, || Some(Password::new(CHANGED)));
+        let app = &show.house.app;
+        let password = || Some(Password::new(CHANGED));
         let by = app.tokens.check(stranger.trim_start_matches("Bearer "), app.now_ms()).unwrap();
         let code = app.accounts().enrollment_key(&by, password()).await.unwrap().0.code_at(app.now_ms());
         let request = ChangeRequest { by: &by, key: None, code: Some(&code) };
@@ -283,7 +287,8 @@ async fn second_factor_survives_a_reset_after_an_operator_changes_the_email_addr
 async fn unconfirmed_member_of_an_approved_organization_keeps_the_second_factor() {
     use marquee_state::organizations::{Command, OrganizationStatus};
     let (show, catcher) = start_with_mail().await;
-    let (app, ann) = (&show.house.app, show.sign_up("ann@example.com", "Ann").await);
+    let app = &show.house.app;
+    let ann = show.sign_up("ann@example.com", "Ann").await;
     let owner = app.tokens.check(ann.trim_start_matches("Bearer "), app.now_ms()).unwrap().account;
     let create = Command::Create { owner, status: OrganizationStatus::Active, profile: Vec::new() };
     app.replica.submit(None, create).await.unwrap().unwrap();

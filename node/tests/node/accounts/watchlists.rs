@@ -28,7 +28,8 @@ async fn shared_list_is_readable_until_its_link_or_account_is_deleted() {
         ask("PUT", "/watchlist/link").await;
         ask("GET", "").await.json()["items"][0]["shared_path"].as_str().unwrap().to_owned()
     };
-    let (link, mut friend) = (share().await, Browser::new(&show.house));
+    let link = share().await;
+    let mut friend = Browser::new(&show.house);
     assert_eq!(share().await, link);
     let page = friend.get(&link).await;
     assert_page(&page, 200, "Watchlist");

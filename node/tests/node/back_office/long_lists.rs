@@ -33,7 +33,8 @@ async fn create_performances(show: &SalesFixture) {
         let mut offer = default_offer(&terms, now_ms);
         offer.schedule.starts_at_ms += (nth + 1) * 2 * 3_600_000;
         offer.schedule.on_sale_until_ms = offer.schedule.starts_at_ms;
-        let (event, event_owner) = (show.event, None);
+        let event = show.event;
+        let event_owner = None;
         writer.write(None, Action::CreatePerformance { key: None, event, event_owner, hall, offer })
     });
     let made: Vec<_> = made.buffered(512).collect().await;

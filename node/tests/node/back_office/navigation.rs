@@ -47,7 +47,8 @@ async fn sidebar_offers_only_what_the_role_may_use() {
 async fn search_finds_only_the_organizations_own_records() {
     let show = SalesFixture::open().await;
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
-    let (order, email) = (booked["id"].as_str().unwrap(), "ada@example.com");
+    let order = booked["id"].as_str().unwrap();
+    let email = "ada@example.com";
     let mut owner = organizer_browser(&show.house);
     let mut stranger = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
     for (text, group) in [("lig+HARB", "found-events"), (email, "found-orders"), (email, "found-customers")] {
@@ -65,7 +66,8 @@ async fn event_list_is_filtered_before_it_is_paged() {
     let show = SalesFixture::open().await;
     let mut browser = organizer_browser(&show.house);
     for number in 0..26 {
-        let (form, title) = (browser.get("/organizer/events/new").await, format!("Café {number}"));
+        let form = browser.get("/organizer/events/new").await;
+        let title = format!("Café {number}");
         let fields = [("kind", "concert"), ("title", title.as_str())];
         assert_eq!(browser.submit(&form, "/organizer/events/new", &fields).await.status, 303);
     }

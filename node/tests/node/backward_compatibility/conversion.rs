@@ -49,12 +49,14 @@ fn held(state: &PurchaseState) -> i64 {
 }
 
 fn pay_invoice(order: &Order, amount: i64) -> Command {
-    let (action, reason) = (DebtAction::InvoicePaid(Some(amount)), "Statement".to_owned());
+    let action = DebtAction::InvoicePaid(Some(amount));
+    let reason = "Statement".to_owned();
     Command::SettleDebt(DebtSettlement { order: order.id, action, reason, by: AccountId(1) })
 }
 
 fn gateway_update(order: &Order, name: &str, amount: i64, act: GatewayRefundState) -> Command {
-    let (intent, name) = (order.intent.clone().unwrap(), name.to_owned());
+    let intent = order.intent.clone().unwrap();
+    let name = name.to_owned();
     Command::NoteAtGateway { order: order.id, intent, name, amount, act }
 }
 

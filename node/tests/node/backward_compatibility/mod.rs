@@ -135,7 +135,8 @@ fn unpack_tar(mut archive: impl Read, into: &Path) {
             let field = header[from..to].split(|byte| *byte == 0).next().unwrap();
             str::from_utf8(field).unwrap().trim()
         };
-        let (path, length) = (into.join(text(345, 500)).join(text(0, 100)), text(124, 136));
+        let path = into.join(text(345, 500)).join(text(0, 100));
+        let length = text(124, 136);
         if text(0, 100).is_empty() {
             return;
         }
@@ -184,8 +185,8 @@ fn assert_journals_equal(
 
 fn assert_index_matches_ledger(of: &str, group: GroupId, state: &ReadTransaction) {
     let namespace = group.table_prefix();
-    let (index, ledger) =
-        (SalesIndex::open(state, &namespace).unwrap(), Reader::open(state, &namespace).unwrap());
+    let index = SalesIndex::open(state, &namespace).unwrap();
+    let ledger = Reader::open(state, &namespace).unwrap();
     assert_eq!(index.first_difference(&ledger).unwrap(), None, "{of}, {group}");
 }
 
@@ -229,7 +230,8 @@ fn replay_log(of: &str, settings: &Settings, group: GroupId, log: &LogContents) 
 #[test]
 fn recorded_logs_replay_to_the_same_hashes() {
     for recording in Recording::unpack_all(|story| !["backup", "archive"].contains(&story)) {
-        let (mut all, mut whole) = (BTreeSet::new(), BTreeSet::new());
+        let mut all = BTreeSet::new();
+        let mut whole = BTreeSet::new();
         for node in recording.nodes() {
             let of = format!("{}, {node}", recording.name);
             let (_held, recorded) = recording.open_state("stopped", node);

@@ -19,20 +19,16 @@ use crate::web::pages;
 async fn a_reseller_sells_its_share_and_gives_back_the_rest() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let venue = clerk.get(&format!("offices/{office}")).await["venue"]["id"].take();
-    let (branches, allotments) = (
-        format!("venues/{}/branches", expect_str(&venue)),
-        format!("performances/{}/allotments", show.performance),
-    );
+    let branches = format!("venues/{}/branches", expect_str(&venue));
+    let allotments = format!("performances/{}/allotments", show.performance);
     let named =
         json!({"name": "Tourist office", "limit": 4, "rule": {"share": {"percent": 100, "rows": "b – B"}}});
     let branch = organizer.post(&branches, named.clone()).await;
     assert_eq!(organizer.post(&branches, named).await, branch);
     let branch: OfficeId = expect_str(&branch["id"]).parse().unwrap();
     let reseller = organizer.set_up_device(branch, json!({"name": "Shop", "duty": "reseller"})).await;
-    let (stock, sales) = (
-        format!("offices/{branch}/stock?performance_id={}", show.performance),
-        format!("offices/{branch}/sales"),
-    );
+    let stock = format!("offices/{branch}/stock?performance_id={}", show.performance);
+    let sales = format!("offices/{branch}/sales");
     reseller.poll_until(&stock, "/items/0/free", json!(4)).await;
     let more = json!({"branch_id": branch, "seats": [show.seat_id(0).await]});
     organizer.send("POST", &allotments, more).await.assert_problem(409, "allotment-limit");
@@ -59,7 +55,8 @@ async fn a_reseller_sells_its_share_and_gives_back_the_rest() {
     clerk.post(&till_path(office, "/trades"), json!({"return": back, "tender": "invoice"})).await;
     let closing = clerk.post(&till_path(office, "/closing"), json!({"counted": 0})).await;
     assert_eq!(closing["resellers"], -4_500);
-    let (replica, name) = (&show.house.app.replica, "Tourist office".to_owned());
+    let replica = &show.house.app.replica;
+    let name = "Tourist office".to_owned();
     let item = |kind, amount| StatementItem::new(kind, Money { amount, currency: "USD".parse().unwrap() });
     let items = vec![
         item(StatementItemKind::ResellerCommission(name.clone()), 400),
@@ -119,7 +116,8 @@ async fn recalled_branch_stops_selling_but_can_void_a_declined_card_sale() {
     let branch: OfficeId = expect_str(&branch["id"]).parse().unwrap();
     organizer.add_clerk(branch).await;
     let clerk = organizer.begin_shift(branch).await;
-    let (stock, trades) = (format!("offices/{branch}/stock"), till_path(branch, "/trades"));
+    let stock = format!("offices/{branch}/stock");
+    let trades = till_path(branch, "/trades");
     clerk.poll_until(&stock, "/items/0/free", json!(5)).await;
     let sold =
         clerk.post(&trades, json!({"sale": best_seats_sale(show.performance, 1), "tender": "card"})).await;
@@ -142,8 +140,8 @@ async fn guest_who_entered_on_a_lost_branch_sale_is_listed_after_the_seizure() {
     let named = json!({"name": "Foyer", "rule": {"share": {"percent": 100, "rows": "B"}}});
     organizer.post(&format!("venues/{}/branches", expect_str(&venue)), named).await;
     let performance = show.performance;
-    let (allotments, door) =
-        (format!("performances/{performance}/allotments"), format!("performances/{performance}/door"));
+    let allotments = format!("performances/{performance}/allotments");
+    let door = format!("performances/{performance}/door");
     organizer.poll_until(&allotments, "/items/0/status", json!("allotted")).await;
     let allotment: AllotmentId =
         expect_str(&organizer.get(&allotments).await["items"][0]["id"]).parse().unwrap();
@@ -153,7 +151,8 @@ async fn guest_who_entered_on_a_lost_branch_sale_is_listed_after_the_seizure() {
         TicketClaims { ticket: allotment.order(0).ticket(0), performance, serial: 0, starts_at_ms: 0 };
     let scan = json!({"code": show.house.app.selling.ticket_keys().sign_code(&claims), "key": "1"});
     assert_eq!(clerk.scan(scan.clone()).await, "admitted");
-    let (count, conflicts) = (format!("{door}/count"), format!("{door}/objections"));
+    let count = format!("{door}/count");
+    let conflicts = format!("{door}/objections");
     assert_eq!(organizer.get(&count).await["objections"], 0);
     assert_eq!(organizer.get(&conflicts).await["items"], json!([]));
 
@@ -204,7 +203,8 @@ async fn confined_counter_sells_offline_and_reports_to_the_venue() {
 async fn venue_with_its_node_down_is_box_office_only_and_its_branch_keeps_selling() {
     let mut trio = ThreeNodeCluster::with_confined().await;
     let on_sale = trio.put_on_sale_in(3, 2).await;
-    let (region, performance) = (operator_client(&trio, 1), on_sale.performance);
+    let region = operator_client(&trio, 1);
+    let performance = on_sale.performance;
     let named = json!({"name": "Town hall", "node": trio.town.settings(1).node.name.to_string(), "rule": {"share": {"percent": 50}}});
     let branch = region.post(&format!("venues/{}/branches", on_sale.venue), named).await;
     let branch: OfficeId = expect_str(&branch["id"]).parse().unwrap();

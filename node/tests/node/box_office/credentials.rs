@@ -19,7 +19,8 @@ use crate::payments::payouts::call_gateway;
 use crate::web::pages::{Browser, body_text};
 
 pub(crate) async fn join(app: &App, owner: AccountId, account: AccountId, role: MemberRole) {
-    let (organization, hash) = (OrganizationId::from_owner(owner), [7; 32]);
+    let organization = OrganizationId::from_owner(owner);
+    let hash = [7; 32];
     let email: EmailAddress = "member@example.com".parse().unwrap();
     let membership = Membership { role, venues: Vec::new() };
     let edit = Box::new(Edit::Invite { id: 1, hash, email: email.clone(), membership });
@@ -66,8 +67,8 @@ async fn the_api_ends_sign_ins_and_the_page_also_ends_integrations() {
     let key = leaver.post(&team_path("api-keys"), json!({"name": "CRM", "role": "manager"})).await;
     assert_eq!(key["created_by"], json!({"id": id, "name": "lee"}));
     let key = leaver.with_key(&key);
-    let (clerk, keys_clerk) =
-        (new_clerk(&leaver, office, "Till 2").await, new_clerk(&key, office, "Till 3").await);
+    let clerk = new_clerk(&leaver, office, "Till 2").await;
+    let keys_clerk = new_clerk(&key, office, "Till 3").await;
     let scanner = leaver.set_up_device(office, json!({"name": "North", "duty": "scanner"})).await;
     let unused =
         leaver.post(&format!("offices/{office}/members"), json!({"name": "South", "duty": "scanner"})).await;
@@ -123,7 +124,8 @@ async fn the_api_ends_sign_ins_and_the_page_also_ends_integrations() {
     for text in ["CRM", "North", "Till 2", "Creator unknown"] {
         assert!(body_text(&page).contains(text), "{text}");
     }
-    let (organization, id) = (OrganizationId::from_owner(ORGANIZER).to_string(), id.to_string());
+    let organization = OrganizationId::from_owner(ORGANIZER).to_string();
+    let id = id.to_string();
     let form = [("organization", organization.as_str()), ("member", id.as_str())];
     assert_eq!(browser.submit_once(&page, "/organizer/team/removal", &form).await.status, 303);
     for revoked in [&key, &scanner, &again] {
@@ -146,7 +148,8 @@ async fn a_support_member_undoes_scans_and_loses_booking_links_on_leaving() {
     assert_eq!(clerk.scan(scan.clone()).await, "admitted");
     assert_eq!(member.post("checkins/undo", scan).await["admitted"], 0);
 
-    let (order_id, buyers_token) = (expect_str(&order["id"]), expect_str(&order["token"]));
+    let order_id = expect_str(&order["id"]);
+    let buyers_token = expect_str(&order["token"]);
     let page = signed_in_browser(&show.house, id, &[]).get(&format!("/organizer/orders/{order_id}")).await;
     let token = body_text(&page).split_once("?key=").unwrap().1.split('"').next().unwrap();
     let mut guest = Browser::new(&show.house);
@@ -173,7 +176,8 @@ async fn owners_are_notified_and_confirm_or_replace_a_former_members_payout_acco
     let (show, catcher) = start_with_mail().await;
     let (_id, owner) = add_member(&show, "ann", MemberRole::Owner).await;
     let (_id, leaver) = add_member(&show, "lee", MemberRole::Owner).await;
-    let (payouts, office) = (team_path("payouts"), show.performance.office());
+    let payouts = team_path("payouts");
+    let office = show.performance.office();
     let approve = async |account: &Value| {
         let path = format!("/control/accounts/{}", expect_str(account));
         call_gateway(show.gateway_address(), "POST", &path, None, &json!({"status": "ready"})).await;

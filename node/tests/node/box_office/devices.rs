@@ -25,7 +25,8 @@ async fn run_mock_printer(listener: TcpListener, roll: PrinterOutput) {
     /// A healthy status byte: only the fixed bits are set.
     const WELL: u8 = 0x12;
     loop {
-        let (mut line, mut job) = (listener.accept().await.unwrap().0, Vec::new());
+        let mut line = listener.accept().await.unwrap().0;
+        let mut job = Vec::new();
         while roll.lock().is_some() && line.read_buf(&mut job).await.is_ok_and(|count| count > 0) {
             if job.ends_with(STATUS_REQUEST) {
                 // A job begins and ends with a progress request.
@@ -40,11 +41,9 @@ async fn run_mock_printer(listener: TcpListener, roll: PrinterOutput) {
 
 #[tokio::test]
 async fn sale_stands_and_prints_when_the_devices_recover() {
-    let (folder, listener, roll) = (
-        tempfile::tempdir().unwrap(),
-        TcpListener::bind("127.0.0.1:0").await.unwrap(),
-        PrinterOutput::default(),
-    );
+    let folder = tempfile::tempdir().unwrap();
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let roll = PrinterOutput::default();
     let signer = folder.path().join("sign");
     let devices = TillDevices {
         id: OfficeId::for_venue(1).till(1).to_string(),
@@ -87,8 +86,8 @@ async fn sale_stands_and_prints_when_the_devices_recover() {
 
 #[tokio::test]
 async fn ticket_waits_for_card_payment_after_a_partial_return() {
-    let (listener, roll) =
-        (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::new(Mutex::new(Some(Vec::new()))));
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let roll = Arc::new(Mutex::new(Some(Vec::new())));
     let devices = TillDevices {
         id: OfficeId::for_venue(1).till(1).to_string(),
         printer: Some(listener.local_addr().unwrap()),
@@ -99,7 +98,8 @@ async fn ticket_waits_for_card_payment_after_a_partial_return() {
     tokio::spawn(run_mock_printer(listener, Arc::clone(&roll)));
     let (show, office, _organizer, clerk) =
         set_up_box_office(Settings { tills: vec![devices], ..Settings::default() }).await;
-    let (state, trades) = (till_path(office, ""), till_path(office, "/trades"));
+    let state = till_path(office, "");
+    let trades = till_path(office, "/trades");
     let sold = clerk
         .post(&trades, json!({"sale": best_seats_sale(show.performance, 2), "tender": "card"}))
         .await["booking"]
@@ -123,7 +123,8 @@ async fn ticket_waits_for_card_payment_after_a_partial_return() {
 
 #[tokio::test]
 async fn queued_receipt_does_not_print_a_replaced_code() {
-    let (listener, roll) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), PrinterOutput::default());
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let roll = PrinterOutput::default();
     let devices = TillDevices {
         id: OfficeId::for_venue(1).till(1).to_string(),
         printer: Some(listener.local_addr().unwrap()),
@@ -173,8 +174,10 @@ async fn a_long_print_queue_is_listed_completely() {
 
 #[tokio::test]
 async fn the_print_queue_skips_receipts_that_only_await_a_signature() {
-    let (folder, listener) = (tempfile::tempdir().unwrap(), TcpListener::bind("127.0.0.1:0").await.unwrap());
-    let (till, roll) = (OfficeId::for_venue(1).till(1), Arc::new(Mutex::new(Some(Vec::new()))));
+    let folder = tempfile::tempdir().unwrap();
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let till = OfficeId::for_venue(1).till(1);
+    let roll = Arc::new(Mutex::new(Some(Vec::new())));
     let devices = TillDevices {
         id: till.to_string(),
         printer: Some(listener.local_addr().unwrap()),
@@ -185,7 +188,8 @@ async fn the_print_queue_skips_receipts_that_only_await_a_signature() {
     tokio::spawn(run_mock_printer(listener, Arc::clone(&roll)));
     let (show, office, _organizer, clerk) =
         set_up_box_office(Settings { tills: vec![devices], ..Settings::default() }).await;
-    let (state, movements) = (till_path(office, ""), till_path(office, "/movements"));
+    let state = till_path(office, "");
+    let movements = till_path(office, "/movements");
     for _receipt in 0..20 {
         clerk.post(&movements, json!({"amount": 100, "reason": "Change"})).await;
     }
@@ -195,7 +199,8 @@ async fn the_print_queue_skips_receipts_that_only_await_a_signature() {
     clerk.post(&movements, json!({"amount": 100, "reason": "Change"})).await;
     let counter = RowCounter::named("test", "print-queue");
     let count_rows = || {
-        let (_guard, before) = (counter.enter(), counter.rows());
+        let _guard = counter.enter();
+        let before = counter.rows();
         assert_eq!(unprinted_receipts(&show.house.app, till).unwrap(), [22]);
         counter.rows() - before
     };

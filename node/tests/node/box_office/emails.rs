@@ -22,7 +22,8 @@ use crate::messaging::transactional_email::wait_for_email;
 
 /// Restarts the full nodes with an SMTP server, and the box office with neither that nor a gateway.
 pub(crate) async fn enable_email(cluster: &mut BoxOfficeCluster) -> MailCatcher {
-    let (catcher, nodes) = (MailCatcher::start().await.unwrap(), &mut cluster.trio.town);
+    let catcher = MailCatcher::start().await.unwrap();
+    let nodes = &mut cluster.trio.town;
     for node in [3, 2, 1] {
         nodes.stop(node).await;
     }
@@ -110,10 +111,12 @@ async fn emails_of_an_offline_office_survive_its_restart() {
 async fn full_node_checks_the_messages_of_an_office() {
     let mut cluster = BoxOfficeCluster::open_confined().await;
     let catcher = enable_email(&mut cluster).await;
-    let (office, venue) = (&cluster.trio.town.app(3).replica, cluster.on_sale.venue);
+    let office = &cluster.trio.town.app(3).replica;
+    let venue = cluster.on_sale.venue;
     let to: EmailAddress = "stranger@example.com".parse().unwrap();
     // The last byte marks the notice about a new clerk.
-    let (shard, id) = (shard_of(&to), MessageId((MessageId::from_cause(&to, &[]).0 & !0xff) | 4));
+    let shard = shard_of(&to);
+    let id = MessageId((MessageId::from_cause(&to, &[]).0 & !0xff) | 4);
     let about = MessageSubject::Order {
         order: OrderId::from_parts(1, venue.partition(), 1),
         notice: OrderNotice::Booked,

@@ -62,8 +62,8 @@ async fn exports_show_the_money_of_each_tender() {
     let child = json!({"best_available": {"quantity": 1, "concessions": ["child"]}});
     let hold = show.post(&show.performance_path("holds"), &[], &child).await.json();
     let old = show.book(&hold, "card_ok").await.json();
-    let (sale, back) =
-        (best_seats_sale(show.performance, 1), json!({"booking_id": old["id"], "reason": "Upgrade"}));
+    let sale = best_seats_sale(show.performance, 1);
+    let back = json!({"booking_id": old["id"], "reason": "Upgrade"});
     let form = json!({"is_exchange": true, "sale": sale, "return": back, "tender": "cash"});
     clerk.post(&till_path(office, "/trades"), form).await;
 

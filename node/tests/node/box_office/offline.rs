@@ -89,7 +89,8 @@ fn visit_by_pass(on_sale: &PerformanceOnSale) -> Value {
 async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     let mut trio = ThreeNodeCluster::with_confined().await;
     let on_sale = trio.put_on_sale(2).await;
-    let (office, venue) = (on_sale.performance.office(), on_sale.venue.partition());
+    let office = on_sale.performance.office();
+    let venue = on_sale.venue.partition();
     operator_client(&trio, 1).add_clerk(office).await;
     let basket = offer_series_and_pass(&trio, &on_sale).await;
     let reservation = json!({"selection": {"best_available": {"quantity": 1}}, "name": "John Smith"});
@@ -175,7 +176,8 @@ async fn branch_sells_its_allotment_offline_without_the_feed() {
 async fn revoked_clerk_and_session_stay_revoked_without_the_feed() {
     let mut trio = ThreeNodeCluster::with_confined().await;
     let on_sale = trio.put_on_sale_in(3, 2).await;
-    let (office, leaver) = (on_sale.performance.office(), operator_client(&trio, 1));
+    let office = on_sale.performance.office();
+    let leaver = operator_client(&trio, 1);
     let path = format!("offices/{office}");
     let clerk = OfficeClient { at: trio.town.address(3), ..new_clerk(&leaver, office, "Kim").await };
     let creator = trio.town.app(1).tokens.unverified_account(trio.town.operator_token()).unwrap();

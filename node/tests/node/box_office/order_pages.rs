@@ -48,9 +48,10 @@ async fn history_names_clerks_and_scans_and_a_scan_can_be_undone() {
     let export = format!("/organizer/events/{}/orders.csv", show.event);
     assert_shows(&browser.get(&export).await, &[",attendance", ",admitted,", ",not_admitted"]);
 
-    let (ticket, scan) = (field_value(&page, "ticket"), field_value(&page, "scan"));
-    let (undo, fields) =
-        (format!("{path}/scan-undo"), [("ticket", ticket.as_str()), ("scan", scan.as_str())]);
+    let ticket = field_value(&page, "ticket");
+    let scan = field_value(&page, "scan");
+    let undo = format!("{path}/scan-undo");
+    let fields = [("ticket", ticket.as_str()), ("scan", scan.as_str())];
     let mut stranger = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
     let own_form = stranger.get("/organizer/venues/new").await;
     assert_eq!(stranger.submit(&own_form, &undo, &fields).await.status, 403);

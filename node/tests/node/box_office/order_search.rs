@@ -77,7 +77,8 @@ async fn list_all(
     filter: &OrderFilter,
     limit: usize,
 ) -> Vec<OrderId> {
-    let (mut ids, mut cursor) = (Vec::new(), None);
+    let mut ids = Vec::new();
+    let mut cursor = None;
     loop {
         let page = show.house.app.selling.list_orders(selection, filter, cursor, limit).await;
         assert!(page.gaps.is_empty());
@@ -107,12 +108,14 @@ async fn sell_at_random(show: &SalesFixture, clerk: &OfficeClient, random: &mut 
             ids.push(expect_str(&trade["booking"]["id"]).parse().unwrap());
             continue;
         }
-        (sale["areas"], sale["payment"]) = (areas, json!({"method": "card_ok"}));
+        sale["areas"] = areas;
+        sale["payment"] = json!({"method": "card_ok"});
         let booking = show
             .post(&format!("/v1/events/{}/bookings", show.event), &[("prefer", "wait=30")], &sale)
             .await
             .json();
-        let (id, ticket) = (expect_str(&booking["id"]), expect_str(&booking["tickets"][0]["id"]));
+        let id = expect_str(&booking["id"]);
+        let ticket = expect_str(&booking["tickets"][0]["id"]);
         ids.push(id.parse().unwrap());
         let (path, body) = match random.below(4) {
             0 => (format!("/v1/bookings/{id}/cancellation"), json!({"tickets": [ticket]})),
@@ -161,7 +164,8 @@ async fn filtered_pages_equal_a_scan_of_all_orders() {
                 OrderStatus::AwaitingPayment,
             ]);
             filter.channel = random.sometimes(&[Channel::Online, Channel::Counter, Channel::Reseller]);
-            (filter.from_ms, filter.until_ms) = (random.sometimes(&times), random.sometimes(&times));
+            filter.from_ms = random.sometimes(&times);
+            filter.until_ms = random.sometimes(&times);
         }
     }
 
@@ -263,7 +267,8 @@ async fn an_order_is_found_by_its_hold_after_a_quick_or_slow_checkout() {
         tokio::time::sleep(std::time::Duration::from_millis(checkout_ms)).await;
         let booking = show.book(&hold, "card_ok").await.json();
         let state = show.house.app.replica.snapshot().unwrap();
-        let (index, ledger) = (state.sales_index().unwrap(), state.ledger().unwrap());
+        let index = state.sales_index().unwrap();
+        let ledger = state.ledger().unwrap();
         assert!(index.is_complete().unwrap());
         let order = index.order_of_hold(&ledger, expect_str(&hold["id"]).parse().unwrap()).unwrap().unwrap();
         assert_eq!(json!(order.id), booking["id"]);

@@ -56,7 +56,8 @@ async fn distributor_report_has_the_valid_tickets_of_seven_program_days() {
 #[tokio::test]
 async fn reports_and_exports_account_for_counter_sales() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
-    let (performance, trades) = (show.performance, till_path(office, "/trades"));
+    let performance = show.performance;
+    let trades = till_path(office, "/trades");
     let booking = clerk.sell(office, performance, 4).await;
     let return_ticket = |index: usize| {
         let tickets = [&booking["tickets"][index]["id"]];
@@ -86,10 +87,8 @@ async fn reports_and_exports_account_for_counter_sales() {
     organizer.send("GET", &backward, Value::Null).await.assert_problem(400, "invalid-query");
 
     let mut browser = organizer_browser(&show.house);
-    let (reports, orders) = (
-        format!("/organizer/venues/{venue}/reports"),
-        format!("/organizer/performances/{performance}/orders"),
-    );
+    let reports = format!("/organizer/venues/{venue}/reports");
+    let orders = format!("/organizer/performances/{performance}/orders");
     let number = expect_str(&booking["number"]);
     for (path, expected) in [
         (format!("{reports}?from=2020-01-01"), "$235.00"),

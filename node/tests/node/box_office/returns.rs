@@ -33,7 +33,8 @@ fn full_return(booking: &Value, tender: &str) -> Value {
 #[tokio::test]
 async fn clerk_may_do_only_what_the_organizer_permits() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
-    let (office_path, trades) = (format!("offices/{office}"), till_path(office, "/trades"));
+    let office_path = format!("offices/{office}");
+    let trades = till_path(office, "/trades");
     let defaults = json!(["refund", "void", "comp", "cash_out", "block"]);
     assert_eq!(clerk.get(&office_path).await["permissions"], defaults);
     assert_eq!(organizer.get(&office_path).await["permissions"][5], "return_used");
@@ -170,7 +171,8 @@ async fn till_settles_an_invoice_whose_mistyped_payment_was_reversed() {
 #[tokio::test]
 async fn repeated_receipt_omits_a_replaced_code() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
-    let (trades, handouts) = (till_path(office, "/trades"), till_path(office, "/handouts"));
+    let trades = till_path(office, "/trades");
+    let handouts = till_path(office, "/handouts");
     let sale = json!({"sale": best_seats_sale(show.performance, 1), "tender": "cash"});
     let booking =
         clerk.send_with_key(Some("sale"), "POST", &trades, sale.clone()).await.json()["booking"].take();

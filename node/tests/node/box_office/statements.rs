@@ -135,7 +135,8 @@ async fn a_months_bank_account_equals_the_statement() {
 #[tokio::test]
 async fn only_the_host_records_and_reverses_its_payment_to_a_guest() {
     let (mut show, office, host, clerk) = set_up_box_office(Settings::default()).await;
-    let (venue, guest_id) = (venue_id(&show), OrganizationId::from_owner(STRANGER).to_string());
+    let venue = venue_id(&show);
+    let guest_id = OrganizationId::from_owner(STRANGER).to_string();
     let payment = with(entry(&venue, "host_payment", 4_000), "guest_id", guest_id.as_str());
     assert_eq!(host.send("POST", ENTRIES, payment.clone()).await.status, 422);
     let guest = share_venue(&mut show, &host).await.guest;
@@ -174,7 +175,8 @@ async fn only_the_host_records_and_reverses_its_payment_to_a_guest() {
 async fn the_pages_record_and_reverse_entries() {
     let show = Box::pin(SalesFixture::open()).await;
     let seller = OfficeClient { at: show.house.address, bearer: show.bearer(ORGANIZER, &[Role::Organizer]) };
-    let (venue, id) = (venue_id(&show), OrganizationId::from_owner(ORGANIZER).to_string());
+    let venue = venue_id(&show);
+    let id = OrganizationId::from_owner(ORGANIZER).to_string();
     show.book(&show.hold(&[0]).await, "card_ok").await;
     let fields = |kind: &'static str, amount: &'static str| {
         vec![
@@ -206,7 +208,8 @@ async fn the_pages_record_and_reverse_entries() {
         .await
         .assert_problem(403, "forbidden");
 
-    let (mut browser, path) = (organizer_browser(&show.house), "/organizer/accounting/statement-entries");
+    let mut browser = organizer_browser(&show.house);
+    let path = "/organizer/accounting/statement-entries";
     let page = browser.get(path).await;
     assert_eq!(browser.submit(&page, path, &fields("terminal_fee", "-2")).await.status, 303);
     assert_eq!(balances(&seller).await["terminal"], 200);
@@ -257,20 +260,23 @@ async fn the_page_reaches_every_entry_of_one_day() {
 async fn a_page_reads_only_its_own_value_dates() {
     let show = Box::pin(SalesFixture::open()).await;
     let seller = OfficeClient { at: show.house.address, bearer: show.bearer(ORGANIZER, &[Role::Organizer]) };
-    let (deposit, mut expected) = (entry(&venue_id(&show), "cash_deposit", 100), Vec::new());
+    let deposit = entry(&venue_id(&show), "cash_deposit", 100);
+    let mut expected = Vec::new();
     for number in 0..15 {
         let reference = json!(format!("slip-{number:02}"));
         let dated = with(deposit.clone(), "value_date", format!("2024-02-1{}", number / 3));
         seller.post(ENTRIES, with(dated, "reference", reference.clone())).await;
         expected.insert(0, reference);
     }
-    let (venue, organization) = (show.performance.partition(), OrganizationId::from_owner(ORGANIZER));
+    let venue = show.performance.partition();
+    let organization = OrganizationId::from_owner(ORGANIZER);
     let query = StatementsQuery::new(venue, organization, StatementSelection::Latest(0..u64::MAX, 4));
     let latest =
         Box::pin(show.house.app.replica.query_nearest(Partition::Venue(venue), query)).await.unwrap();
     assert_eq!(latest.entries.len(), 6);
 
-    let (mut listed, mut cursor) = (Vec::new(), Some(String::new()));
+    let mut listed = Vec::new();
+    let mut cursor = Some(String::new());
     while let Some(parameter) = cursor {
         let page = seller.get(&format!("{ENTRIES}?{ALL_DAYS}&limit=2{parameter}")).await;
         listed.extend(page["items"].as_array().unwrap().iter().map(|item| item["reference"].clone()));

@@ -13,7 +13,8 @@ use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER};
 #[tokio::test]
 async fn till_session_sells_closes_and_exports() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
-    let (performance, trades) = (show.performance, till_path(office, "/trades"));
+    let performance = show.performance;
+    let trades = till_path(office, "/trades");
     let dates = clerk.get(&format!("offices/{office}/performances?limit=1")).await;
     assert_eq!(dates["items"][0]["prices"][0]["amount"], 4_500);
     let sale = json!({"sale": best_seats_sale(performance, 2), "tender": "cash", "given": 10_000, "expected": 9_000});
@@ -77,8 +78,10 @@ async fn till_session_sells_closes_and_exports() {
 #[tokio::test]
 async fn search_finds_customers_in_all_performances_and_by_seat() {
     let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
-    let (selected, other) = (show.performance, show.other_performance);
-    let (mut bookings, mut reservations) = (Vec::new(), Vec::new());
+    let selected = show.performance;
+    let other = show.other_performance;
+    let mut bookings = Vec::new();
+    let mut reservations = Vec::new();
     for (performance, phone) in [(selected, "030 111222"), (other, "0171 555 01 23")] {
         for _sale in 0..2 {
             bookings.push(clerk.sell(office, performance, 1).await);
@@ -88,7 +91,8 @@ async fn search_finds_customers_in_all_performances_and_by_seat() {
         reservations.push(clerk.post(&format!("performances/{performance}/reservations"), form).await);
     }
     let mut sale = best_seats_sale(other, 1);
-    (sale["name"], sale["email"]) = (json!("Noor"), json!("noor@example.com"));
+    sale["name"] = json!("Noor");
+    sale["email"] = json!("noor@example.com");
     let noor = clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;
 
     let path = format!("offices/{office}/bookings?performance_id={selected}");
@@ -102,7 +106,9 @@ async fn search_finds_customers_in_all_performances_and_by_seat() {
 
     // Every page size returns each match once, the selected performance's first.
     for limit in 1..=3 {
-        let (mut ids, mut reserved, mut cursor) = (Vec::new(), Vec::new(), String::new());
+        let mut ids = Vec::new();
+        let mut reserved = Vec::new();
+        let mut cursor = String::new();
         loop {
             let page = clerk.get(&format!("{everywhere}&q=muller&limit={limit}{cursor}")).await;
             ids.extend(page["items"].as_array().unwrap().iter().map(|item| item["id"].clone()));

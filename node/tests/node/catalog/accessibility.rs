@@ -83,8 +83,9 @@ async fn new_performances_do_not_inherit_accessibility_features() {
     };
     let path = format!("/organizer/performances/{last}/edit");
     let page = browser.get(&path).await;
-    let (version, map, grid) =
-        (field_value(&page, "version"), field_value(&page, "seat_map_version"), field_value(&page, "grid"));
+    let version = field_value(&page, "version");
+    let map = field_value(&page, "seat_map_version");
+    let grid = field_value(&page, "grid");
     let start = field_value(&page, "starts_at");
     let base = [
         ("currency", "USD"),

@@ -17,7 +17,8 @@ const HOUR_MS: u64 = 3_600_000;
 
 /// Creates a ten-seat venue in Tokyo.
 async fn create_distant_venue(show: &SalesFixture) -> (VenueId, HallId) {
-    let (point, time_zone) = (Point::from_degrees(35.7, 139.7), "Asia/Tokyo".to_owned());
+    let point = Point::from_degrees(35.7, 139.7);
+    let time_zone = "Asia/Tokyo".to_owned();
     let facts = VenueDetails { point, time_zone, ..venue_facts("Kabuki-za") };
     let venue = create_in_catalog(&show.house, Action::CreateVenue { number: None, key: None, facts })
         .await
@@ -66,7 +67,8 @@ async fn day_picker_lists_each_performance_once_across_time_zones() {
     for nth in 0..40 {
         dates.push(create_performance(&show, show.event, hall, nth * 12).await.to_string());
     }
-    let (mut browser, path) = (Browser::new(&show.house), format!("/events/{}", show.event));
+    let mut browser = Browser::new(&show.house);
+    let path = format!("/events/{}", show.event);
     for (filter, others) in [(format!("?at={venue}"), 0), (String::new(), 2)] {
         let mut next = Some(format!("{path}{filter}"));
         let mut listed = Vec::new();
@@ -90,7 +92,8 @@ async fn day_picker_lists_each_performance_once_across_time_zones() {
 #[tokio::test]
 async fn last_seats_show_on_the_button_and_on_the_home_page() {
     let show = SalesFixture::without_webhooks().await;
-    let (mut browser, path) = (Browser::new(&show.house), format!("/events/{}", show.event));
+    let mut browser = Browser::new(&show.house);
+    let path = format!("/events/{}", show.event);
     let home = browser.get("/").await;
     assert!(body_text(&home).contains("event-card"));
     assert!(!body_text(&home).contains("wall shelf"), "one event fills no shelf");

@@ -31,7 +31,8 @@ async fn submit(
 async fn changes_are_previewed_applied_once_and_skip_edited_performances() {
     let show = SalesFixture::open().await;
     let mut browser = organizer_browser(&show.house);
-    let (first, second) = (show.performance, show.other_performance);
+    let first = show.performance;
+    let second = show.other_performance;
     let path = format!("/organizer/events/{}/bulk-edit", show.event);
     let upcoming = |change: &str| format!("{path}?upcoming=yes&change={change}");
     let outcomes = |page: &TestResponse| {
@@ -42,7 +43,8 @@ async fn changes_are_previewed_applied_once_and_skip_edited_performances() {
         })
     };
     let stored = || show.house.app.selling.performance_details(first).unwrap().performance;
-    let (confirm, before) = ([("confirm", "yes")], stored());
+    let confirm = [("confirm", "yes")];
+    let before = stored();
     assert_eq!(browser.get(&path).await.status, 422, "nothing is selected");
 
     let form = browser.get(&upcoming("prices")).await;
@@ -68,7 +70,8 @@ async fn changes_are_previewed_applied_once_and_skip_edited_performances() {
 
     // Kills are copied from the second performance's hall, unless a seat is sold.
     show.book(&show.hold(&[0]).await, "card_ok").await;
-    let (source, bearer) = (second.to_string(), show.bearer(ORGANIZER, &[Role::Organizer]));
+    let source = second.to_string();
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let seats = show.get(&format!("/v1/performances/{second}/seats"), &[]).await.json();
     for (seat, planned, applied) in [(1, "planned", "done"), (0, "skipped", "skipped")] {
         let kill = json!({"seats": [seats["seats"][seat]["id"]], "reason": "Press"});

@@ -73,8 +73,8 @@ impl Cinema {
     /// Duplicates the fixture's event as a draft, and adds it to the second hall.
     async fn add_draft_event(&self) -> EventId {
         self.create_list("Standard", None, 1_200).await;
-        let (url, mut browser) =
-            (format!("/organizer/events/{}", self.show.event), organizer_browser(&self.show.house));
+        let url = format!("/organizer/events/{}", self.show.event);
+        let mut browser = organizer_browser(&self.show.house);
         let page = browser.get(&url).await;
         let duplicated = browser.submit(&page, &format!("{url}/duplication"), &[]).await;
         let event: EventId = expect_redirect(&duplicated).split('/').nth(3).unwrap().parse().unwrap();
@@ -84,7 +84,9 @@ impl Cinema {
     }
 
     async fn move_to(&self, performance: &Performance, hall: usize, time: &str) -> TestResponse {
-        let (id, version, hall) = (performance.id, performance.stamp.version, self.halls[hall]);
+        let id = performance.id;
+        let version = performance.stamp.version;
+        let hall = self.halls[hall];
         self.submit(
             WEEK,
             &format!("act=move&edit={id}&version={version}&hall={hall}&day={SATURDAY}&time={time}"),
@@ -127,14 +129,17 @@ impl Cinema {
 
     fn context(&self) -> RequestContext {
         let app = &self.show.house.app;
-        let (now_ms, roles) = (app.now_ms(), Roles::default().with(Role::Organizer));
+        let now_ms = app.now_ms();
+        let roles = Roles::default().with(Role::Organizer);
         let (_token, claims) = app.tokens.issue(ORGANIZER, SessionId::random(now_ms), roles, now_ms);
         RequestContext::new(app.clone(), Some(claims))
     }
 
     async fn create_list(&self, name: &str, minutes: Option<(u16, u16)>, amount: i64) {
         let mut list = TermsLayer::default();
-        (list.name, list.is_automatic, list.conditions.minutes) = (name.to_owned(), true, minutes);
+        list.name = name.to_owned();
+        list.is_automatic = true;
+        list.conditions.minutes = minutes;
         list.terms.currency = Some("USD".parse().unwrap());
         list.terms.concessions = Some(vec!["adult".to_owned()]);
         list.terms.prices = vec![TermsPrice::new(None, Some("adult"), Some(amount))];
@@ -153,7 +158,8 @@ async fn planned_performances_are_hidden_until_the_reviewed_week_is_published() 
     let cinema = Cinema::open(Settings::default()).await;
     let show = &cinema.show;
     expect_redirect(&cinema.add("times[]=19:30").await);
-    let (id, outdated) = (cinema.added()[0].id, cinema.page(WEEK).await);
+    let id = cinema.added()[0].id;
+    let outdated = cinema.page(WEEK).await;
     expect_redirect(
         &cinema
             .submit(&format!("/organizer/performances/{id}/reschedule"), "starts_at=2099-02-28T20:00")
@@ -284,7 +290,8 @@ async fn changing_the_end_of_a_sale_neither_publishes_nor_hides_a_performance() 
     let cinema = Cinema::open(Settings::default()).await;
     expect_redirect(&cinema.add("times[]=19:30").await);
     let writer = CatalogWriter::new(cinema.show.house.app.replica.clone(), ORGANIZER, false);
-    let (performance, mut schedule) = (cinema.added()[0].id, cinema.added()[0].schedule);
+    let performance = cinema.added()[0].id;
+    let mut schedule = cinema.added()[0].schedule;
     schedule.on_sale_until_ms += 60_000;
     writer.write(None, Action::Reschedule { performance, version: None, schedule }).await.unwrap();
     let schedule = cinema.added()[0].schedule;
@@ -306,7 +313,8 @@ async fn a_change_of_hall_waits_for_holds_and_for_confirmation_of_its_losses() {
     assert!(body_text(&cinema.move_to(&held, 1, "19:30").await).contains("Tickets are held or reserved"));
 
     expect_redirect(&cinema.add("times[]=19:30").await);
-    let (planned, bearer) = (cinema.added().remove(0), show.bearer(ORGANIZER, &[Role::Organizer]));
+    let planned = cinema.added().remove(0);
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let kill = json!({"seats": [show.seat_id(0).await], "reason": "Sound desk"});
     let path = format!("/v1/performances/{}/kills", planned.id);
     assert!(show.post(&path, &[("authorization", bearer.as_str())], &kill).await.status.is_success());
@@ -386,7 +394,8 @@ async fn a_performance_with_orders_moves_only_after_a_review() {
 #[tokio::test]
 async fn a_guest_sees_only_when_the_host_uses_a_hall() {
     let cinema = Cinema::open(Settings::default()).await;
-    let (show, url) = (&cinema.show, format!("{WEEK}&venue={}", cinema.venue));
+    let show = &cinema.show;
+    let url = format!("{WEEK}&venue={}", cinema.venue);
     expect_redirect(&cinema.add("times[]=19:30").await);
     let mut guest = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
     assert_eq!(guest.get(&url).await.status, 404);
@@ -400,7 +409,8 @@ async fn a_guest_sees_only_when_the_host_uses_a_hall() {
         let bearer = show.bearer(account, &[Role::Organizer]);
         assert!(show.post(&path, &[("authorization", bearer.as_str())], &body).await.status.is_success());
     }
-    let (page, id) = (guest.get(&url).await, cinema.added()[0].id.to_string());
+    let page = guest.get(&url).await;
+    let id = cinema.added()[0].id.to_string();
     assert!(body_text(&page).contains("Another seller"));
     assert!(!body_text(&page).contains("Harbour Lights") && !body_text(&page).contains(&id));
     let removal = [("act", "move"), ("remove", "yes"), ("edit", id.as_str()), ("version", "1")];
@@ -415,7 +425,8 @@ async fn a_copy_keeps_killed_seats_off_sale_or_asks_for_confirmation() {
     let cinema = Cinema::open(Settings::default()).await;
     let show = &cinema.show;
     expect_redirect(&cinema.add("times[]=19:30").await);
-    let (seat, bearer) = (show.seat_id(0).await, show.bearer(ORGANIZER, &[Role::Organizer]));
+    let seat = show.seat_id(0).await;
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let headers = [("authorization", bearer.as_str())];
     let kills_path = |index: usize| format!("/v1/performances/{}/kills", cinema.added()[index].id);
     let kill = json!({"seats": [seat], "reason": "Broken"});
@@ -444,7 +455,8 @@ async fn a_copy_gets_the_capacity_and_the_withheld_tickets() {
     let show = &cinema.show;
     expect_redirect(&cinema.add("times[]=19:30").await);
     let path = format!("/v1/performances/{}/capacity", cinema.added()[0].id);
-    let (bearer, body) = (show.bearer(ORGANIZER, &[Role::Organizer]), json!({"capacity": 80, "withheld": 6}));
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let body = json!({"capacity": 80, "withheld": 6});
     assert_eq!(show.send("PATCH", &path, &[("authorization", bearer.as_str())], &body).await.status, 200);
 
     expect_redirect(&cinema.submit(WEEK, REPEAT).await);
@@ -460,7 +472,8 @@ async fn a_copy_without_the_waiting_room_needs_confirmation() {
     expect_redirect(&cinema.add("times[]=19:30").await);
     expect_redirect(&cinema.publish(&cinema.page(WEEK).await).await);
     let path = format!("/v1/performances/{}/waiting-room", cinema.added()[0].id);
-    let (bearer, room) = (show.bearer(ORGANIZER, &[Role::Organizer]), json!({"require_account": false}));
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let room = json!({"require_account": false});
     assert_eq!(show.send("PUT", &path, &[("authorization", bearer.as_str())], &room).await.status, 200);
 
     let warned = cinema.submit(WEEK, REPEAT).await;
@@ -476,7 +489,8 @@ async fn a_copy_without_the_waiting_room_needs_confirmation() {
 async fn a_copy_leaves_out_the_checked_events() {
     let cinema = Cinema::open(Settings::default()).await;
     expect_redirect(&cinema.add("times[]=19:30").await);
-    let (finished, continued) = (cinema.show.event, cinema.add_draft_event().await);
+    let finished = cinema.show.event;
+    let continued = cinema.add_draft_event().await;
     for url in [WEEK, "/organizer/calendar?from=2099-03-05"] {
         assert!(body_text(&cinema.page(url).await).contains(&format!("name=\"omit\" value=\"{finished}\">")));
     }

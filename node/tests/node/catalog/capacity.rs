@@ -37,7 +37,8 @@ fn capacity(show: &SalesFixture, id: PerformanceId) -> u32 {
 #[tokio::test]
 async fn every_count_shows_a_performances_own_capacity_and_no_withheld_ticket_as_free() {
     let show = Box::pin(SalesFixture::open()).await;
-    let (id, mut browser) = (show.performance, organizer_browser(&show.house));
+    let id = show.performance;
+    let mut browser = organizer_browser(&show.house);
     assert_eq!(hold(&show, id, 4).await, 201);
     let path = format!("/organizer/performances/{id}/capacity");
     let form = browser.get(&path).await;
@@ -89,8 +90,8 @@ async fn a_bulk_change_covers_all_upcoming_performances_or_none() {
     }
     assert_eq!(hold(&show, dates[201], 5).await, 201);
     let hall = show.house.app.selling.performance(show.performance).unwrap().hall;
-    let (path, mut browser) =
-        (format!("/organizer/events/{}/bulk-edit", show.event), organizer_browser(&show.house));
+    let path = format!("/organizer/events/{}/bulk-edit", show.event);
+    let mut browser = organizer_browser(&show.house);
     let form = browser.get(&format!("{path}?change=capacity&upcoming=yes&from=")).await;
     let area = format!("{hall}/floor");
 
@@ -117,7 +118,8 @@ async fn a_bulk_change_covers_all_upcoming_performances_or_none() {
 #[tokio::test]
 async fn an_edit_that_stops_a_package_names_it_first_and_the_list_says_why() {
     let show = Box::pin(SalesFixture::open()).await;
-    let (second, mut browser) = (add_date(&show, "2099-12-05T19:30").await, organizer_browser(&show.house));
+    let second = add_date(&show, "2099-12-05T19:30").await;
+    let mut browser = organizer_browser(&show.house);
     let prices = json!([{"category": "floor", "concession": "adult", "amount": 2_500}]);
     let package =
         json!({"name": "Weekend pass", "performance_ids": [show.performance, second], "prices": prices});

@@ -145,7 +145,8 @@ pub(crate) fn performance_body(event: &str, hall: &str) -> Value {
 #[tokio::test]
 async fn published_catalog_is_publicly_readable() {
     let house = TestNode::start().await;
-    let (host, guest) = (CatalogClient::organizer(&house, 1), CatalogClient::guest(&house));
+    let host = CatalogClient::organizer(&house, 1);
+    let guest = CatalogClient::guest(&house);
     let made = host.create_fixture().await;
 
     let read = guest.get(&format!("/v1/performances/{}", made.performance)).await;
@@ -197,7 +198,8 @@ async fn published_catalog_is_publicly_readable() {
 #[tokio::test]
 async fn movies_are_events_of_kind_movie() {
     let house = TestNode::start().await;
-    let (host, guest) = (CatalogClient::organizer(&house, 1), CatalogClient::guest(&house));
+    let host = CatalogClient::organizer(&house, 1);
+    let guest = CatalogClient::guest(&house);
     let play = host.create("/v1/events", event_body("Hamlet", "theatre")).await;
     let movie = host.create("/v1/movies", json!({"title": "The General"})).await;
     assert_eq!(guest.get(&format!("/v1/movies/{movie}")).await.json()["kind"], "movie");
@@ -268,7 +270,8 @@ async fn venue_hall_and_event_with_performances_cannot_be_deleted() {
     let house = TestNode::start().await;
     let host = CatalogClient::organizer(&house, 1);
     let made = host.create_fixture().await;
-    let (venue, hall) = (format!("/v1/venues/{}", made.venue), format!("/v1/halls/{}", made.hall));
+    let venue = format!("/v1/venues/{}", made.venue);
+    let hall = format!("/v1/halls/{}", made.hall);
     let event = format!("/v1/events/{}", made.event);
     for path in [&venue, &hall, &event] {
         host.delete(path).await.assert_problem(409, "has-performances");
@@ -357,7 +360,8 @@ async fn performance_with_orders_cannot_be_deleted_or_lose_sold_seats() {
 #[tokio::test]
 async fn organizer_kills_and_restores_seats() {
     let house = TestNode::start().await;
-    let (host, other) = (CatalogClient::organizer(&house, 1), CatalogClient::organizer(&house, 2));
+    let host = CatalogClient::organizer(&house, 1);
+    let other = CatalogClient::organizer(&house, 2);
     let made = host.create_fixture().await;
     let elsewhere = host.create_fixture().await;
     let seats = async |performance: &str| -> Vec<String> {
@@ -365,7 +369,8 @@ async fn organizer_kills_and_restores_seats() {
         let seats = map["seats"].as_array().unwrap().iter();
         seats.map(|seat| seat["id"].as_str().unwrap().to_owned()).collect()
     };
-    let (here, there) = (seats(&made.performance).await, seats(&elsewhere.performance).await);
+    let here = seats(&made.performance).await;
+    let there = seats(&elsewhere.performance).await;
     let path = format!("/v1/performances/{}/kills", made.performance);
     let kill = json!({"seats": &here[..2], "reason": "Sound desk."});
     other.post(&path, kill.clone()).await.assert_problem(403, "forbidden");
@@ -489,7 +494,8 @@ async fn quotas_apply_to_each_organizer_and_deleting_frees_them() {
     let house = TestNode::start_with(settings, None, |_app, router| router).await;
     let host = CatalogClient::organizer(&house, 1);
     let made = host.create_fixture().await;
-    let (venue, event) = (venue_body("Annex", "Oakland", "94612"), event_body("Talk", "talk"));
+    let venue = venue_body("Annex", "Oakland", "94612");
+    let event = event_body("Talk", "talk");
     for (path, body, quota) in [
         ("/v1/venues".to_owned(), venue.clone(), "venues"),
         (format!("/v1/venues/{}/halls", made.venue), hall_body(), "halls"),
@@ -537,7 +543,8 @@ async fn retried_request_creates_no_duplicate() {
     let make = async |title: &str| {
         host.send("POST", "/v1/events", &[("idempotency-key", "k1")], Some(event_body(title, "talk"))).await
     };
-    let (first, again) = (make("One").await.json(), make("One").await.json());
+    let first = make("One").await.json();
+    let again = make("One").await.json();
     assert_eq!(first["id"], again["id"]);
     make("Two").await.assert_problem(422, "key-reused");
     let mut keyed = event_body("Three", "talk");
@@ -551,7 +558,8 @@ async fn retried_request_creates_no_duplicate() {
 #[tokio::test]
 async fn lists_are_paginated_and_filtered_by_location() {
     let house = TestNode::start().await;
-    let (host, guest) = (CatalogClient::organizer(&house, 1), CatalogClient::guest(&house));
+    let host = CatalogClient::organizer(&house, 1);
+    let guest = CatalogClient::guest(&house);
     let events: Vec<_> = (0..7).map(|nth| event_body(&format!("Talk {nth}"), "talk")).collect();
     host.post("/v1/events/batch", json!({"events": events})).await;
     let made = host.create_fixture().await;

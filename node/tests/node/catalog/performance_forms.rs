@@ -156,7 +156,8 @@ async fn performance_form_validates_amounts_and_times_per_field() {
     let edit = browser.get(&at).await;
     assert_page(&edit, 200, "Edit performance");
     assert!(body_text(&edit).contains("name=\"price-0-0\" value=\"45.50\""), "{}", body_text(&edit));
-    let (version, map) = (field_value(&edit, "version"), field_value(&edit, "seat_map_version"));
+    let version = field_value(&edit, "version");
+    let map = field_value(&edit, "seat_map_version");
     let dearer = override_fields(
         &base,
         &[("price-0-0", "50"), ("version", &version), ("seat_map_version", &map), ("grid", &grid)],

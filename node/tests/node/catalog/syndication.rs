@@ -33,7 +33,8 @@ fn is_balanced_xml(xml: &str) -> bool {
 /// Sets the event's title, and a description with characters that need escaping.
 async fn rename_event(show: &SalesFixture, title: &str) {
     let mut facts = event_facts();
-    (facts.title, facts.description) = (title.to_owned(), "Fish & chips; <b>bold</b>,\nand more".to_owned());
+    facts.title = title.to_owned();
+    facts.description = "Fish & chips; <b>bold</b>,\nand more".to_owned();
     let action = Action::UpdateEvent { event: show.event, version: None, facts };
     let command = ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action };
     let done = show.house.app.replica.submit_catalog(None, command).await.unwrap();
@@ -88,7 +89,8 @@ async fn performances_are_exported_as_calendars() {
     rename_event(&show, "END:VCALENDAR").await;
     let answer = show.get(&format!("/events/{}/calendar.ics", show.event), &[]).await;
     let text = String::from_utf8(answer.body.to_vec()).unwrap();
-    let (begins, ends) = (text.find("BEGIN:VEVENT"), text.find("\r\nEND:VCALENDAR\r\n"));
+    let begins = text.find("BEGIN:VEVENT");
+    let ends = text.find("\r\nEND:VCALENDAR\r\n");
     assert!(begins.is_some() && begins < ends && text.ends_with("END:VEVENT\r\nEND:VCALENDAR\r\n"), "{text}");
     let nothing = show.get("/calendar.ics?place=Nowhere", &[]).await;
     assert!(!String::from_utf8(nothing.body.to_vec()).unwrap().contains("VEVENT"));

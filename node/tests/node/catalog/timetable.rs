@@ -11,7 +11,8 @@ use crate::web::pages::{Browser, body_text};
 async fn sparse_days_are_listed_together_and_busy_days_get_tabs() {
     let show = Box::pin(SalesFixture::open()).await;
     let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
-    let (mut browser, path) = (Browser::new(&show.house), format!("/venues/{venue}"));
+    let mut browser = Browser::new(&show.house);
+    let path = format!("/venues/{venue}");
     // With the fixture's day, these fill the first period.
     let mut sparse = Vec::new();
     for day in (1..=12).map(|month| format!("2098-{month:02}-05")).chain(["2099-01-05".to_owned()]) {

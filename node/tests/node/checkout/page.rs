@@ -21,7 +21,8 @@ fn performance_body(show: &SalesFixture, fields: &Value) -> Value {
 
 /// Adds a performance to the fixture's event, and returns the path of its seat page.
 pub(crate) async fn add_performance(show: &SalesFixture, fields: &Value) -> String {
-    let (bearer, body) = (show.bearer(ORGANIZER, &[Role::Organizer]), performance_body(show, fields));
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let body = performance_body(show, fields);
     let created = Box::pin(show.post("/v1/performances", &[("authorization", &bearer)], &body)).await;
     assert_eq!(created.status, 201, "{created:?}");
     format!("/performances/{}", created.json()["id"].as_str().unwrap())
@@ -67,7 +68,8 @@ async fn a_buyer_confirms_every_new_total_and_keeps_what_was_typed() {
     let mut browser = Browser::new(&show.house);
     let page = browser.get(&seats).await;
     let held = browser.submit(&page, &format!("{seats}/hold"), &[("quantity", "2")]).await;
-    let (checkout, page) = (held.header("location"), browser.follow(&held).await);
+    let checkout = held.header("location");
+    let page = browser.follow(&held).await;
     assert_shows(&page, 200, &["$101.20", "Program", "New roof", "Your diet"]);
 
     let page = submit(&mut browser, &page, &format!("{checkout}/changes"), &[("add_on.program", "3")]).await;
@@ -84,7 +86,8 @@ async fn a_buyer_confirms_every_new_total_and_keeps_what_was_typed() {
     assert_shows(&page, 422, &["id=\"answer-fault\"", "$115.20"]);
 
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
-    let (path, headers) = (format!("/v1{seats}"), [("authorization", bearer.as_str()), ("if-match", "*")]);
+    let path = format!("/v1{seats}");
+    let headers = [("authorization", bearer.as_str()), ("if-match", "*")];
     let body = performance_body(&show, &json!({"tax": {"rate_percent": "20", "included": false}}));
     assert_eq!(Box::pin(show.send("PUT", &path, &headers, &body)).await.status, 200);
     let answer = [("answer.diet", "Vegan")];
@@ -111,7 +114,8 @@ async fn a_presale_link_sells_a_hidden_ticket_type_before_the_public_sale() {
     let seats = add_performance(&show, &fields).await;
     let code = json!({"code": "FANS", "concessions": ["insider"], "presale_from": "2020-01-01T00:00"});
     assert_eq!(manage(&show, "POST", "", code).await.status, 201);
-    let (mut browser, hold) = (Browser::new(&show.house), format!("{seats}/hold"));
+    let mut browser = Browser::new(&show.house);
+    let hold = format!("{seats}/hold");
     for page in [browser.get(&seats).await, browser.get(&format!("{seats}?code=wrong")).await] {
         assert_shows(&page, 200, &["data-testid=\"closed\"", "data-testid=\"presale\""]);
         assert!(!body_text(&page).to_lowercase().contains("insider"));
@@ -122,7 +126,8 @@ async fn a_presale_link_sells_a_hidden_ticket_type_before_the_public_sale() {
     assert_eq!(browser.submit(&page, &hold, &[("quantity", "2")]).await.status, 409);
     let held =
         browser.submit(&page, &hold, &[("quantity", "2"), ("concession", "insider"), ("code", "FANS")]).await;
-    let (checkout, page) = (held.header("location"), browser.follow(&held).await);
+    let checkout = held.header("location");
+    let page = browser.follow(&held).await;
     assert_shows(&page, 200, &["$62.00", "data-testid=\"applied-code\""]);
 
     let page = submit(&mut browser, &page, &format!("{checkout}/changes"), &[("remove_code", "yes")]).await;
@@ -136,12 +141,14 @@ async fn a_presale_link_sells_a_hidden_ticket_type_before_the_public_sale() {
 #[tokio::test]
 async fn a_code_is_carried_through_the_waiting_room() {
     let show = Box::pin(SalesFixture::open()).await;
-    let (room, bearer) = (show.performance_path("waiting-room"), show.bearer(ORGANIZER, &[Role::Organizer]));
+    let room = show.performance_path("waiting-room");
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let organizer = [("authorization", bearer.as_str())];
     assert_eq!(show.send("PUT", &room, &organizer, &json!({"require_account": false})).await.status, 200);
     let seats = format!("/performances/{}", show.performance);
     let queue = format!("{seats}/queue");
-    let (mut joining, mut holding) = (Browser::new(&show.house), Browser::new(&show.house));
+    let mut joining = Browser::new(&show.house);
+    let mut holding = Browser::new(&show.house);
     let page = joining.get(&seats).await;
     assert_eq!(joining.submit(&page, &queue, &[("code", "spring")]).await.header("location"), queue);
     let page = holding.get(&seats).await;
@@ -160,10 +167,12 @@ async fn a_code_is_carried_through_the_waiting_room() {
 #[tokio::test]
 async fn extension_without_checkout_fields_redirects() {
     let show = Box::pin(SalesFixture::open()).await;
-    let (mut browser, seats) = (Browser::new(&show.house), add_performance(&show, &json!({})).await);
+    let mut browser = Browser::new(&show.house);
+    let seats = add_performance(&show, &json!({})).await;
     let page = browser.get(&seats).await;
     let held = browser.submit(&page, &format!("{seats}/hold"), &[("quantity", "1")]).await;
-    let (checkout, page) = (held.header("location"), browser.follow(&held).await);
+    let checkout = held.header("location");
+    let page = browser.follow(&held).await;
     let extended = browser.submit(&page, &format!("{checkout}/extension"), &[]).await;
     assert_eq!(extended.header("location"), checkout);
     assert!(!body_text(&browser.follow(&extended).await).contains("data-testid=\"extend\""));

@@ -46,7 +46,8 @@ async fn only_the_browser_that_missed_the_response_gets_the_booking() {
         let path = format!("/performances/{}", show.performance);
         let seats = browser.get(&path).await;
         let held = browser.submit(&seats, &format!("{path}/hold"), &[("quantity", "1")]).await;
-        let (checkout, page) = (held.header("location"), browser.follow(&held).await);
+        let checkout = held.header("location");
+        let page = browser.follow(&held).await;
         let before = browser.cookies.clone();
         let fields = [("method", method), ("email", "ada@example.org"), ("name", "Ada")];
         let first = browser.submit(&page, checkout, &fields).await;
@@ -85,7 +86,8 @@ async fn declined_guests_details_are_filled_in_only_for_the_same_browser() {
         browser.cookies.extend(previous_order);
         let seats = browser.get(&path).await;
         let held = browser.submit(&seats, &format!("{path}/hold"), &[("quantity", "1")]).await;
-        let (checkout, page) = (held.header("location"), browser.follow(&held).await);
+        let checkout = held.header("location");
+        let page = browser.follow(&held).await;
         assert_eq!(field_value(&page, "email"), "");
         browser
             .submit(&page, checkout, &[("method", "card_declined"), ("email", email), ("name", "Guest")])

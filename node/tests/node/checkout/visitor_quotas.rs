@@ -123,20 +123,24 @@ async fn paid_best_available_seats_are_released_if_the_order_is_rejected() {
 async fn emails_to_strangers_are_limited_by_sender_and_network() {
     let mut settings = behind_proxy();
     let quotas = &mut settings.cluster.visitor_quotas;
-    (quotas.transfers_per_ticket, quotas.email_changes_per_account, quotas.emails_per_network) = (2, 1, 1);
+    quotas.transfers_per_ticket = 2;
+    quotas.email_changes_per_account = 1;
+    quotas.emails_per_network = 1;
     let (show, _catcher) = start_with_mail_settings(settings).await;
 
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let ticket = format!("/v1/tickets/{}", order["tickets"][0]["id"].as_str().unwrap());
-    let (mut header, mut token) = ("x-order-token", order["token"].clone());
+    let mut header = "x-order-token";
+    let mut token = order["token"].clone();
     for expected in [200, 200, 429] {
-        let (by, to) =
-            ([(header, token.as_str().unwrap())], json!({"email": "ada@example.com", "name": "Ada"}));
+        let by = [(header, token.as_str().unwrap())];
+        let to = json!({"email": "ada@example.com", "name": "Ada"});
         let offered = show.post(&format!("{ticket}/transfer"), &by, &to).await.json();
         let wish = json!({"token": offered["offer"]["token"], "email": "bob@example.com", "name": "Bob"});
         let accepted = show.post(&format!("{ticket}/acceptance"), &[], &wish).await;
         assert_eq!(accepted.status, expected, "{accepted:?}");
-        (header, token) = ("x-ticket-token", accepted.json()["token"].clone());
+        header = "x-ticket-token";
+        token = accepted.json()["token"].clone();
     }
 
     // The second account with this e-mail address inherits the count of the deleted one.

@@ -91,8 +91,8 @@ async fn customers_are_listed_with_their_latest_explicit_choice() {
 
     let last = buy(&show, "ada@example.com", 4, true).await;
     assert!(body_text(&staff.get(export).await).contains("ada@example.com"));
-    let (mut buyer, booking) =
-        (Browser::new(&show.house), format!("/bookings/{}", last["id"].as_str().unwrap()));
+    let mut buyer = Browser::new(&show.house);
+    let booking = format!("/bookings/{}", last["id"].as_str().unwrap());
     buyer.get(&format!("{booking}?key={}", last["token"].as_str().unwrap())).await;
     let page = buyer.get(&booking).await;
     buyer.submit(&page, &format!("{booking}/consent-withdrawal"), &[]).await;
@@ -125,7 +125,8 @@ async fn walk(
     consent: Option<bool>,
     limit: usize,
 ) -> String {
-    let (mut rows, mut after) = (Vec::new(), None);
+    let mut rows = Vec::new();
+    let mut after = None;
     loop {
         let page =
             CustomerScan::new(replica.clone(), selection.clone(), words, consent).page(after, limit).await;
@@ -153,7 +154,8 @@ async fn pages_of_a_common_name_skip_no_customer() {
         });
         assert_eq!(show.post(&path, &[("prefer", "wait=30")], &body).await.status, 201);
     }
-    let (replica, all) = (&show.house.app.replica, Selection::new(None, [show.performance.partition()]));
+    let replica = &show.house.app.replica;
+    let all = Selection::new(None, [show.performance.partition()]);
     let listed = walk(replica, &all, "smith", None, 1).await;
     assert_eq!(listed.split(", ").count(), 16);
     assert_eq!(listed, walk(replica, &all, "", None, 50).await);
@@ -162,7 +164,8 @@ async fn pages_of_a_common_name_skip_no_customer() {
 
 /// Returns the status codes of the customer list, its two exports, and the two exports of the Orders tab.
 async fn export_statuses(trio: &ThreeNodeCluster) -> Vec<u16> {
-    let (app, roles) = (trio.town.app(1), Roles::default().with(Role::Organizer));
+    let app = trio.town.app(1);
+    let roles = Roles::default().with(Role::Organizer);
     let (token, _claims) = app.tokens.issue(ORGANIZER, SessionId::random(app.now_ms()), roles, app.now_ms());
     let requests =
         ["customers", "customers.csv", "customers.xlsx", "orders.csv", "orders.xlsx"].map(|file| {
@@ -176,7 +179,8 @@ async fn export_statuses(trio: &ThreeNodeCluster) -> Vec<u16> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn customers_of_several_groups_are_listed_once_with_all_their_orders() {
     let mut trio = ThreeNodeCluster::unreplicated().await;
-    let (mut venues, mut orders) = (Vec::<PerformanceOnSale>::new(), Vec::<Value>::new());
+    let mut venues = Vec::<PerformanceOnSale>::new();
+    let mut orders = Vec::<Value>::new();
     for group in [1, 1, 3] {
         venues.push(trio.put_on_sale_in(group, 1).await);
     }
@@ -193,7 +197,8 @@ async fn customers_of_several_groups_are_listed_once_with_all_their_orders() {
     ] {
         orders.push(buy_at(&trio, &mut venues[venue], name, consent).await);
     }
-    let (replica, seller) = (trio.town.app(1).replica.clone(), Some(OrganizationId::from_owner(ORGANIZER)));
+    let replica = trio.town.app(1).replica.clone();
+    let seller = Some(OrganizationId::from_owner(ORGANIZER));
     let numbers: Vec<u32> = venues.iter().map(|on_sale| on_sale.venue.partition()).collect();
     let [all, second, remote] =
         [0_usize..3, 1..2, 2..3].map(|range| Selection::new(seller, numbers[range].iter().copied()));

@@ -45,7 +45,8 @@ pub(super) async fn send_line(
     let (method, rest) = split_word(line);
     let (path, mut body) = split_word(rest);
     let is_api = path.starts_with("/v1/");
-    let (bearer, cookie) = (format!("Bearer {token}"), format!("marquee_access={token}"));
+    let bearer = format!("Bearer {token}");
+    let cookie = format!("marquee_access={token}");
     let mut headers: Vec<(&str, &str)> = if is_api {
         vec![("content-type", "application/json"), ("if-match", "*")]
     } else {

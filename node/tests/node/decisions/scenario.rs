@@ -117,7 +117,8 @@ impl Scenario {
 
     /// Replaces each `<placeholder>`.
     pub(super) async fn expand(&mut self, template: &str) -> Result<String, String> {
-        let (mut text, mut rest) = (String::new(), template);
+        let mut text = String::new();
+        let mut rest = template;
         while let Some((before, after)) = rest.split_once('<') {
             let (placeholder, after) = after.split_once('>').unwrap();
             text.push_str(before);
@@ -206,7 +207,8 @@ impl Scenario {
             "mail" => json!(self.find_in_email(first, rest).await?),
             "sms" => json!(self.find_sms_code(first).await),
             "proof" => {
-                let (order, secret) = (first.parse().unwrap(), guest_tokens::decode(rest).unwrap());
+                let order = first.parse().unwrap();
+                let secret = guest_tokens::decode(rest).unwrap();
                 json!(guest_tokens::encode(buyer_proof(&self.node().app, order, secret)))
             }
             "webhook" => json!(self.sign_payment_webhook(first)),
@@ -230,7 +232,8 @@ impl Scenario {
     /// Returns the headers and body with which the sandbox gateway reports that an order's payment succeeded.
     fn sign_payment_webhook(&self, id: &str) -> String {
         let order = self.node().app.selling.order_with_receipt(id.parse().unwrap()).unwrap().unwrap().order;
-        let (event_id, now) = (format!("evt_{id}"), Timestamp::now());
+        let event_id = format!("evt_{id}");
+        let now = Timestamp::now();
         let intent = json!({
             "id": order.intent, "order": id, "amount_minor": order.total, "currency": "USD",
             "captured_minor": order.total, "refunded_minor": 0, "status": "succeeded",
@@ -252,7 +255,8 @@ impl Scenario {
         let roles = [Role::Organizer, Role::BoxOffice, Role::Support, Role::Operator];
         let found = roles.into_iter().find(|known| format!("{known:?}") == role);
         assert_eq!(found.is_none(), role.is_empty(), "unknown role {role}");
-        let (node, email) = (&self.fixture.house, email.to_lowercase());
+        let node = &self.fixture.house;
+        let email = email.to_lowercase();
         let token = create_and_sign_in(node, &email, found).await;
         let account = node.app.tokens.check(&token, node.app.now_ms()).unwrap().account;
         self.caller(account, &email, found)

@@ -106,8 +106,8 @@ async fn cancellation_exchange_and_transfer_revoke_the_barcode() {
     organizer.post(&format!("bookings/{}/cancellation", expect_str(&canceled["id"])), json!({})).await;
 
     let (exchanged, _token) = booking_of(&show, BARCODES[1]).await;
-    let (sale, back) =
-        (best_seats_sale(show.performance, 1), json!({"booking_id": exchanged["id"], "reason": "View"}));
+    let sale = best_seats_sale(show.performance, 1);
+    let back = json!({"booking_id": exchanged["id"], "reason": "View"});
     let exchange = json!({"is_exchange": true, "sale": sale, "return": back, "tender": "cash"});
     clerk.post(&till_path(office, "/trades"), exchange).await;
 
@@ -152,7 +152,8 @@ async fn barcode_unlocks_neither_personal_data_nor_the_new_code() {
     let (show, office, organizer, clerk) = Box::pin(set_up_box_office(Settings::default())).await;
     import(&organizer, show.performance, "A").await;
     let phone = organizer.set_up_device(office, json!({"name": "Phone", "duty": "scanner"})).await;
-    let (barcode, door) = (BARCODES[0], format!("performances/{}/door", show.performance));
+    let barcode = BARCODES[0];
+    let door = format!("performances/{}/door", show.performance);
     let verdict = phone.post("checkins", json!({"code": barcode})).await;
     assert_eq!(verdict["result"], "admitted");
     let manifest = phone.get(&door).await;
@@ -193,8 +194,10 @@ async fn imported_orders_have_their_own_channel_and_undated_consent() {
 async fn barcodes_work_through_any_node_and_at_an_offline_box_office() {
     let mut trio = ThreeNodeCluster::with_confined().await;
     let on_sale = trio.put_on_sale_in(2, 2).await;
-    let (performance, office) = (on_sale.performance, on_sale.performance.office());
-    let (app, roles) = (trio.town.app(1), Roles::default().with(Role::Organizer));
+    let performance = on_sale.performance;
+    let office = on_sale.performance.office();
+    let app = trio.town.app(1);
+    let roles = Roles::default().with(Role::Organizer);
     let (token, _claims) = app.tokens.issue(ORGANIZER, SessionId::random(app.now_ms()), roles, app.now_ms());
     let organizer = OfficeClient { at: trio.town.address(2), bearer: format!("Bearer {token}") };
     import(&organizer, performance, "1").await;

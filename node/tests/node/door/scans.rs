@@ -47,7 +47,8 @@ async fn concurrent_scans_admit_a_ticket_once() {
 #[tokio::test]
 async fn scanner_is_set_up_once_uploads_offline_scans_and_is_revoked() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
-    let (keys, door) = (format!("offices/{office}/keys"), format!("performances/{}/door", show.performance));
+    let keys = format!("offices/{office}/keys");
+    let door = format!("performances/{}/door", show.performance);
     let member = organizer
         .post(
             &format!("offices/{office}/members"),
@@ -83,7 +84,8 @@ async fn scanner_is_set_up_once_uploads_offline_scans_and_is_revoked() {
     let scans =
         [(0, false, "2099"), (1, false, "2099"), (1, true, "2099"), (1, false, "2099"), (2, false, "1960")];
     let scans = scans.into_iter().enumerate().map(|(key, (ticket, is_exit, year))| {
-        let (code, at) = (&tickets[ticket]["code"], format!("{year}-01-01T00:00:00Z"));
+        let code = &tickets[ticket]["code"];
+        let at = format!("{year}-01-01T00:00:00Z");
         json!({"code": code, "is_exit": is_exit, "key": key.to_string(), "at": at, "gate": "North"})
     });
     let batch = json!({"scans": scans.collect::<Vec<_>>()});
@@ -145,8 +147,10 @@ async fn one_code_checks_in_only_the_tickets_that_its_buyer_holds() {
 async fn staff_undo_their_own_scans_and_the_organizer_any() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let booking = clerk.sell(office, show.performance, 1).await;
-    let (id, code) = (&booking["tickets"][0]["id"], &booking["tickets"][0]["code"]);
-    let (scan, last) = (json!({"code": code, "key": "1"}), json!({"ticket_id": id}));
+    let id = &booking["tickets"][0]["id"];
+    let code = &booking["tickets"][0]["code"];
+    let scan = json!({"code": code, "key": "1"});
+    let last = json!({"ticket_id": id});
     assert_eq!(clerk.scan(scan.clone()).await, "admitted");
     clerk.send("POST", "checkins/undo", last.clone()).await.assert_problem(403, "forbidden");
     assert_eq!(clerk.post("checkins/undo", scan).await["admitted"], 0);

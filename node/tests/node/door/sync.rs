@@ -194,7 +194,8 @@ async fn one_request_covers_several_performances_of_its_own_venue() {
 #[tokio::test(flavor = "multi_thread")]
 async fn both_codes_of_a_ticket_admit_once_across_moves() {
     let fair = BoxOfficeCluster::open_confined().await;
-    let (performance, office) = (fair.on_sale.performance, fair.on_sale.performance.office());
+    let performance = fair.on_sale.performance;
+    let office = fair.on_sale.performance.office();
     operator_client(&fair.trio, 1).add_clerk(office).await;
     let clerk = operator_client(&fair.trio, BOX_OFFICE_NODE).begin_shift(office).await;
     let mut scanner = Scanner::new(clerk.clone(), performance);
@@ -232,7 +233,8 @@ async fn both_codes_of_a_ticket_admit_once_across_moves() {
 #[tokio::test(flavor = "multi_thread")]
 async fn offline_box_office_leaves_tickets_sold_after_a_promotion_to_the_scanner() {
     let mut fair = BoxOfficeCluster::open_confined().await;
-    let (performance, office) = (fair.on_sale.performance, fair.on_sale.performance.office());
+    let performance = fair.on_sale.performance;
+    let office = fair.on_sale.performance.office();
     operator_client(&fair.trio, 1).add_clerk(office).await;
     let clerk = operator_client(&fair.trio, BOX_OFFICE_NODE).begin_shift(office).await;
     let earlier = clerk.sell(office, performance, 1).await["tickets"][0]["code"].take();

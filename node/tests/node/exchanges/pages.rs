@@ -12,13 +12,14 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
     let child = json!({"best_available": {"quantity": 1, "concessions": ["child"]}});
     let hold = show.post(&show.performance_path("holds"), &[], &child).await.json();
     let old = show.book(&hold, "card_ok").await.json();
-    let (id, token) = (old["id"].as_str().unwrap(), old["token"].as_str().unwrap());
+    let id = old["id"].as_str().unwrap();
+    let token = old["token"].as_str().unwrap();
 
     let mut staff = Browser::new(&show.house);
     let access = show.bearer(ORGANIZER, &[Role::Organizer]).replace("Bearer ", "");
     staff.cookies.insert("marquee_access".to_owned(), access);
-    let (path, performance) =
-        (format!("/organizer/orders/{id}/exchange"), show.other_performance.to_string());
+    let path = format!("/organizer/orders/{id}/exchange");
+    let performance = show.other_performance.to_string();
     let form = staff.get(&path).await;
     assert_page(&form, 200, "Exchange tickets");
     assert_eq!(staff.submit(&form, &path, &[("performance", &performance)]).await.status, 422);

@@ -11,7 +11,8 @@ use crate::fixtures::test_node::{build_request, with_json_body as with_json};
 #[tokio::test]
 async fn holds_take_specific_seats_best_available_or_areas() {
     let show = SalesFixture::open().await;
-    let (one, two) = (show.seat_id(3).await, show.seat_id(4).await);
+    let one = show.seat_id(3).await;
+    let two = show.seat_id(4).await;
     let wish = json!({"seats": [one, {"id": two, "concession": "child"}]});
     let held = show.post(&show.performance_path("holds"), &[], &wish).await;
     assert_eq!((held.status.as_u16(), &held.header("location")[..14]), (201, "/v1/holds/hld_"));
@@ -40,7 +41,8 @@ async fn holds_take_specific_seats_best_available_or_areas() {
 async fn one_of_two_competing_holds_wins_and_the_other_learns_the_taken_seat() {
     let show = SalesFixture::open().await;
     let seats = [show.seat_id(0).await, show.seat_id(1).await, show.seat_id(2).await];
-    let (first, second) = (json!({"seats": seats[..2]}), json!({"seats": seats[1..]}));
+    let first = json!({"seats": seats[..2]});
+    let second = json!({"seats": seats[1..]});
     let path = show.performance_path("holds");
     let (first, second) = tokio::join!(show.post(&path, &[], &first), show.post(&path, &[], &second));
     let (won, lost) = if first.status == 201 { (first, second) } else { (second, first) };
@@ -147,7 +149,8 @@ async fn geometry_and_status_add_up_to_the_seat_map() {
     show.hold(&[1]).await;
     let response = get("status").await;
     assert_eq!(response.header("cache-control"), "public, max-age=0, s-maxage=1");
-    let (status, mut map) = (response.json(), show.seat_map().await);
+    let status = response.json();
+    let mut map = show.seat_map().await;
     let version = status["geometry_version"].as_str().unwrap();
     let expected = json!({
         "seq": map["seq"], "geometry_version": version, "seat_count": 10, "packed_seats": "BAAA", "areas": [100],
@@ -219,7 +222,8 @@ async fn short_idempotency_keys_are_scoped_to_the_client() {
         let headers = [("idempotency-key", key), ("x-forwarded-for", address)];
         show.post(&show.performance_path("holds"), &headers, &wish).await.json()["id"].clone()
     };
-    let (ours, theirs) = (hold("1", "203.0.113.9").await, hold("1", "203.0.113.10").await);
+    let ours = hold("1", "203.0.113.9").await;
+    let theirs = hold("1", "203.0.113.10").await;
     assert!(ours.is_string() && theirs.is_string() && ours != theirs);
     assert_eq!(hold("1", "203.0.113.9").await, ours);
     // A long key also works from another IP address, so a client can retry after changing networks.
@@ -245,10 +249,12 @@ async fn retry_gets_the_same_hold_and_token() {
 #[tokio::test]
 async fn invalid_holds_are_rejected_and_change_nothing() {
     let show = SalesFixture::open().await;
-    let (seat, map) = (show.seat_id(0).await, show.seat_map().await);
+    let seat = show.seat_id(0).await;
+    let map = show.seat_map().await;
     let area = map["areas"][0]["id"].as_str().unwrap().to_owned();
     let other = show.get(&format!("/v1/performances/{}/seats", show.other_performance), &[]).await.json();
-    let (foreign_seat, foreign_area) = (&other["seats"][0]["id"], &other["areas"][0]["id"]);
+    let foreign_seat = &other["seats"][0]["id"];
+    let foreign_area = &other["areas"][0]["id"];
     let best = |quantity: i64| json!({"best_available": {"quantity": quantity}});
     let cases = [
         (json!({}), 422, "invalid"),

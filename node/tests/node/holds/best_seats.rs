@@ -8,7 +8,9 @@ use crate::web::pages::{Browser, assert_page, body_text};
 
 /// Draws ten rows of ten seats facing a stage of the given shape. `block` and `drawing` supply extra fields.
 fn auditorium_drawing(shape: &str, mut block: Value, mut drawing: Value) -> Value {
-    (block["rows"], block["seats"], block["at"]) = (json!("A-J"), json!(10), json!([0, 5]));
+    block["rows"] = json!("A-J");
+    block["seats"] = json!(10);
+    block["at"] = json!([0, 5]);
     drawing["stage"] = json!({"shape": shape, "outline": [[-4, 0], [4, 0], [4, 1], [-4, 1]]});
     drawing["sections"] = json!([{"key": "s", "name": "Stalls", "price_category": "a", "blocks": [block]}]);
     drawing
@@ -113,7 +115,8 @@ async fn checkout_shows_table_and_legal_button_text_and_links_back_after_expiry(
         ("US", "de", "Room, Tisch 1, Platz 2", ">Zahlungspflichtig bestellen"),
     ] {
         let (_hall, performance) = put_on_sale(&show, country, club.clone()).await;
-        let (mut browser, path) = (Browser::new(&show.house), format!("/performances/{performance}"));
+        let mut browser = Browser::new(&show.house);
+        let path = format!("/performances/{performance}");
         let map = browser.get(&path).await;
         browser.submit(&map, "/language", &[("lang", language), ("back", "/")]).await;
         let held = browser.submit(&map, &format!("{path}/hold"), &[("quantity", "2")]).await;

@@ -22,7 +22,8 @@ async fn last_seat_on_sale() -> SellingFixture {
 }
 
 fn last_seat_request(home: &SellingFixture, buyer: u128) -> (Option<RequestKey>, HoldRequest) {
-    let (holder, selection) = (Holder::Guest(buyer), Selection::Seats(vec![(0, 0)]));
+    let holder = Holder::Guest(buyer);
+    let selection = Selection::Seats(vec![(0, 0)]);
     let request = HoldRequest {
         performance: home.performance,
         holder,

@@ -53,8 +53,10 @@ fn assert_lacks(page: &TestResponse, part: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn wheelchair_spaces_and_unlocked_seats_stay_on_sale_after_a_sell_out() {
     let (show, _catcher) = start_with_mail().await;
-    let (mut browser, path) = (Browser::new(&show.house), Box::pin(add_night(&show, theater())).await);
-    let (page, hold) = (browser.get(&path).await, format!("{path}/hold"));
+    let mut browser = Browser::new(&show.house);
+    let path = Box::pin(add_night(&show, theater())).await;
+    let page = browser.get(&path).await;
+    let hold = format!("{path}/hold");
     assert_shows(&page, 200, &[">Boxes</option>", "data-party-max=\"10\""]);
     assert_lacks(&page, ">Balcony</option>");
     assert_lacks(&page, PARTY_FORM);
@@ -79,9 +81,11 @@ async fn wheelchair_spaces_and_unlocked_seats_stay_on_sale_after_a_sell_out() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_party_that_cannot_sit_together_joins_the_waitlist() {
     let (show, catcher) = start_with_mail().await;
-    let (mut browser, path) = (Browser::new(&show.house), Box::pin(add_night(&show, theater())).await);
+    let mut browser = Browser::new(&show.house);
+    let path = Box::pin(add_night(&show, theater())).await;
     browser.get("/session").await;
-    let (page, hold) = (browser.get(&path).await, format!("{path}/hold"));
+    let page = browser.get(&path).await;
+    let hold = format!("{path}/hold");
     // The list would reject this party, because it fits in the stalls.
     let in_boxes = browser.submit(&page, &hold, &[("quantity", "2"), ("where", "s1")]).await;
     assert_shows(&in_boxes, 409, &["Not enough seats together"]);
@@ -114,9 +118,11 @@ async fn a_standing_area_with_too_few_tickets_links_to_the_waitlist() {
         {"key": "room", "name": "Room", "price_category": "front", "areas": area("floor")},
         {"key": "upstairs", "name": "Upstairs", "price_category": "rear", "areas": area("gallery")},
     ]);
-    let (mut browser, path) = (Browser::new(&show.house), Box::pin(add_night(&show, club)).await);
+    let mut browser = Browser::new(&show.house);
+    let path = Box::pin(add_night(&show, club)).await;
     browser.get("/session").await;
-    let (page, hold) = (browser.get(&path).await, format!("{path}/hold"));
+    let page = browser.get(&path).await;
+    let hold = format!("{path}/hold");
     assert_lacks(&page, "<h2>gallery");
     assert_shows(&page, 200, &["<h2>floor"]);
     assert_lacks(&page, "waitlist-link");

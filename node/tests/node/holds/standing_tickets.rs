@@ -52,8 +52,10 @@ fn assert_without_seats(page: &TestResponse, status: u16, parts: &[&str]) {
 #[tokio::test]
 async fn tickets_are_bought_and_exchanged_by_quantity() {
     let show = Box::pin(SalesFixture::open()).await;
-    let (mut browser, path) = (Browser::new(&show.house), Box::pin(add_standing_night(&show)).await);
-    let (page, hold) = (browser.get(&path).await, format!("{path}/hold"));
+    let mut browser = Browser::new(&show.house);
+    let path = Box::pin(add_standing_night(&show)).await;
+    let page = browser.get(&path).await;
+    let hold = format!("{path}/hold");
     assert_without_seats(&page, 200, &["poster.svg", "tickets.1.child", "$7.00", "4 left"]);
     assert!(!body_text(&page).contains("insider"));
     for field in [
@@ -91,7 +93,8 @@ async fn tickets_are_bought_and_exchanged_by_quantity() {
 #[tokio::test]
 async fn changing_quantities_keeps_the_expiry_the_code_and_the_input() {
     let show = Box::pin(SalesFixture::open()).await;
-    let (mut browser, path) = (Browser::new(&show.house), Box::pin(add_standing_night(&show)).await);
+    let mut browser = Browser::new(&show.house);
+    let path = Box::pin(add_standing_night(&show)).await;
     let page = browser.get(&path).await;
     let fields = [("tickets.1.child", "2"), ("code", "fans"), ("apply_code", "yes")];
     let applied = browser.submit(&page, &format!("{path}/hold"), &fields).await;
@@ -100,10 +103,12 @@ async fn changing_quantities_keeps_the_expiry_the_code_and_the_input() {
     assert_without_seats(&page, 200, &["tickets.0.insider", "name=\"code\" value=\"FANS\""]);
     let fields = [("tickets.0.insider", "2"), ("tickets.1.child", "1"), ("code", "FANS")];
     let held = browser.submit(&page, &format!("{path}/hold"), &fields).await;
-    let (checkout, page) = (held.header("location"), browser.follow(&held).await);
+    let checkout = held.header("location");
+    let page = browser.follow(&held).await;
     let id = checkout.trim_start_matches("/checkout/").parse().unwrap();
     let expiry_ms = || show.house.app.selling.find_hold(id).unwrap().unwrap().expires_at_ms;
-    let (first_expiry_ms, changes) = (expiry_ms(), format!("{checkout}/changes"));
+    let first_expiry_ms = expiry_ms();
+    let changes = format!("{checkout}/changes");
     for (fields, status, total) in [
         ([("quantity.0", "4"), ("type.1.0", "child")], 200, "$51.00"),
         // The floor is full, but the type changes.
@@ -132,9 +137,11 @@ async fn a_hold_counts_toward_the_unpaid_limit_with_its_largest_size() {
         Box::pin(SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings)).await;
     let mut browser = Browser::behind_proxy(&show.house, "203.0.113.9");
     let path = format!("/performances/{}", show.performance);
-    let (form, hold) = (browser.get(&path).await, format!("{path}/hold"));
+    let form = browser.get(&path).await;
+    let hold = format!("{path}/hold");
     let held = browser.submit(&form, &hold, &[("tickets.0.adult", "1")]).await;
-    let (changes, page) = (format!("{}/changes", held.header("location")), browser.follow(&held).await);
+    let changes = format!("{}/changes", held.header("location"));
+    let page = browser.follow(&held).await;
     assert_eq!(browser.submit(&form, &hold, &[("tickets.0.adult", "10")]).await.status, 303);
     // The limit is 55 of the hall's 110 tickets.
     for (quantity, status, free) in [("46", 429, 89), ("45", 200, 45), ("1", 200, 89), ("40", 200, 50)] {

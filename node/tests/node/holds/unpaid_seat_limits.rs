@@ -171,7 +171,8 @@ async fn one_network_holds_at_most_half_a_small_hall_on_every_route() {
     let mut settings = Settings::default();
     settings.http.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
     let show = SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
-    let (stranger, other) = (("x-forwarded-for", "203.0.113.9"), ("x-forwarded-for", "203.0.113.10"));
+    let stranger = ("x-forwarded-for", "203.0.113.9");
+    let other = ("x-forwarded-for", "203.0.113.10");
     let floor = show.seat_map().await["areas"][0]["id"].clone();
     let wish = |quantity: u32| json!({"areas": [{"area": floor, "quantity": quantity}]});
     let holds = show.performance_path("holds");

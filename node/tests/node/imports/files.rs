@@ -48,7 +48,8 @@ pub(crate) async fn import_defaults(show: &SalesFixture) -> ImportParams {
 async fn spreadsheet_date_and_column_conventions_are_accepted() {
     let show = SalesFixture::open().await;
     let given = import_defaults(&show).await;
-    let (event, hall) = (given.event.clone().unwrap(), given.hall.clone().unwrap());
+    let event = given.event.clone().unwrap();
+    let hall = given.hall.clone().unwrap();
     let row = |start: &str, prices: &str| format!("{event};{hall};{start};USD;\"{prices}\"\n");
     let head = "event;hall;starts_at;currency;prices\n";
     let none = ImportParams::default();
@@ -153,9 +154,10 @@ async fn import_series(show: &SalesFixture, entries: &[&str], confirmed: Confirm
     let entries: Vec<_> =
         entries.iter().map(|lines| format!("BEGIN:VEVENT\nUID:run\n{lines}\nEND:VEVENT\n")).collect();
     let text = format!("BEGIN:VCALENDAR\n{}END:VCALENDAR\n", entries.concat());
-    let (app, given) = (&show.house.app, import_defaults(show).await);
-    let (writer, selling) =
-        (CatalogWriter::new(app.replica.clone(), ORGANIZER, false), SalesDefaults::default());
+    let app = &show.house.app;
+    let given = import_defaults(show).await;
+    let writer = CatalogWriter::new(app.replica.clone(), ORGANIZER, false);
+    let selling = SalesDefaults::default();
     let importer = Importer { writer: &writer, sales: &app.selling, selling: &selling, images: None };
     let input = ImportInput::from_bytes("run.ics", text.as_bytes(), None, None).unwrap();
     let checked = input.check(&given, importer.context()).unwrap();
@@ -200,10 +202,12 @@ pub(crate) async fn upload(show: &SalesFixture, bearer: &str, query: &str, file:
 async fn upload_applies_only_previewed_and_confirmed_changes() {
     let show = SalesFixture::open().await;
     let given = import_defaults(&show).await;
-    let (event, hall) = (given.event.unwrap(), given.hall.unwrap());
+    let event = given.event.unwrap();
+    let hall = given.hall.unwrap();
     let query = |more: &str| format!("event={event}&hall={hall}&update=true&{more}");
     let file = |time: &str| format!("key,starts_at,currency,prices\ngala,2198-05-07 {time},USD,45\n");
-    let (first, moved) = (file("19:30"), file("20:30"));
+    let first = file("19:30");
+    let moved = file("20:30");
     let owner = show.bearer(ORGANIZER, &[Role::Organizer]);
     let action = |response: TestResponse| response.json()["changes"][0]["action"].clone();
     let token = |preview: &serde_json::Value| format!("preview={}", preview["preview"].as_str().unwrap());

@@ -64,8 +64,8 @@ fn event_json_ld(instead: &Value) -> String {
 
 #[tokio::test]
 async fn tables() {
-    let (euros, doors) =
-        (EXPECTED_PERFORMANCE.replace("USD", "EUR"), format!("{EXPECTED_PERFORMANCE} 2198-02-06T19:00"));
+    let euros = EXPECTED_PERFORMANCE.replace("USD", "EUR");
+    let doors = format!("{EXPECTED_PERFORMANCE} 2198-02-06T19:00");
     let twice = format!("{}\n{EXPECTED_PERFORMANCE}", EXPECTED_PERFORMANCE.replace("T19", "T09"));
     let rows = [
         ("starts_at,currency,prices\n2198-02-06T19:30,USD,best=45.50; floor=45.50", EXPECTED_PERFORMANCE, ""),
@@ -172,10 +172,8 @@ async fn calendars() {
 async fn events_of_schema_org() {
     let offer =
         |name: &str, value: &str| json!({"offers": {"price": "$45.50", "priceCurrency": "usd", name: value}});
-    let (doors, later) = (
-        format!("{EXPECTED_PERFORMANCE} 2198-02-06T19:00"),
-        format!("{EXPECTED_PERFORMANCE} 2198-01-05T10:00"),
-    );
+    let doors = format!("{EXPECTED_PERFORMANCE} 2198-02-06T19:00");
+    let later = format!("{EXPECTED_PERFORMANCE} 2198-01-05T10:00");
     let rows = [
         (json!({"startDate": "2198-02-07T03:30:00.000Z"}), EXPECTED_PERFORMANCE, ""),
         (json!({"startDate": "2198-2-6T19:30-8:00"}), EXPECTED_PERFORMANCE, ""),

@@ -64,28 +64,33 @@ pub(crate) fn order_of(show: &SalesFixture, barcode: &str) -> Order {
 
 fn organizer_context(show: &SalesFixture) -> RequestContext {
     let app = &show.house.app;
-    let (now_ms, roles) = (app.now_ms(), Roles::default().with(Role::Organizer));
+    let now_ms = app.now_ms();
+    let roles = Roles::default().with(Role::Organizer);
     let (_token, claims) = app.tokens.issue(ORGANIZER, SessionId::random(now_ms), roles, now_ms);
     RequestContext::new(app.clone(), Some(claims))
 }
 
 fn read_file(show: &SalesFixture, text: &str) -> OrderFile {
-    let (context, seller) = (organizer_context(show), OrganizationId::from_owner(ORGANIZER));
+    let context = organizer_context(show);
+    let seller = OrganizationId::from_owner(ORGANIZER);
     let grant = context.authorize(Permission::EditOrders, Resource::AnyVenueOf(seller)).unwrap();
     order_file::read(text.as_bytes(), &ReadOptions::default(), &show.house.app.replica, &grant).unwrap()
 }
 
 /// Imports up to 100 orders, because the deadline has passed.
 async fn import_batch(show: &SalesFixture, file: &mut OrderFile, sends_email: bool) -> ImportProgress {
-    let (context, seller) = (organizer_context(show), OrganizationId::from_owner(ORGANIZER));
-    let (report, mut options) = (file.report.clone(), ImportOptions::default());
+    let context = organizer_context(show);
+    let seller = OrganizationId::from_owner(ORGANIZER);
+    let report = file.report.clone();
+    let mut options = ImportOptions::default();
     options.sends_email = sends_email;
     let expired = tokio::time::Instant::now();
     import_orders(&context, seller, &mut file.orders, report, options, expired).await.unwrap()
 }
 
 async fn is_reusable(show: &SalesFixture, file: &OrderFile, sends_email: bool) -> bool {
-    let (context, seller) = (organizer_context(show), OrganizationId::from_owner(ORGANIZER));
+    let context = organizer_context(show);
+    let seller = OrganizationId::from_owner(ORGANIZER);
     let options = ImportOptions { sends_email, ..ImportOptions::default() };
     can_reuse(&context, seller, &file.orders, &options).await.unwrap()
 }
@@ -116,7 +121,8 @@ fn values_query(values: &Value) -> String {
 /// Converts [`FILE`] to a workbook. Prices are numbers, and the other cells are shared strings.
 fn file_as_workbook() -> Vec<u8> {
     const PRICE_COLUMN: usize = 2;
-    let (mut sheet, mut strings) = (String::new(), Vec::new());
+    let mut sheet = String::new();
+    let mut strings = Vec::new();
     for (row, line) in FILE.lines().enumerate() {
         sheet.push_str("<row>");
         for (column, value) in line.split(',').enumerate() {
@@ -231,7 +237,10 @@ async fn performances_are_found_by_local_time_and_only_for_their_seller() {
     let show = SalesFixture::open().await;
     let details = show.house.app.selling.performance_details(show.performance).unwrap();
     let start = format_local_time(details.performance.schedule.starts_at_ms, &details.zone);
-    let (year, month, day, time) = (&start[..4], &start[5..7], &start[8..10], &start[11..]);
+    let year = &start[..4];
+    let month = &start[5..7];
+    let day = &start[8..10];
+    let time = &start[11..];
     let file = format!(
         "order,price,area,performance,start,hall\n1,9,Floor,{},,\n2,9,Floor,HARBOUR LIGHTS,{start},Main\n\
          3,9,Floor,Harbour Lights,{day}.{month}.{year} {time},Main\n4,9,Floor,Hamlet,{start},Main\n",
@@ -365,7 +374,8 @@ async fn deleting_an_account_erases_its_imported_order_that_was_never_listed() {
     confirm_email(&show, &catcher, "ada@example.com").await;
     upload(&show, "", FILE).await;
     assert_eq!(order_of(&show, "001").buyer.email, "ada@example.com");
-    let (headers, proof) = ([("authorization", ada.as_str())], json!({"current_password": PASSWORD}));
+    let headers = [("authorization", ada.as_str())];
+    let proof = json!({"current_password": PASSWORD});
     assert_eq!(show.send("DELETE", "/v1/accounts/me", &headers, &proof).await.status, 204);
     let erased = async {
         while !order_of(&show, "001").buyer.email.is_empty() {
@@ -431,8 +441,8 @@ async fn german_pretix_export_keeps_its_dates_and_check_ins_and_skips_other_prod
     let import = upload(&show, "skip_types=t-shirt", file).await;
     assert_eq!(import["source"], "pretix", "{import}");
     assert_eq!((&import["tickets"]["imported"], &import["tickets"]["skipped"]), (&json!(1), &json!(3)));
-    let (order, details) =
-        (order_of(&show, "k1"), show.house.app.selling.performance_details(show.performance).unwrap());
+    let order = order_of(&show, "k1");
+    let details = show.house.app.selling.performance_details(show.performance).unwrap();
     assert_eq!(order.buyer.name, "Ada Roth");
     assert!(format_local_time(order.placed_at_ms, &details.zone).starts_with("2020-03-01T10:15"));
     let later = upload(&show, "skip_types=t-shirt", &file.replace("Roth,", "Roth,Einlass")).await;
@@ -559,7 +569,8 @@ async fn imported_recipient_gets_twenty_emails_a_day_and_the_rest_later() {
 #[tokio::test]
 async fn chosen_performance_does_not_take_the_rows_of_another() {
     let show = SalesFixture::open().await;
-    let (other, chosen) = (show.other_performance, show.performance);
+    let other = show.other_performance;
+    let chosen = show.performance;
     let file = format!("order,price,status,seat,performance\n1,9,paid,A1,{other}\n2,9,paid,A2,{chosen}\n");
     assert_eq!(error_positions(&upload(&show, "dry_run=true", &file).await), json!([[2, "performance"]]));
     show.close().await;
@@ -570,7 +581,8 @@ async fn one_import_covers_venues_in_several_groups() {
     let trio = ThreeNodeCluster::unreplicated().await;
     let first = trio.put_on_sale_in(2, 1).await.performance;
     let second = trio.put_on_sale_in(3, 1).await.performance;
-    let (app, roles) = (trio.town.app(1), Roles::default().with(Role::Organizer));
+    let app = trio.town.app(1);
+    let roles = Roles::default().with(Role::Organizer);
     let (token, _claims) = app.tokens.issue(ORGANIZER, SessionId::random(app.now_ms()), roles, app.now_ms());
     let post = |path: &str, file: String| {
         let request = build_request("POST", path).header("authorization", format!("Bearer {token}"));
@@ -595,8 +607,10 @@ async fn one_import_covers_venues_in_several_groups() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn erasing_a_guest_reports_an_offline_venue_and_a_repeat_completes_it() {
     let mut trio = ThreeNodeCluster::with_box_office(Some(3)).await;
-    let (online, offline) = (trio.put_on_sale_in(1, 1).await, trio.put_on_sale_in(3, 1).await);
-    let (app, roles) = (trio.town.app(1), Roles::default().with(Role::Organizer));
+    let online = trio.put_on_sale_in(1, 1).await;
+    let offline = trio.put_on_sale_in(3, 1).await;
+    let app = trio.town.app(1);
+    let roles = Roles::default().with(Role::Organizer);
     let (token, _claims) = app.tokens.issue(ORGANIZER, SessionId::random(app.now_ms()), roles, app.now_ms());
     for id in [online.performance, offline.performance] {
         let performance = app.selling.performance(id).unwrap();

@@ -127,7 +127,8 @@ async fn an_update_changes_and_previews_only_stated_fields() {
         assert_eq!(import_fields(&show, &file).await, [change]);
         assert_eq!(import(&show, "", &file).await[0]["action"], "none");
     }
-    let (old, new) = (&before[2].0, stored(&show).remove(2).0);
+    let old = &before[2].0;
+    let new = stored(&show).remove(2).0;
     assert_eq!((new.sale.refund.share_basis_points, new.sale.ticket_limit), (0, 2));
     assert_eq!((&new.sale.rules, &new.accessibility), (&old.sale.rules, &old.accessibility));
     let fields = import_fields(&show, "start,accessibility\n2198-05-07 19:30,none").await;
@@ -195,7 +196,8 @@ async fn a_column_chooses_the_price_list_and_only_differences_override_it() {
 #[tokio::test]
 async fn a_catalog_file_keeps_the_omitted_fields_of_venues_and_events() {
     let show = SalesFixture::open().await;
-    let (replica, selling) = (&show.house.app.replica, &show.house.app.settings.cluster.selling);
+    let replica = &show.house.app.replica;
+    let selling = &show.house.app.settings.cluster.selling;
     let full = json!({"marquee_catalog": 1,
         "venues": [{"key": "v", "kind": "club", "name": "V", "address": "Mill Lane 4", "city": "C", "country": "US", "time_zone": "UTC"}],
         "events": [{"key": "e", "kind": "talk", "title": "E", "host": "Ada", "duration_min": 90}]});

@@ -120,7 +120,8 @@ impl ReplicaFixture {
     }
 
     pub(crate) async fn book(&self, performance: PerformanceId, seat: u32, name: &str) -> OrderId {
-        let (secret, selection) = (Secret(u128::from(seat) + 1), Selection::Seats(vec![(seat, 0)]));
+        let secret = Secret(u128::from(seat) + 1);
+        let selection = Selection::Seats(vec![(seat, 0)]);
         let hold =
             HoldRequest { performance, holder: Holder::Guest(secret.0), selection, secret, options: None };
         let held = self.apply_ledger_command(marquee_ledger::Command::Hold(hold)).await;
@@ -179,10 +180,8 @@ pub(crate) async fn create_in_catalog(replica: &Replica, action: Action) -> Crea
 #[tokio::test]
 async fn ticket_holders_are_reminded_once_the_day_before() {
     let stage = ReplicaFixture::start_at("2026-06-01T12:00:00Z").await;
-    let (friday, off) = (
-        stage.create_performance("2026-06-12T19:30:00-07:00").await,
-        stage.create_performance("2026-06-12T23:30:00-07:00").await,
-    );
+    let friday = stage.create_performance("2026-06-12T19:30:00-07:00").await;
+    let off = stage.create_performance("2026-06-12T23:30:00-07:00").await;
     stage.book(friday, 0, "ann").await;
     let bob = stage.book(friday, 1, "bob").await;
     stage.book(off, 0, "eve").await;
@@ -248,9 +247,11 @@ async fn transfer_recipient_is_notified_after_the_buyer_is_anonymized() {
         name: String::new(),
         language: String::new(),
     };
-    let (ticket, bob) = (id.ticket(0), Buyer { name: "Bob".to_owned(), ..person("bob@example.org") });
+    let ticket = id.ticket(0);
+    let bob = Buyer { name: "Bob".to_owned(), ..person("bob@example.org") };
     stage.apply_ledger_command(marquee_ledger::Command::TransferTicket { ticket, to: bob.clone() }).await;
-    let (serial, secret) = (order().tickets[0].serial, Secret(9));
+    let serial = order().tickets[0].serial;
+    let secret = Secret(9);
     stage
         .apply_ledger_command(marquee_ledger::Command::AcceptTicket { ticket, serial, holder: bob, secret })
         .await;
@@ -278,7 +279,8 @@ async fn performance_created_during_a_digest_appears_in_the_next() {
     let action = Action::CreateEvents { events: vec![(None, sales_fixture::event_facts())] };
     let CreatedEntity::Event(other) = create_in_catalog(&stage.replica, action).await else { panic!() };
     for event in [stage.event, other] {
-        let (what, language) = (FollowTarget::Event(event), "en".to_owned());
+        let what = FollowTarget::Event(event);
+        let language = "en".to_owned();
         let follow = marquee_state::accounts::Command::Follow { account: ann.id, what, language };
         stage.replica.submit_accounts(None, follow).await.unwrap().unwrap();
     }
@@ -511,7 +513,8 @@ async fn the_unsubscribe_link_that_a_reply_quotes_covers_only_that_seller() {
     assert!(!text.contains(&email.unsubscribe) && !email.html.contains(&email.unsubscribe), "{text}");
 
     let path = |text: &str| text[text.find("/letters/").unwrap()..].trim().to_owned();
-    let (quoted, platform) = (path(&text), path(&email.unsubscribe));
+    let quoted = path(&text);
+    let platform = path(&email.unsubscribe);
     let subscribed = |page: &TestResponse| {
         ["reminders", "announcements"]
             .map(|topic| body_text(page).contains(&format!("name=\"{topic}\" value=\"on\" checked")))
@@ -528,7 +531,8 @@ async fn the_unsubscribe_link_that_a_reply_quotes_covers_only_that_seller() {
     assert_eq!(browser.get(&format!("{without_seller}~x")).await.status, 404);
 
     assert_eq!(post_announcement(&show, &organizer, "two", &form("Bring a coat.")).await.status, 202);
-    let (app, id) = (&show.house.app, booking["id"].as_str().unwrap().parse().unwrap());
+    let app = &show.house.app;
+    let id = booking["id"].as_str().unwrap().parse().unwrap();
     let order = app.selling.order_with_receipt(id).unwrap().unwrap().order;
     let mut applied = app.replica.group().watch_applied_index();
     let is_withheld = |message: &Message| matches!(message.state, MessageStatus::Unwanted { .. });
@@ -674,7 +678,8 @@ async fn extra_reminders_are_each_sent_once() {
     for (seat, name, leads) in
         [(1, "ann", &ReminderLeadTime::ALL[..]), (2, "bob", &[ReminderLeadTime::Hours]), (3, "cid", &[])]
     {
-        let (orders, account) = (vec![stage.book(friday, seat, name).await], AccountId(seat.into()));
+        let orders = vec![stage.book(friday, seat, name).await];
+        let account = AccountId(seat.into());
         stage
             .apply_ledger_command(marquee_ledger::Command::JoinAccount {
                 orders,
@@ -708,8 +713,8 @@ async fn event_announcement_covers_all_upcoming_performances() {
     buy_seat(&show, &show.sign_up("ann@example.com", "Ann Archer").await, 0).await;
     let form = json!({"text": "Bring a coat.", "reply_to": "stage@example.com"});
     for (by, status) in [(STRANGER, 403), (ORGANIZER, 202)] {
-        let (path, by) =
-            (format!("/v1/events/{}/announcements", show.event), show.bearer(by, &[Role::Organizer]));
+        let path = format!("/v1/events/{}/announcements", show.event);
+        let by = show.bearer(by, &[Role::Organizer]);
         assert_eq!(show.post(&path, &[("authorization", &by)], &form).await.status, status);
     }
     for to in ["ada@example.com", "ann@example.com"] {

@@ -36,7 +36,8 @@ async fn change_and_reconcile(show: &SalesFixture, order: &Value, what: &str, bo
 async fn failed_refund_is_reported_to_buyer_and_organizer() {
     let (show, catcher, owner) = start_with_owner().await;
     let order = show.book(&show.hold(&[0]).await, "card_refund_fails").await.json();
-    let (id, by) = (order["id"].as_str().unwrap(), [("authorization", &*owner)]);
+    let id = order["id"].as_str().unwrap();
+    let by = [("authorization", &*owner)];
     let cancelled = show.post(&show.performance_path("cancellation"), &by, &json!({"reason": "Storm"})).await;
     assert_eq!(cancelled.status, 200, "{cancelled:?}");
 
@@ -132,7 +133,8 @@ async fn holder_is_emailed_when_a_dispute_blocks_and_unblocks_the_ticket() {
     let (show, catcher) = start_with_mail().await;
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let ticket = format!("/v1/tickets/{}", order["tickets"][0]["id"].as_str().unwrap());
-    let (by, holder) = ([("x-order-token", order["token"].as_str().unwrap())], "gus@example.com");
+    let by = [("x-order-token", order["token"].as_str().unwrap())];
+    let holder = "gus@example.com";
     let to = json!({"email": holder, "name": "Gus"});
     let offered = show.post(&format!("{ticket}/transfer"), &by, &to).await.json();
     let acceptance = json!({"token": offered["offer"]["token"], "email": holder, "name": "Gus"});

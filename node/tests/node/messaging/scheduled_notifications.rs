@@ -314,7 +314,8 @@ async fn organizer_schedules_messages_by_page_and_api() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn on_sale_reminder_is_sent_when_the_sale_starts() {
     let (show, catcher) = start_with_mail().await;
-    let (replica, event) = (&show.house.app.replica, format!("/events/{}", show.event));
+    let replica = &show.house.app.replica;
+    let event = format!("/events/{}", show.event);
     let sells_from = async |on_sale_from_ms| {
         let schedule = Schedule {
             on_sale_from_ms,
@@ -331,7 +332,8 @@ async fn on_sale_reminder_is_sent_when_the_sale_starts() {
         }
         replica.snapshot().unwrap().messages().waitlist_progress(show.performance).unwrap().place > 0
     };
-    let (mut browser, page) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
+    let mut browser = Browser::new(&show.house);
+    let page = format!("/performances/{}", show.performance);
     assert!(!body_text(&browser.get(&event).await).contains("Remind me"), "tickets are already on sale");
 
     sells_from(replica.now_ms() + 3_600_000).await;
@@ -361,7 +363,8 @@ async fn on_sale_reminder_is_sent_when_the_sale_starts() {
 async fn reply_to_an_availability_notice_reaches_the_seller_and_quotes_only_its_link() {
     const ANN: &str = "ann@example.com";
     let (show, catcher) = start_with_mail().await;
-    let (replica, seller) = (&show.house.app.replica, OrganizationId::from_owner(ORGANIZER));
+    let replica = &show.house.app.replica;
+    let seller = OrganizationId::from_owner(ORGANIZER);
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let profile = json!({"name": "Riverside", "color": "#ffff00", "contact_email": "stage@example.com"});
     call_ok(&show, &organizer, "PATCH", &format!("organizations/{seller}"), profile).await;
@@ -382,7 +385,8 @@ async fn reply_to_an_availability_notice_reaches_the_seller_and_quotes_only_its_
     assert!(!text.contains(&email.unsubscribe) && !email.html.contains(&email.unsubscribe), "{text}");
 
     let path = |text: &str| text[text.find("/letters/").unwrap()..].trim().to_owned();
-    let (quoted, platform) = (path(&text), path(&email.unsubscribe));
+    let quoted = path(&text);
+    let platform = path(&email.unsubscribe);
     let subscribed = "name=\"returns\" value=\"on\" checked";
     let mut browser = Browser::new(&show.house);
     assert_eq!(browser.send("POST", &quoted, "").await.status, 200);

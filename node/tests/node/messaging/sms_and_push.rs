@@ -161,8 +161,8 @@ async fn failed_relay_delivery_is_retried_with_the_same_id() {
         200
     );
     buy_seat(&show, &ann, 0).await;
-    let ((id, sent), (again, same)) =
-        (next_relay_message(&mut relay).await, next_relay_message(&mut relay).await);
+    let (id, sent) = next_relay_message(&mut relay).await;
+    let (again, same) = next_relay_message(&mut relay).await;
     assert_eq!((id, &sent["data"]), (again, &same["data"]));
     assert_eq!([&sent["type"], &sent["data"]["title"]], ["push", "Ihre Tickets: Harbour Lights"]);
     assert_eq!(sent["data"]["account_id"], show.get("/v1/accounts/me", &by).await.json()["id"]);

@@ -225,7 +225,8 @@ async fn email_pages_are_hidden_without_a_mail_server() {
 #[tokio::test]
 async fn user_input_is_escaped_in_email() {
     let (show, catcher) = start_with_mail().await;
-    let (hold, markup) = (show.hold(&[0]).await, "<img src=x onerror=alert(1)>");
+    let hold = show.hold(&[0]).await;
+    let markup = "<img src=x onerror=alert(1)>";
     let book = async |name: &str| {
         let order = json!({
             "hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_ok"},
@@ -273,7 +274,8 @@ async fn password_reset_link_expires_after_an_hour() {
     let mut browser = Browser::new(&show.house);
     let form = browser.get("/sign-in").await;
     for (minutes, status) in [(61, 410), (50, 303)] {
-        let (to, written_ms) = ("ann@example.com".parse().unwrap(), app.now_ms() - minutes * 60_000);
+        let to = "ann@example.com".parse().unwrap();
+        let written_ms = app.now_ms() - minutes * 60_000;
         let token =
             AccountLink::new(id, LinkAction::Password(number), &to, written_ms).token(&app.request_secret);
         let chosen = [("token", &*token), ("password", "a staple of horses")];

@@ -150,7 +150,8 @@ impl<'d> ValueGenerator<'d> {
             "string" => self.boundary_strings(schema),
             "boolean" => (vec![json!(true), json!(false)], vec![json!("maybe")]),
             "integer" => {
-                let (least, most) = (schema["minimum"].as_i64(), schema["maximum"].as_i64());
+                let least = schema["minimum"].as_i64();
+                let most = schema["maximum"].as_i64();
                 let usual_most = if schema["format"] == "int32" { i64::from(i32::MAX) } else { i64::MAX };
                 let allowed =
                     [least, most.or(Some(usual_most))].into_iter().flatten().map(Value::from).collect();
@@ -159,7 +160,8 @@ impl<'d> ValueGenerator<'d> {
                 (allowed, refused)
             }
             "number" => {
-                let (least, most) = (schema["minimum"].as_f64(), schema["maximum"].as_f64());
+                let least = schema["minimum"].as_f64();
+                let most = schema["maximum"].as_f64();
                 let above = schema["exclusiveMinimum"].as_f64();
                 let allowed = [least, above.map(|above| above + 0.001), most].into_iter().flatten();
                 let beyond = [least.map(|least| least - 0.001), above, most.map(|most| most + 0.001)];
@@ -167,7 +169,8 @@ impl<'d> ValueGenerator<'d> {
                 (allowed.map(Value::from).collect(), refused)
             }
             "array" => {
-                let (least, most) = (schema["minItems"].as_u64(), schema["maxItems"].as_u64());
+                let least = schema["minItems"].as_u64();
+                let most = schema["maxItems"].as_u64();
                 let many = |count: u64| {
                     (0..count)
                         .map(|nth| self.nth_element(&schema["items"], of, nth as usize))
@@ -183,7 +186,8 @@ impl<'d> ValueGenerator<'d> {
     }
 
     fn boundary_strings(&mut self, schema: &'d Value) -> (Vec<Value>, Vec<Value>) {
-        let (least, most) = (schema["minLength"].as_u64().unwrap_or(0), schema["maxLength"].as_u64());
+        let least = schema["minLength"].as_u64().unwrap_or(0);
+        let most = schema["maxLength"].as_u64();
         match schema["format"].as_str() {
             Some("email") => {
                 let most = most.unwrap() as usize;

@@ -138,7 +138,8 @@ struct RequestInput {
 
 impl RequestInput {
     fn to_request(&self, method: &str, path: &str, bearer: &str) -> Option<Request<Full<Bytes>>> {
-        let (mut address, mut query) = (path.to_owned(), String::new());
+        let mut address = path.to_owned();
+        let mut query = String::new();
         let mut headers = Vec::new();
         for ((place, name), value) in &self.parameters {
             let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
@@ -216,7 +217,9 @@ async fn validation_matches_the_openapi_document() {
             path.ends_with("/guests"),
         )
     });
-    let (mut mistakes, mut excused, mut asked) = (BTreeSet::new(), BTreeSet::new(), 0);
+    let mut mistakes = BTreeSet::new();
+    let mut excused = BTreeSet::new();
+    let mut asked = 0;
     // A schema shared by several bodies is tested only in the first.
     let mut tried = BTreeSet::new();
     for (method, path, operation) in operations {

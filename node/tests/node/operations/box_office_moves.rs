@@ -126,7 +126,8 @@ async fn sell_three_seats(
     (till, bearer): &(String, String),
     node: u64,
 ) -> Vec<(Repeatable, Value)> {
-    let (trio, performance) = (&cluster.trio, cluster.on_sale.performance);
+    let trio = &cluster.trio;
+    let performance = cluster.on_sale.performance;
     let mut sent = Vec::new();
     let mut submit = async |request: Repeatable| {
         let outcome = request.outcome(trio, node).await;
@@ -216,7 +217,8 @@ async fn a_queue_pass_is_valid_after_a_move() {
 async fn a_box_office_gets_only_its_venues_secret_and_earlier_keys_stay_valid() {
     const OFFICE: u64 = 4;
     let mut trio = ThreeNodeCluster::unreplicated().await;
-    let (on_sale, other) = (trio.put_on_sale(1).await, trio.put_on_sale(1).await);
+    let on_sale = trio.put_on_sale(1).await;
+    let other = trio.put_on_sale(1).await;
     let secret_at = |trio: &ThreeNodeCluster, node, venue: marquee_ledger::VenueId| {
         trio.town.app(node).replica.venue_secret(venue.partition())
     };
@@ -277,7 +279,8 @@ fn empty_manifest() -> Manifest {
 async fn the_region_rejects_steps_that_would_stop_it_or_reach_another_venue() {
     let cluster = BoxOfficeCluster::open_confined().await;
     let other = cluster.trio.put_on_sale(1).await;
-    let (region, venue) = (cluster.trio.town.app(REGIONAL_NODE), cluster.on_sale.venue.partition());
+    let region = cluster.trio.town.app(REGIONAL_NODE);
+    let venue = cluster.on_sale.venue.partition();
     let refund = OutboxTask::Refund {
         order: OrderId::from_parts(1, other.venue.partition(), 1),
         refund: RefundId(0),

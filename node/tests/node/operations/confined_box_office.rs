@@ -103,13 +103,15 @@ impl BoxOfficeCluster {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn office_has_no_cluster_secrets_and_signs_only_for_its_venues() {
     let fair = BoxOfficeCluster::open_confined().await;
-    let (town, office) = (&fair.trio.town, fair.app(BOX_OFFICE_NODE));
+    let town = &fair.trio.town;
+    let office = fair.app(BOX_OFFICE_NODE);
     assert!(!town.settings(BOX_OFFICE_NODE).storage.data_dir.join("cluster/authority.pem").exists());
     let secrets = fair.key_folder(1).export_secrets().unwrap();
     for (name, secret) in fair.key_folder(BOX_OFFICE_NODE).export_secrets().unwrap() {
         assert!(secrets.iter().all(|known| known.1 != secret), "{name}");
     }
-    let (now_ms, roles) = (office.now_ms(), Roles::default().with(Role::Operator));
+    let now_ms = office.now_ms();
+    let roles = Roles::default().with(Role::Operator);
     let (minted, _claims) = office.tokens.issue(AccountId(0), SessionId::random(now_ms), roles, now_ms);
     for node in [1, BOX_OFFICE_NODE] {
         assert!(fair.app(node).tokens.check(&minted, now_ms).is_err());
@@ -164,7 +166,8 @@ async fn office_has_no_cluster_secrets_and_signs_only_for_its_venues() {
     assert!(!fair.finding_codes(1).await.contains(&"too-few-replicas".to_owned()));
 
     // A joining node aborts before sending its join token to a confined box office.
-    let ((_folder, settings), at) = (prepare_data_dir(4, 3), office.net.as_ref().unwrap().address);
+    let (_folder, settings) = prepare_data_dir(4, 3);
+    let at = office.net.as_ref().unwrap().address;
     let joined =
         join_protocol::join(&settings, describe_node(&settings, at, at), at, &town.issue_join_token().await)
             .await;
@@ -174,14 +177,17 @@ async fn office_has_no_cluster_secrets_and_signs_only_for_its_venues() {
 
 /// Returns commands that only full nodes may submit to the first group, which sells `other`.
 fn full_node_commands(other: &PerformanceOnSale) -> Vec<Command> {
-    let (venue, performance) = (other.venue.partition(), other.performance);
+    let venue = other.venue.partition();
+    let performance = other.performance;
     let order = OrderId::from_parts(1, venue, 1);
     let directory = |command| Command::Directory { key: None, command };
     let ledger = |command| Command::Ledger(Request { key: None, command });
     let accounts = |command| Command::Accounts { key: None, command };
     let letter = |about| {
-        let (to, language) = ("ann@example.com".parse::<marquee_state::accounts::EmailAddress>().unwrap(), "en".to_owned());
-        let (id, shard) = (MessageId::from_cause(&to, &[]), marquee_state::accounts::shard_of(&to));
+        let to = "ann@example.com".parse::<marquee_state::accounts::EmailAddress>().unwrap();
+        let language = "en".to_owned();
+        let id = MessageId::from_cause(&to, &[]);
+        let shard = marquee_state::accounts::shard_of(&to);
         let draft = MessageDraft { id, to, account: None, language, about, performance: None };
         Command::Messages(messages::Command::Write { shard, messages: vec![draft] })
     };
@@ -214,7 +220,8 @@ fn full_node_commands(other: &PerformanceOnSale) -> Vec<Command> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn peers_accept_only_office_requests_about_its_own_venues() {
     let fair = BoxOfficeCluster::open_confined().await;
-    let (other, office) = (fair.trio.put_on_sale(1).await, &fair.app(BOX_OFFICE_NODE).replica);
+    let other = fair.trio.put_on_sale(1).await;
+    let office = &fair.app(BOX_OFFICE_NODE).replica;
     for command in full_node_commands(&other) {
         let answered = office.context().send_command(DIRECTORY_GROUP, command.encode(), true).await;
         assert!(matches!(answered, Err(Failure::Confined)), "{command:?}: {answered:?}");
@@ -257,7 +264,8 @@ async fn peers_accept_only_office_requests_about_its_own_venues() {
     let made = office.propose_locally(create.encode()).await.unwrap();
     let Answer::Catalog(Ok(marquee_state::catalog::Outcome::Created(made))) = made else { panic!("{made:?}") };
     let CreatedEntity::Venue(early) = made[0] else { panic!() };
-    let (venue, facts) = (fair.on_sale.venue, sales_fixture::venue_facts("Renamed"));
+    let venue = fair.on_sale.venue;
+    let facts = sales_fixture::venue_facts("Renamed");
     fair.trio
         .town
         .apply_catalog_action(BOX_OFFICE_NODE, Action::UpdateVenue { venue, version: None, facts })
@@ -301,7 +309,8 @@ async fn venues_move_to_and_from_an_office_and_changes_reach_non_replicas() {
     for node in 1..=4 {
         assert!(codes.iter().all(|code| fair.verify_code(node, code).is_ok()), "n{node}");
     }
-    let (venue, facts) = (fair.on_sale.venue, sales_fixture::venue_facts("Renamed"));
+    let venue = fair.on_sale.venue;
+    let facts = sales_fixture::venue_facts("Renamed");
     fair.trio
         .town
         .apply_catalog_action(BOX_OFFICE_NODE, Action::UpdateVenue { venue, version: None, facts })
@@ -361,7 +370,8 @@ async fn office_rejoins_after_certificate_expiry_but_an_outdated_copy_cannot() {
     let mut fair = BoxOfficeCluster::open_confined().await;
     let folder = fair.trio.town.settings(BOX_OFFICE_NODE).storage.data_dir;
     let ended = {
-        let (app, long_ago) = (fair.app(1), Validity::starting_at(SystemTime::now() - 200 * DAY, 90 * DAY));
+        let app = fair.app(1);
+        let long_ago = Validity::starting_at(SystemTime::now() - 200 * DAY, 90 * DAY);
         let key = app.replica.context().views.current().offices()[&BOX_OFFICE_ID].keys.identity;
         let issued = app.net.as_ref().unwrap().belonging.authority().unwrap().issue_confined(
             BOX_OFFICE_ID,

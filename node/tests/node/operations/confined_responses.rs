@@ -123,7 +123,8 @@ async fn relayed_page_gets_the_policy_of_the_full_node() {
 async fn scripts_markup_and_redirects_are_relayed_only_where_the_route_has_them() {
     let cluster = BoxOfficeCluster::open_confined().await;
     let [order, _other] = order_ids(&cluster);
-    let (page, api) = (format!("/bookings/{order}"), format!("/v1/bookings/{order}"));
+    let page = format!("/bookings/{order}");
+    let api = format!("/v1/bookings/{order}");
     let qr = format!("/v1/tickets/{}/qr.svg", order.ticket(0));
     for (path, status, header, expected) in [
         (&page, 200, ("content-type", "text/javascript"), 500),
@@ -194,8 +195,10 @@ async fn office_receives_tokens_that_no_other_node_accepts() {
     let town = &cluster.trio.town;
     let is_raised = |app: &App| app.replica.group().level() >= levels::SCOPED_TOKENS;
     town.wait_until("the feature level is raised", 1, is_raised).await;
-    let (full, office) = (&town.app(1).tokens, &town.app(BOX_OFFICE_NODE).tokens);
-    let (original, now_ms) = (town.operator_token(), town.app(1).now_ms());
+    let full = &town.app(1).tokens;
+    let office = &town.app(BOX_OFFICE_NODE).tokens;
+    let original = town.operator_token();
+    let now_ms = town.app(1).now_ms();
     let claims = full.check(original, now_ms).unwrap();
     let api_key = Claims::for_api_key(claims.account, claims.expires_ms);
     let path = format!("/v1/bookings/{}", cluster.buy(1, 0).await.id);
@@ -229,7 +232,8 @@ async fn office_receives_tokens_that_no_other_node_accepts() {
 async fn real_pages_may_submit_all_their_forms() {
     let cluster = BoxOfficeCluster::open_confined().await;
     let order = cluster.buy(1, 0).await;
-    let (venue, performance) = (cluster.on_sale.venue, cluster.on_sale.performance);
+    let venue = cluster.on_sale.venue;
+    let performance = cluster.on_sale.performance;
     let held = browse(&cluster, &format!("/performances/{performance}/hold"), &[], "quantity=1").await;
     let guest =
         format!("{}; marquee_order={}", set_cookies(&held)[0].split(';').next().unwrap(), order.token);
@@ -268,7 +272,8 @@ async fn real_pages_may_submit_all_their_forms() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn own_origin_of_an_office_has_no_authority_at_the_shop() {
     let cluster = BoxOfficeCluster::open_confined().await;
-    let (app, node) = (cluster.trio.town.app(1), NodeId(BOX_OFFICE_NODE));
+    let app = cluster.trio.town.app(1);
+    let node = NodeId(BOX_OFFICE_NODE);
     let mut facts = app.replica.context().views.current().nodes()[&node].facts.clone();
     let cookie = ("cookie", "marquee_guest=ann");
     let page = browse(&cluster, "/sign-in", &[cookie], "").await;

@@ -62,7 +62,8 @@ impl TestEdge {
     }
 
     fn metric(&self, name: &str) -> usize {
-        let (metrics, prefix) = (self.edge.render_metrics(), format!("marquee_edge_{name} "));
+        let metrics = self.edge.render_metrics();
+        let prefix = format!("marquee_edge_{name} ");
         metrics.lines().find_map(|line| line.strip_prefix(prefix.as_str())).unwrap().parse().unwrap()
     }
 
@@ -170,7 +171,8 @@ async fn a_customer_buys_through_an_edge_node() {
 
     // The leader learns of a visitor whom only the edge node has seen.
     let performance = format!("/v1/performances/{}", on_sale.performance);
-    let (room, queue) = (format!("{performance}/waiting-room"), format!("{performance}/queue"));
+    let room = format!("{performance}/waiting-room");
+    let queue = format!("{performance}/queue");
     for (method, body) in [("PUT", json!({"require_account": false})), ("PATCH", json!({"paused": true}))] {
         let response = trio.send(1, method, &room, &body).await;
         assert_eq!(response.status, 200, "{response:?}");
@@ -212,7 +214,8 @@ async fn a_credential_admits_only_edge_nodes_which_leave_no_trace() {
     // Node 2 has no replica of the directory.
     let town = TestCluster::open(2, 1).await;
     let (id, text) = create_credential(&town).await;
-    let (address, credential) = (quic_address(&town, 2), text.parse::<EdgeCredential>().unwrap());
+    let address = quic_address(&town, 2);
+    let credential = text.parse::<EdgeCredential>().unwrap();
 
     let (_folder, settings) = prepare_data_dir(3, 1);
     let joined = town.request_join(&settings, &text.replacen("mqe1", "mqt1", 1).parse().unwrap()).await;
@@ -223,7 +226,8 @@ async fn a_credential_admits_only_edge_nodes_which_leave_no_trace() {
     // Whatever an edge node sends reaches the HTTP server.
     let (uplink, admission) = credential.connect(address).await.unwrap();
     for kind in TrafficKind::ALL {
-        let (mut stream, mut response) = (uplink.open().await.unwrap(), String::new());
+        let mut stream = uplink.open().await.unwrap();
+        let mut response = String::new();
         stream.write_all(&[1, kind.number(), 0, 0, 0, 1, 0]).await.unwrap();
         with_timeout("a rejection", stream.read_to_string(&mut response)).await.unwrap();
         assert!(response.starts_with("HTTP/1.1 400"), "{kind:?}: {response}");
@@ -231,7 +235,8 @@ async fn a_credential_admits_only_edge_nodes_which_leave_no_trace() {
     drop((uplink, admission));
 
     let sizes = |app: &App| {
-        let (view, net) = (app.replica.context().views.current(), app.net.as_ref().unwrap());
+        let view = app.replica.context().views.current();
+        let net = app.net.as_ref().unwrap();
         let gossiping = net.gossip.watch_values().borrow().len();
         [
             view.nodes().len(),

@@ -25,9 +25,11 @@ const MINUTE_MS: u64 = 60_000;
 async fn signals_lead_to_a_plan_a_metric_and_a_recorded_outcome() {
     let mut settings = Settings::default();
     // One node serves 180 visitors.
-    (settings.cluster.planning.requests_per_core, settings.cluster.planning.cores_per_node) = (100, 1);
+    settings.cluster.planning.requests_per_core = 100;
+    settings.cluster.planning.cores_per_node = 1;
     let show = SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
-    let (app, replica) = (&show.house.app, &show.house.app.replica);
+    let app = &show.house.app;
+    let replica = &show.house.app.replica;
     let opens_at_ms = app.now_ms() + 30 * MINUTE_MS;
     let schedule = Schedule {
         on_sale_from_ms: opens_at_ms,

@@ -66,7 +66,8 @@ async fn changes_are_forwarded_and_creators_reach_every_node() {
     let mut cluster = TestCluster::open(2, 1).await;
     cluster.join_confined(3, 1).await;
     let key = |id| Some(RequestKey { id: u128::MAX - id, body: id });
-    let (remote, office) = (&cluster.app(2).replica, &cluster.app(3).replica);
+    let remote = &cluster.app(2).replica;
+    let office = &cluster.app(3).replica;
     for _attempt in 0..2 {
         remote.submit(key(1), with_creator(create_key())).await.unwrap().unwrap();
         let refused = remote.submit(key(2), with_creator(Edit::RevokeInvitation(1))).await.unwrap();
@@ -76,7 +77,8 @@ async fn changes_are_forwarded_and_creators_reach_every_node() {
         cluster.wait_until("the creator arrives", node, |app| key_creators(&app.replica) == [OWNER]).await;
     }
 
-    let (shard, query) = (Partition::Shard(OWNER.partition()), || EndpointCreatorsQuery(OWNER));
+    let shard = Partition::Shard(OWNER.partition());
+    let query = || EndpointCreatorsQuery(OWNER);
     for (node, creator) in [(1, OWNER), (2, AccountId(2))] {
         let replica = &cluster.app(node).replica;
         replica.submit(None, add_endpoint(creator)).await.unwrap().unwrap();
@@ -131,7 +133,8 @@ async fn members_get_separate_booking_links() {
 async fn acting_member_is_recorded_as_the_creator_until_the_key_is_revoked() {
     let fixture = SellingFixture::open().await;
     let submit = |edit| {
-        let (implicit_name, edit) = (Some("Fox".to_owned()), Box::new(edit));
+        let implicit_name = Some("Fox".to_owned());
+        let edit = Box::new(edit);
         let command =
             organizations::Command::Change { organization: THEATER, implicit_name, by: Some(OWNER), edit };
         fixture.replica.submit(None, command)

@@ -74,7 +74,9 @@ fn ticket(sold_ms: u64) -> TicketClaims {
 /// Returns a token and a ticket code that the node issues now. The token expires only with its key.
 fn issue(app: &App) -> (String, String) {
     let now_ms = app.now_ms();
-    let (account, session, roles) = (AccountId(9), SessionId::random(now_ms), Roles::default());
+    let account = AccountId(9);
+    let session = SessionId::random(now_ms);
+    let roles = Roles::default();
     let token = app.tokens.sign(&Claims { account, session, roles, expires_ms: u64::MAX });
     (token, app.selling.ticket_keys().sign_code(&ticket(now_ms + 60_000)))
 }
@@ -93,7 +95,8 @@ async fn tokens_and_tickets_verify_on_every_node_across_a_rotation() {
     cluster
         .wait_until("keys can be rotated", 1, |app| app.replica.group().level() >= levels::KEY_ROTATION)
         .await;
-    let (before, sold) = (issue(cluster.app(1)), ticket(cluster.app(1).now_ms() - 60_000));
+    let before = issue(cluster.app(1));
+    let sold = ticket(cluster.app(1).now_ms() - 60_000);
     let code = cluster.app(1).selling.ticket_keys().sign_code(&sold);
     cluster.stop(3).await;
     for kind in ["token", "ticket"] {
@@ -133,8 +136,8 @@ async fn tokens_and_tickets_verify_on_every_node_across_a_rotation() {
     // Full nodes get the secret on request, and the box office does not.
     let request = rpc::encode_message(&json!({"Secret": ["Token", 2]}));
     for (node, is_served) in [(2, true), (OFFICE, false)] {
-        let (transport, timeout) =
-            (&cluster.app(node).net.as_ref().unwrap().transport, Duration::from_secs(10));
+        let transport = &cluster.app(node).net.as_ref().unwrap().transport;
+        let timeout = Duration::from_secs(10);
         let reply = call(&**transport, NodeId(1), TrafficKind::Keys, request.clone(), timeout).await.unwrap();
         assert_eq!(rpc::decode_message::<Value>(&reply).unwrap() != "Declined", is_served, "node {node}");
     }
@@ -202,7 +205,8 @@ async fn backup_after_a_rotation_restores_old_and_new_tickets() {
         }
     })
     .await;
-    let (codes, (token, _code)) = (sign(&node.app), issue(&node.app));
+    let codes = sign(&node.app);
+    let (token, _code) = issue(&node.app);
     assert!(codes[0] == before[0] && codes[1] != before[1], "only the later ticket has the new key");
     let key = write_backup(&node.app, safe.path()).await;
     node.close().await;

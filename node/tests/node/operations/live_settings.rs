@@ -29,7 +29,8 @@ pub(crate) async fn wait_until(what: &str, is_done: impl Fn() -> bool) {
 
 /// Changes the settings, and waits until the node has rebuilt its clients.
 async fn change(app: &App, edit: impl FnOnce(&mut marquee_config::Cluster)) {
-    let (context, before) = (app.replica.context(), app.outbox.providers());
+    let context = app.replica.context();
+    let before = app.outbox.providers();
     let mut settings = Arc::unwrap_or_clone(context.settings());
     edit(&mut settings.cluster);
     context.replace_settings(settings);
@@ -50,8 +51,10 @@ async fn cluster_status(sale: &SalesFixture) -> String {
 
 #[tokio::test]
 async fn pending_charge_completes_with_a_corrected_gateway_key() {
-    let (sale, folder) = (SalesFixture::open().await, tempfile::tempdir().unwrap());
-    let (app, key_file) = (&sale.house.app, folder.path().join("gateway.key"));
+    let sale = SalesFixture::open().await;
+    let folder = tempfile::tempdir().unwrap();
+    let app = &sale.house.app;
+    let key_file = folder.path().join("gateway.key");
     buy(&sale, 0).await;
 
     // The file is missing, so the node keeps its client.
@@ -121,7 +124,8 @@ async fn former_gateway_refunds_its_orders_but_delivers_no_webhooks() {
 #[tokio::test]
 async fn email_is_enabled_and_moves_to_another_server_without_duplicates() {
     let sale = SalesFixture::open().await;
-    let (app, before) = (&sale.house.app, sale.house.app.outbox.providers());
+    let app = &sale.house.app;
+    let before = sale.house.app.outbox.providers();
     let catchers = [MailCatcher::start().await.unwrap(), MailCatcher::start().await.unwrap()];
     for (seat, catcher) in catchers.iter().enumerate() {
         let servers = vec![MailServer { url: catcher.smtp_url(), ..MailServer::default() }];
@@ -157,7 +161,8 @@ async fn seller_name_changes() {
 
 #[tokio::test]
 async fn archive_starts_and_moves() {
-    let (data, folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let data = tempfile::tempdir().unwrap();
+    let folder = tempfile::tempdir().unwrap();
     let key_file = folder.path().join("archive.key");
     std::fs::write(&key_file, "5a".repeat(32)).unwrap();
     let mut settings = Settings::default();

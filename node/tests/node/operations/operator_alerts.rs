@@ -60,7 +60,8 @@ async fn the_lowest_live_node_emails_a_lost_quorum_and_its_end() {
 #[tokio::test]
 async fn a_live_installation_is_told_that_it_lacks_alerts_and_continuous_backup() {
     let show = SalesFixture::open().await;
-    let (app, context) = (&show.house.app, show.house.app.replica.context());
+    let app = &show.house.app;
+    let context = show.house.app.replica.context();
     context.change_settings(|settings| {
         settings.cluster.mail.alert_after = Duration::from_secs(2);
     });

@@ -20,8 +20,8 @@ fn enable_repair(cluster: &TestCluster) {
     for (_node, member) in cluster.members() {
         let context = member.app.replica.context();
         context.change_settings(|settings| {
-            (settings.cluster.repair.enabled, settings.cluster.repair.dead_after) =
-                (true, Duration::from_secs(1));
+            settings.cluster.repair.enabled = true;
+            settings.cluster.repair.dead_after = Duration::from_secs(1);
         });
     }
 }
@@ -44,11 +44,13 @@ async fn wait_for_code(cluster: &TestCluster, path: &str, list: &str, code: &str
 /// Waits for a decision with this code after the first `skipped` decisions, and returns the number of all decisions.
 /// Balancing takes dozens of moves, so the timeout applies to each. No shard has a reason to move twice.
 async fn wait_for_decision(cluster: &TestCluster, skipped: usize, code: &str) -> usize {
-    let (mut count, mut decided_at) = (skipped, Instant::now());
+    let mut count = skipped;
+    let mut decided_at = Instant::now();
     loop {
         let report = cluster.send(1, "GET", REPAIR, &Value::Null).await.json();
         if let Some(decisions) = report["decisions"].as_array().filter(|all| all.len() > count) {
-            (count, decided_at) = (decisions.len(), Instant::now());
+            count = decisions.len();
+            decided_at = Instant::now();
             assert!(count - skipped <= 64, "balancing does not end: {report}");
             if decisions[..count - skipped].iter().any(|decision| decision["code"] == code) {
                 return count;
@@ -105,7 +107,8 @@ async fn dead_node_is_replaced_and_rejoins_by_itself() {
     };
     cluster.wait_until("the node has accounts", 3, has_accounts).await;
     let has_no_stale_replica = |app: &App| {
-        let (context, view) = (app.replica.context(), app.replica.context().views.current());
+        let context = app.replica.context();
+        let view = app.replica.context().views.current();
         context.replicas().iter().all(|replica| view.replicas(replica.id()).contains(&NodeId(3)))
     };
     cluster.wait_until("the node has no stale replica", 3, has_no_stale_replica).await;

@@ -82,7 +82,8 @@ async fn directory_group_redirects_reads_of_a_shard_that_it_gave_to_a_new_group(
 async fn account_keeps_its_data_and_concurrent_writes_when_its_shard_moves() {
     let cluster = TestCluster::open(3, 1).await;
     let replica = &cluster.app(1).replica;
-    let (context, here) = (replica.context(), replica.id());
+    let context = replica.context();
+    let here = replica.id();
     let shard_for = |email: &str| shard_of(&email.parse().unwrap());
     let mut emails = (0..100).map(|nth| format!("ann{nth}@example.com"));
     let email =
@@ -112,8 +113,10 @@ async fn account_keeps_its_data_and_concurrent_writes_when_its_shard_moves() {
     let conversation = format!("/v1/support/{}", conversation["id"].as_str().unwrap());
     let order = OrderId(7);
     replica.submit_accounts(None, accounts::Command::IndexOrder { account, order }).await.unwrap().unwrap();
-    let (endpoint, kind) = (MockEndpoint::start(Vec::new()).await, WebhookEventType::BookingPaid);
-    let (url, kinds) = (endpoint.url.clone(), [kind].into_iter().collect());
+    let endpoint = MockEndpoint::start(Vec::new()).await;
+    let kind = WebhookEventType::BookingPaid;
+    let url = endpoint.url.clone();
+    let kinds = [kind].into_iter().collect();
     let add = webhooks::Command::Add { account, id: EndpointId(1), url, kinds, secret: Secret([1; 32]) };
     replica.submit_webhooks(add).await.unwrap().unwrap();
 

@@ -107,7 +107,8 @@ async fn a_gateway_outage_and_a_dispute_are_reported_until_they_end() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn conditions_and_backups_reach_other_nodes_by_gossip() {
     let town = TestCluster::open(2, 1).await;
-    let (asked, affected) = (town.app(1), town.app(2));
+    let asked = town.app(1);
+    let affected = town.app(2);
     // The monitor must not see the marker before it is backdated.
     let data_dir = &affected.settings.storage.data_dir;
     let marker = File::create(data_dir.join("last-backup.new")).unwrap();

@@ -186,7 +186,9 @@ pub(crate) async fn assert_stuck_move_fails_requests(
     on_sale: &PerformanceOnSale,
     to: u64,
 ) {
-    let (replica, venue, to) = (&trio.town.app(1).replica, on_sale.venue.partition(), GroupId(to));
+    let replica = &trio.town.app(1).replica;
+    let venue = on_sale.venue.partition();
+    let to = GroupId(to);
     let epoch = replica.context().views.current().placements()[&venue].epoch + 1;
     let step = |act| {
         let ledger = MigrationStep { venue, epoch, act };

@@ -27,7 +27,8 @@ use crate::fixtures::three_nodes::{PerformanceOnSale, ThreeNodeCluster};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_with_and_without_replicas_give_the_same_answers() {
     let trio = ThreeNodeCluster::unreplicated().await;
-    let (on_sale, cluster) = (trio.put_on_sale_in(3, 1).await, &trio.town);
+    let on_sale = trio.put_on_sale_in(3, 1).await;
+    let cluster = &trio.town;
     move_only_replica(cluster, 3, 2).await;
     Box::pin(check_bookings_and_seats(cluster, &on_sale)).await;
     Box::pin(check_reviews(cluster, &on_sale)).await;
@@ -157,7 +158,8 @@ async fn check_reviews(cluster: &TestCluster, on_sale: &PerformanceOnSale) {
 }
 
 async fn check_offices(cluster: &TestCluster, on_sale: &PerformanceOnSale) {
-    let (app, email) = (cluster.app(1), "clerk@example.com");
+    let app = cluster.app(1);
+    let email = "clerk@example.com";
     let account = NewAccount {
         email: email.parse().unwrap(),
         name: "Clerk".parse().unwrap(),
@@ -182,7 +184,8 @@ async fn check_offices(cluster: &TestCluster, on_sale: &PerformanceOnSale) {
 
 /// The event's leader has a replica only of a second performance, which has no orders.
 async fn check_event_deletion(trio: &ThreeNodeCluster, on_sale: &PerformanceOnSale) {
-    let (other, app) = (trio.put_on_sale_in(1, 1).await, trio.town.app(1));
+    let other = trio.put_on_sale_in(1, 1).await;
+    let app = trio.town.app(1);
     let event = app.selling.performance(on_sale.performance).unwrap().event;
     let hall = app.selling.performance(other.performance).unwrap().hall;
     let tomorrow_ms = app.now_ms() + 24 * 3_600_000;

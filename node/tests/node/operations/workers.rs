@@ -24,7 +24,8 @@ pub(crate) async fn fetch_metrics(app: &App) -> String {
 }
 
 async fn read_worker_metric(app: &App, name: &str) -> u64 {
-    let (text, prefix) = (fetch_metrics(app).await, format!("marquee_worker_{name}{METRIC_LABELS} "));
+    let text = fetch_metrics(app).await;
+    let prefix = format!("marquee_worker_{name}{METRIC_LABELS} ");
     text.lines().find_map(|line| line.strip_prefix(&prefix)).expect(&text).parse().unwrap()
 }
 
@@ -55,8 +56,10 @@ async fn await_status(
 async fn a_panicking_worker_is_restarted_and_reported_until_it_recovers() {
     let town = TestCluster::open(2, 1).await;
     town.wait_for_leader(2, 2).await;
-    let (app, is_broken) = (town.app(2), Arc::new(AtomicBool::new(true)));
-    let (worker, breaks) = (app.replica.register_worker("flaky"), Arc::clone(&is_broken));
+    let app = town.app(2);
+    let is_broken = Arc::new(AtomicBool::new(true));
+    let worker = app.replica.register_worker("flaky");
+    let breaks = Arc::clone(&is_broken);
     let task = tokio::spawn(async move {
         let start = || async {
             worker.run_round(async { assert!(!breaks.load(Ordering::Relaxed), "injected panic") }).await;

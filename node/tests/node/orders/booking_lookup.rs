@@ -16,8 +16,8 @@ async fn support_agent_browser(show: &SalesFixture) -> Browser<'_> {
     let me = show.get("/v1/accounts/me", &[("authorization", &signed)]).await.json();
     let mut browser = Browser::new(&show.house);
     let now_ms = show.house.app.now_ms();
-    let (account, roles) =
-        (me["id"].as_str().unwrap().parse().unwrap(), [Role::Support].into_iter().collect());
+    let account = me["id"].as_str().unwrap().parse().unwrap();
+    let roles = [Role::Support].into_iter().collect();
     let (token, _claims) = show.house.app.tokens.issue(account, SessionId::random(now_ms), roles, now_ms);
     browser.cookies.insert("marquee_access".to_owned(), token);
     browser

@@ -135,7 +135,8 @@ async fn account_books_without_tokens_and_lists_its_bookings() {
     let person = json!({"email": "ada@example.com", "password": "a long enough one", "name": "Ada"});
     let account = show.post("/v1/accounts", &[], &person).await.json();
     let account = account["id"].as_str().unwrap().parse().unwrap();
-    let (buyer, stranger) = (show.bearer(account, &[]), show.bearer(STRANGER, &[]));
+    let buyer = show.bearer(account, &[]);
+    let stranger = show.bearer(STRANGER, &[]);
     let headers = [("authorization", &*buyer), ("idempotency-key", "book")];
     let wish = json!({"best_available": {"quantity": 2}});
     let hold = show.post(&show.performance_path("holds"), &headers[..1], &wish).await.json();
@@ -261,8 +262,8 @@ async fn only_the_seller_issues_refunds() {
     let token = [("x-order-token", order["token"].as_str().unwrap())];
     show.post(&path, &token, &wish).await.assert_problem(403, "forbidden");
     show.post(&path, &[], &wish).await.assert_problem(404, "unknown-order");
-    let (organizer, other) =
-        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Organizer]));
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let other = show.bearer(STRANGER, &[Role::Organizer]);
     show.post(&path, &[("authorization", &other)], &wish).await.assert_problem(404, "unknown-order");
     let seller = [("authorization", &*organizer)];
     for (amount, status, code) in [(0, 422, "invalid"), (-1, 422, "invalid"), (9_001, 422, "refund-too-high")]

@@ -26,7 +26,8 @@ async fn buy(show: &SalesFixture, browser: &mut Browser<'_>, email: &str) -> Str
 #[tokio::test]
 async fn only_the_buying_browser_corrects_the_email_address_and_only_twice() {
     let (show, catcher) = start_with_mail().await;
-    let (mut buyer, mut stranger) = (Browser::new(&show.house), Browser::new(&show.house));
+    let mut buyer = Browser::new(&show.house);
+    let mut stranger = Browser::new(&show.house);
     let booking = Box::pin(buy(&show, &mut buyer, "typo@example.com")).await;
     let action = format!("{booking}/email");
     let page = buyer.get(&booking).await;
@@ -124,7 +125,8 @@ async fn the_email_is_a_receipt_and_the_pages_explain_cancellations() {
 async fn the_use_case_refuses_a_correction_by_a_stranger() {
     let (show, _catcher) = start_with_mail().await;
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
-    let (id, secret) = (order["id"].as_str().unwrap().parse().unwrap(), marquee_ledger::command::Secret(1));
+    let id = order["id"].as_str().unwrap().parse().unwrap();
+    let secret = marquee_ledger::command::Secret(1);
     let context = marquee_services::RequestContext::new(show.house.app.clone(), None);
     let result = marquee_services::orders::after_sales::correct_email(
         &context,

@@ -84,7 +84,8 @@ async fn venue_change_reaches_buyers_reservations_and_calendars() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn customers_of_a_cancelled_performance_stay_reachable() {
     let (show, catcher) = start_with_mail().await;
-    let (replica, by) = (&show.house.app.replica, show.bearer(ORGANIZER, &[Role::Organizer]));
+    let replica = &show.house.app.replica;
+    let by = show.bearer(ORGANIZER, &[Role::Organizer]);
     let by = [("authorization", by.as_str())];
     show.book(&show.hold(&[0]).await, "card_ok").await;
     let reservation = reserve(&show, 1).await;

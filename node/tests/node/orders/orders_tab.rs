@@ -30,8 +30,11 @@ struct Run {
 }
 
 async fn create_run(fixture: &SalesFixture, title: &str, zone: &str) -> Run {
-    let (node, mut facts, mut event) = (&fixture.house, venue_facts(zone), event_facts());
-    (facts.time_zone, event.title) = (zone.to_owned(), title.to_owned());
+    let node = &fixture.house;
+    let mut facts = venue_facts(zone);
+    let mut event = event_facts();
+    facts.time_zone = zone.to_owned();
+    event.title = title.to_owned();
     let action = Action::CreateVenue { number: None, key: None, facts };
     let CreatedEntity::Venue(venue) = create_in_catalog(node, action).await else { panic!("no venue") };
     let seat_map = Box::new(seat_map_with_rows(20));
@@ -63,7 +66,8 @@ fn api_path(query: &str) -> String {
 }
 
 async fn api_items(fixture: &SalesFixture, bearer: &str, query: &str) -> Vec<Value> {
-    let (mut items, mut path) = (Vec::new(), api_path(query));
+    let mut items = Vec::new();
+    let mut path = api_path(query);
     loop {
         let page = fixture.get(&path, &[("authorization", bearer)]).await.json();
         assert_eq!(page["is_partial"], false, "{page}");
@@ -74,7 +78,8 @@ async fn api_items(fixture: &SalesFixture, bearer: &str, query: &str) -> Vec<Val
 }
 
 async fn tab_ids(browser: &mut Browser<'_>, query: &str) -> Vec<String> {
-    let (mut ids, mut path) = (Vec::new(), format!("/organizer/orders?{query}"));
+    let mut ids = Vec::new();
+    let mut path = format!("/organizer/orders?{query}");
     loop {
         let page = browser.get(&path).await;
         assert_eq!(page.status, 200, "{path}");
@@ -103,19 +108,22 @@ async fn listed(fixture: &SalesFixture, bearer: &str, query: &str) -> Vec<String
 #[tokio::test]
 async fn filters_select_the_same_orders_everywhere() {
     let fixture = SalesFixture::open().await;
-    let (mut browser, bearer) =
-        (organizer_browser(&fixture.house), fixture.bearer(ORGANIZER, &[Role::Organizer]));
+    let mut browser = organizer_browser(&fixture.house);
+    let bearer = fixture.bearer(ORGANIZER, &[Role::Organizer]);
     assert!(body_text(&browser.get("/organizer/orders").await).contains("No orders yet"));
     let east = create_run(&fixture, "Café Sunrise", EAST).await;
     let west = create_run(&fixture, "Café Sunset", WEST).await;
-    let (ada, bob) = (buy(&fixture, &east, "ada").await, buy(&fixture, &west, "bob").await);
-    let (ada, bob) = (ada.as_str(), bob.as_str());
+    let ada = buy(&fixture, &east, "ada").await;
+    let bob = buy(&fixture, &west, "bob").await;
+    let ada = ada.as_str();
+    let bob = bob.as_str();
     let items = api_items(&fixture, &bearer, "").await;
     let day = |item: &Value, zone: &str| {
         let placed_at: Timestamp = item["placed_at"].as_str().unwrap().parse().unwrap();
         TimeZone::get(zone).unwrap().to_datetime(placed_at).date()
     };
-    let (west_day, east_day) = (day(&items[0], WEST), day(&items[1], EAST));
+    let west_day = day(&items[0], WEST);
+    let east_day = day(&items[1], EAST);
     for (query, expected) in [
         ("q=&status=&from=".to_owned(), vec![bob, ada]),
         ("q=ADA".to_owned(), vec![ada]),
@@ -161,7 +169,8 @@ async fn filters_select_the_same_orders_everywhere() {
 #[tokio::test]
 async fn long_lists_are_complete_and_a_venue_limit_applies_first() {
     let fixture = SalesFixture::open().await;
-    let (quiet, busy) = (create_run(&fixture, "Quiet", EAST).await, create_run(&fixture, "Busy", WEST).await);
+    let quiet = create_run(&fixture, "Quiet", EAST).await;
+    let busy = create_run(&fixture, "Busy", WEST).await;
     let oldest = buy(&fixture, &quiet, "ada").await;
     let mut bought = vec![oldest.clone()];
     let names: Vec<String> = (0..130).map(|number| format!("guest{number}")).collect();

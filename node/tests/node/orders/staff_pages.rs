@@ -32,7 +32,9 @@ async fn orders_are_paginated_and_search_covers_all_pages() {
     }
     let mut browser = organizer_browser(&show.house);
     let walk = async |browser: &mut Browser<'_>, path: String| {
-        let (mut ids, mut pages, mut path) = (Vec::new(), 0, path);
+        let mut ids = Vec::new();
+        let mut pages = 0;
+        let mut path = path;
         loop {
             let page = browser.get(&path).await;
             let shown = body_text(&page).split("data-testid=\"order\" data-id=\"").skip(1);

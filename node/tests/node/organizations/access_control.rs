@@ -12,7 +12,8 @@ use crate::web::pages::{Browser, assert_page, body_text};
 #[tokio::test]
 async fn organizers_can_access_only_their_own_pages() {
     let show = SalesFixture::open().await;
-    let (event, performance) = (show.event, show.performance);
+    let event = show.event;
+    let performance = show.performance;
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let order = booked["id"].as_str().unwrap();
     let catalog = show.get(&format!("/v1/performances/{performance}"), &[]).await.json();

@@ -32,7 +32,8 @@ pub(crate) async fn open_branded_sale() -> SalesFixture {
 
 #[track_caller]
 fn assert_sellers_brand(page: &TestResponse, home: &str) {
-    let (text, link) = (body_text(page), format!("class=\"brand\" href=\"{home}\""));
+    let text = body_text(page);
+    let link = format!("class=\"brand\" href=\"{home}\"");
     for expected in
         [" · Riverside</title>", link.as_str(), "/brand/ffff00.css", "href=\"/help\"", "/search-box.js"]
     {
@@ -51,7 +52,8 @@ fn assert_sellers_brand(page: &TestResponse, home: &str) {
 async fn purchase_pages_have_the_sellers_brand_and_name_the_legal_seller_once() {
     let show = open_branded_sale().await;
     let home = storefront_path(&show.house.app.replica.catalog_cache().read(), SELLER);
-    let (mut browser, path) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
+    let mut browser = Browser::new(&show.house);
+    let path = format!("/performances/{}", show.performance);
     let map = browser.get(&path).await;
     let held = browser.submit(&map, &format!("{path}/hold"), &[("quantity", "2")]).await;
     let checkout = browser.follow(&held).await;
@@ -78,7 +80,8 @@ async fn purchase_pages_have_the_sellers_brand_and_name_the_legal_seller_once() 
 async fn waiting_room_has_the_sellers_brand() {
     let show = open_branded_sale().await;
     let home = storefront_path(&show.house.app.replica.catalog_cache().read(), SELLER);
-    let (room, bearer) = (show.performance_path("waiting-room"), show.bearer(ORGANIZER, &[Role::Organizer]));
+    let room = show.performance_path("waiting-room");
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let organizer = [("authorization", bearer.as_str())];
     assert_eq!(show.send("PUT", &room, &organizer, &json!({"require_account": false})).await.status, 200);
     let page = Browser::new(&show.house).get(&format!("/performances/{}/queue", show.performance)).await;
@@ -91,7 +94,8 @@ async fn waiting_room_has_the_sellers_brand() {
 async fn signing_in_during_a_purchase_keeps_the_sellers_brand() {
     let show = open_branded_sale().await;
     let home = storefront_path(&show.house.app.replica.catalog_cache().read(), SELLER);
-    let (mut browser, path) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
+    let mut browser = Browser::new(&show.house);
+    let path = format!("/performances/{}", show.performance);
     let map = browser.get(&path).await;
     let held = browser.submit(&map, &format!("{path}/hold"), &[("quantity", "2")]).await;
     let checkout = browser.follow(&held).await;
@@ -135,8 +139,8 @@ async fn downloads_and_the_question_form_of_a_booking_do_not_name_the_platform()
     let show = open_branded_sale().await;
     let home = storefront_path(&show.house.app.replica.catalog_cache().read(), SELLER);
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
-    let (mut browser, path) =
-        (Browser::new(&show.house), format!("/bookings/{}", order["id"].as_str().unwrap()));
+    let mut browser = Browser::new(&show.house);
+    let path = format!("/bookings/{}", order["id"].as_str().unwrap());
     browser.get(&format!("{path}?key={}", order["token"].as_str().unwrap())).await;
     for (file, name) in [("tickets.pdf", "tickets.pdf"), ("calendar.ics", "booking.ics")] {
         let download = browser.get(&format!("{path}/{file}")).await;
@@ -183,8 +187,9 @@ async fn operator_names_the_site_of_a_standalone_node() {
     let mut operator = Browser::new(node);
     let token = create_and_sign_in(node, "ops@example.com", Some(Role::Operator)).await;
     operator.cookies.insert("marquee_access".to_owned(), token);
-    let (form, name, unknown) =
-        (operator.get(PATH).await, ("name", "Quay <b>Tickets"), OrganizationId(999).to_string());
+    let form = operator.get(PATH).await;
+    let name = ("name", "Quay <b>Tickets");
+    let unknown = OrganizationId(999).to_string();
     for invalid in [("color", "blue"), ("single_seller", unknown.as_str())] {
         assert_eq!(operator.submit(&form, PATH, &[name, invalid]).await.status, 422, "{invalid:?}");
     }

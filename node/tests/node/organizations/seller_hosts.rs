@@ -212,8 +212,8 @@ async fn cookies_and_tokens_work_only_on_the_host_that_issued_them() {
 #[tokio::test]
 async fn a_booking_link_reaches_no_other_booking_of_its_buyer() {
     let fixture = open_fixture().await;
-    let (mut shop, mut platform) =
-        (Browser::on_host(&fixture.house.address, OWN_HOST), Browser::new(&fixture.house));
+    let mut shop = Browser::on_host(&fixture.house.address, OWN_HOST);
+    let mut platform = Browser::new(&fixture.house);
     let checkout = hold(&mut shop, fixture.performance).await;
     let own = pay(&mut shop, &checkout).await;
     let checkout = hold(&mut platform, fixture.performance).await;
@@ -278,7 +278,8 @@ async fn a_code_gives_only_its_browser_a_session_without_staff_rights() {
 #[tokio::test]
 async fn a_session_ends_with_the_password_the_host_or_a_sign_out() {
     let fixture = open_fixture().await;
-    let (app, seller) = (&fixture.house.app, OrganizationId::from_owner(ORGANIZER));
+    let app = &fixture.house.app;
+    let seller = OrganizationId::from_owner(ORGANIZER);
     let bearer = fixture.sign_up("ada@example.com", "Ada").await;
     let mut platform = platform_browser(&fixture, &bearer);
 
@@ -311,7 +312,8 @@ async fn a_guest_waits_buys_exchanges_and_cancels_through_another_node() {
     let cluster = ThreeNodeCluster::open().await;
     let on_sale = cluster.put_on_sale_in(2, 1).await;
     give_hosts_in_cluster(&cluster).await;
-    let (app, address) = (cluster.town.app(3), cluster.town.address(3));
+    let app = cluster.town.app(3);
+    let address = cluster.town.address(3);
     let target = app.selling.performance(on_sale.performance).unwrap();
     let body = json!({
         "event_id": target.event.to_string(), "hall_id": target.hall.to_string(), "starts_at": "2099-12-05T19:30",
@@ -358,7 +360,8 @@ async fn a_confined_box_office_sells_on_a_sellers_host_only_through_a_full_node(
     let cluster = ThreeNodeCluster::with_confined().await;
     let on_sale = cluster.put_on_sale_in(3, 1).await;
     give_hosts_in_cluster(&cluster).await;
-    let (app, [full, office]) = (cluster.town.app(1), [1, 3].map(|node| cluster.town.address(node)));
+    let app = cluster.town.app(1);
+    let [full, office] = [1, 3].map(|node| cluster.town.address(node));
     let mut shop = Browser::on_host(&full, OWN_HOST);
     let checkout = hold(&mut shop, on_sale.performance).await;
     pay(&mut shop, &checkout).await;

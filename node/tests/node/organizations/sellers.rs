@@ -18,7 +18,8 @@ async fn creating_a_performance_records_the_owner_of_its_event() {
     let app = &show.house.app;
     let hall = app.replica.catalog_cache().read().performance(show.performance).unwrap().hall;
     // An operator schedules a guest's event. It is in another group, so only the command names its owner.
-    let (event, by) = (EventId::from_parts(1, 0, 99), Actor { account: AccountId(9), operator: true });
+    let event = EventId::from_parts(1, 0, 99);
+    let by = Actor { account: AccountId(9), operator: true };
     let terms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
     let offer = sales_fixture::default_offer(&terms, app.now_ms() + 30 * 86_400_000);
     let action = Action::CreatePerformance { key: None, event, event_owner: Some(STRANGER), hall, offer };

@@ -42,8 +42,8 @@ pub(crate) async fn share_venue(show: &mut SalesFixture, host: &OfficeClient) ->
     let [host_id, guest_id] = [ORGANIZER, STRANGER].map(OrganizationId::from_owner);
     let event = guest.post("events", json!({"title": "Hamlet", "kind": "theatre"})).await;
     let hosted = host.get(&format!("performances/{}", show.performance)).await;
-    let (venue, shares) =
-        (expect_str(&hosted["venue"]["id"]).to_owned(), format!("organizations/{host_id}/shares"));
+    let venue = expect_str(&hosted["venue"]["id"]).to_owned();
+    let shares = format!("organizations/{host_id}/shares");
     host.post(&shares, json!({"venue_id": venue, "organization_id": guest_id})).await;
     let form = json!({
         "event_id": event["id"], "hall_id": hosted["hall"]["id"], "starts_at": "2099-06-10T19:30",
@@ -58,7 +58,8 @@ pub(crate) async fn share_venue(show: &mut SalesFixture, host: &OfficeClient) ->
 async fn the_hosts_till_needs_consent_for_comps_and_for_orders_that_it_did_not_sell() {
     let (mut show, office, host, clerk) = set_up_box_office(Settings::default()).await;
     let Share { guest, venue, path, .. } = share_venue(&mut show, &host).await;
-    let (trades, sale) = (till_path(office, "/trades"), best_seats_sale(show.performance, 1));
+    let trades = till_path(office, "/trades");
+    let sale = best_seats_sale(show.performance, 1);
     let refund =
         |order: &Value| json!({"return": {"booking_id": order["id"], "reason": "Ill"}, "tender": "cash"});
     let online = show.book(&show.hold(&[0]).await, "card_ok").await.json();
@@ -82,7 +83,8 @@ async fn the_hosts_till_needs_consent_for_comps_and_for_orders_that_it_did_not_s
     // The guest decides even after the share has ended.
     host.send_ok("DELETE", &path, Value::Null).await;
     let mut browser = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
-    let (page, id) = (browser.get("/organizer/settings").await, guest_id.as_str());
+    let page = browser.get("/organizer/settings").await;
+    let id = guest_id.as_str();
     let form = [
         ("organization", id),
         ("organization_id", id),
@@ -139,9 +141,11 @@ async fn a_guests_till_sale_is_revenue_only_in_its_own_books() {
 
 /// Like [`share_venue`] for a box office node's venue. Returns the guest's client for node 1.
 async fn share_office_venue(cluster: &mut BoxOfficeCluster, share: VenueShare) -> OfficeClient {
-    let (trio, app) = (&cluster.trio, cluster.trio.town.app(1));
+    let trio = &cluster.trio;
+    let app = cluster.trio.town.app(1);
     let [host, guest] = [ORGANIZER, STRANGER].map(|account| {
-        let (now_ms, roles) = (app.now_ms(), Roles::default().with(Role::Organizer));
+        let now_ms = app.now_ms();
+        let roles = Roles::default().with(Role::Organizer);
         let (token, _claims) = app.tokens.issue(account, SessionId::random(now_ms), roles, now_ms);
         OfficeClient { at: trio.town.address(1), bearer: format!("Bearer {token}") }
     });
@@ -172,7 +176,8 @@ async fn an_offline_box_office_enforces_the_terms_after_a_restart() {
     let mut cluster = Box::pin(BoxOfficeCluster::open_confined()).await;
     let share = VenueShare { venue: cluster.on_sale.venue, guest: OrganizationId::from_owner(STRANGER) };
     let guest = share_office_venue(&mut cluster, share).await;
-    let (performance, office) = (cluster.on_sale.performance, cluster.on_sale.performance.office());
+    let performance = cluster.on_sale.performance;
+    let office = cluster.on_sale.performance.office();
     let online = cluster.buy(1, 0).await;
     let mut trio = cluster.trio;
     operator_client(&trio, 1).add_clerk(office).await;
@@ -187,7 +192,8 @@ async fn an_offline_box_office_enforces_the_terms_after_a_restart() {
     }
     trio.town.start(BOX_OFFICE_NODE).await;
     let clerk = operator_client(&trio, BOX_OFFICE_NODE).begin_shift(office).await;
-    let (trades, sale) = (till_path(office, "/trades"), best_seats_sale(performance, 1));
+    let trades = till_path(office, "/trades");
+    let sale = best_seats_sale(performance, 1);
     let refund = |order: &str| json!({"return": {"booking_id": order, "reason": "Ill"}, "tender": "cash"});
     let exchange =
         json!({"return": refund(&online.id)["return"], "sale": sale, "is_exchange": true, "tender": "cash"});
@@ -249,7 +255,8 @@ async fn a_share_from_before_terms_existed_has_all_rights() {
         let venue = replica.catalog_cache().read().venues_all().next().unwrap().id;
 
         let share = VenueShare { venue, guest: OrganizationId::from_owner(STRANGER) };
-        let (organization, edit) = (OrganizationId::from_owner(ORGANIZER), Box::new(Edit::Share(share)));
+        let organization = OrganizationId::from_owner(ORGANIZER);
+        let edit = Box::new(Edit::Share(share));
         let command = Command::Change { organization, implicit_name: Some("Fox".to_owned()), by: None, edit };
         let answer = replica.propose_locally(command.with_key(None).encode()).await.unwrap();
         Command::answer(answer).unwrap().unwrap();
@@ -262,7 +269,8 @@ async fn a_share_from_before_terms_existed_has_all_rights() {
 #[tokio::test]
 async fn a_till_returns_only_counter_sales_while_the_sellers_refunds_are_frozen() {
     let (show, office, _host, clerk) = set_up_box_office(Settings::default()).await;
-    let (trades, operator) = (till_path(office, "/trades"), show.bearer(STRANGER, &[Role::Operator]));
+    let trades = till_path(office, "/trades");
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
     let refund =
         |order: &Value| json!({"return": {"booking_id": order["id"], "reason": "Ill"}, "tender": "cash"});
     let online = show.book(&show.hold(&[0]).await, "card_ok").await.json();

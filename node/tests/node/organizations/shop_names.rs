@@ -132,8 +132,8 @@ async fn a_node_without_a_certificate_gets_customers_once_a_peer_shares_one() {
         loop {
             let request = Request::get("/readyz").body(Body::empty()).unwrap();
             let response = monitor::router(cluster.app(2).clone()).oneshot(request).await.unwrap();
-            let (status, body) =
-                (response.status(), response.into_body().collect().await.unwrap().to_bytes());
+            let status = response.status();
+            let body = response.into_body().collect().await.unwrap().to_bytes();
             if body.ends_with(b"no valid HTTPS certificate for tickets.test\n") {
                 return status;
             }

@@ -221,7 +221,8 @@ async fn applying_needs_a_confirmed_email_address_and_notifies_the_operators() {
 #[tokio::test]
 async fn an_abandoned_application_is_declined_and_then_deleted_with_its_catalog() {
     let show = SalesFixture::without_webhooks().await;
-    let (seller, replica) = (Seller::apply(&show).await, &show.house.app.replica);
+    let seller = Seller::apply(&show).await;
+    let replica = &show.house.app.replica;
     let draft = id_of(&seller.ok("POST", "drafts", event_form(0)).await);
     seller.schedule(&draft, &seller.add_venue().await.1, 10, 0).await;
     Seller::of_fixture(&show).set_status("suspended").await;
@@ -258,7 +259,8 @@ async fn a_venue_that_outlasts_its_deleted_application_is_hidden_until_the_next_
 #[tokio::test]
 async fn a_missing_record_neither_deletes_a_venue_nor_lifts_its_share_terms() {
     let show = SalesFixture::without_webhooks().await;
-    let (seller, replica) = (Seller::apply(&show).await, &show.house.app.replica);
+    let seller = Seller::apply(&show).await;
+    let replica = &show.house.app.replica;
     seller.add_venue().await;
     let lost = OrganizationId(seller.id.0 + 1);
     let venue_of = |id: OrganizationId| {
@@ -278,7 +280,8 @@ async fn a_missing_record_neither_deletes_a_venue_nor_lifts_its_share_terms() {
 #[tokio::test]
 async fn members_edit_the_halls_and_performances_that_an_operator_added() {
     let show = SalesFixture::without_webhooks().await;
-    let (seller, outsider) = (Seller::apply(&show).await, Seller::of_fixture(&show));
+    let seller = Seller::apply(&show).await;
+    let outsider = Seller::of_fixture(&show);
     seller.set_status("active").await;
     let event = id_of(&seller.ok("POST", "events", event_form(0)).await);
     let venue = id_of(&seller.ok("POST", "venues", venue_form()).await);
@@ -325,8 +328,9 @@ async fn open_sign_up_is_no_way_around_a_suspension() {
 #[tokio::test]
 async fn a_suspended_seller_leaves_the_listings_and_reaches_nobody() {
     let (show, _catcher) = start_with_mail().await;
-    let (seller, event, replica) =
-        (Seller::of_fixture(&show), show.event.to_string(), &show.house.app.replica);
+    let seller = Seller::of_fixture(&show);
+    let event = show.event.to_string();
+    let replica = &show.house.app.replica;
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let messages = format!("events/{event}/messages");
     let message = json!({"text": "Welcome", "reply_to": "ann@example.com", "days": -1, "time": "10:00"});
@@ -403,8 +407,10 @@ async fn a_suspended_sellers_support_reply_is_not_quoted_in_the_email() {
 #[tokio::test]
 async fn a_takedown_lasts_until_an_operator_ends_it() {
     let show = SalesFixture::open().await;
-    let (seller, event) = (Seller::of_fixture(&show), show.event.to_string());
-    let (takedown, page) = (format!("events/{event}/takedown"), format!("/organizer/events/{event}"));
+    let seller = Seller::of_fixture(&show);
+    let event = show.event.to_string();
+    let takedown = format!("events/{event}/takedown");
+    let page = format!("/organizer/events/{event}");
     let held = show.hold(&[0]).await;
     seller.operator().ok("PUT", &takedown, Value::Null).await;
     seller.call("DELETE", &takedown, Value::Null).await.assert_problem(403, "forbidden");
@@ -443,10 +449,11 @@ async fn a_freeze_stops_the_sellers_refunds_and_exports_but_not_the_buyers() {
     let show = SalesFixture::open().await;
     let seller = Seller::of_fixture(&show);
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
-    let (booking, refund) =
-        (format!("bookings/{}", id_of(&order)), json!({"amount": 100, "reason": "Goodwill"}));
+    let booking = format!("bookings/{}", id_of(&order));
+    let refund = json!({"amount": 100, "reason": "Goodwill"});
     let mut operator = signed_in_browser(&show.house, STRANGER, &[Role::Operator]);
-    let (form, id) = (operator.get("/operator/organizations").await, seller.id.to_string());
+    let form = operator.get("/operator/organizations").await;
+    let id = seller.id.to_string();
     let fields =
         [("id", id.as_str()), ("action", "controls"), ("refunds_frozen", "on"), ("exports_frozen", "on")];
     assert_eq!(operator.submit(&form, "/operator/organizations", &fields).await.status, 303);
@@ -491,10 +498,10 @@ async fn paid_sales_of_a_signed_up_seller_wait_for_its_connected_account() {
         .change_settings(|settings| settings.cluster.organizations.require_connected_account = true);
     let seller = Seller::apply(&show).await;
     seller.set_status("active").await;
-    let (event, hall) =
-        (id_of(&seller.ok("POST", "events", event_form(0)).await), seller.add_venue().await.1);
-    let (mixed, paid) =
-        (seller.schedule(&event, &hall, 10, 0).await, seller.schedule(&event, &hall, 11, 900).await);
+    let event = id_of(&seller.ok("POST", "events", event_form(0)).await);
+    let hall = seller.add_venue().await.1;
+    let mixed = seller.schedule(&event, &hall, 10, 0).await;
+    let paid = seller.schedule(&event, &hall, 11, 900).await;
     let seats = json!({"best_available": {"quantity": 1}});
     let hold = async |performance: &str| {
         show.post(&format!("/v1/performances/{performance}/holds"), &[], &seats).await
@@ -558,7 +565,8 @@ async fn an_organization_above_its_byte_quota_can_shrink_and_sell_but_not_grow()
         applicant.call("POST", "drafts", event_form(3_000)).await.assert_problem(409, "quota-exceeded");
     assert_eq!((&refused["quota"], &refused["max"]), (&json!("applicant_size"), &json!(4_096)));
 
-    let (seller, event) = (Seller::of_fixture(&show), format!("events/{}", show.event));
+    let seller = Seller::of_fixture(&show);
+    let event = format!("events/{}", show.event);
     seller.ok("PUT", &event, event_form(3_000)).await;
     let before = seller.operator().ok("PUT", "~/controls", json!({"catalog_bytes_max": 100})).await;
     seller.call("PUT", &event, event_form(3_001)).await.assert_problem(409, "quota-exceeded");
@@ -580,7 +588,8 @@ async fn a_venue_limited_member_changes_nothing_for_other_venues() {
     let token = json!({"token": invited["url"].as_str().unwrap().rsplit('/').next()});
     member.ok("POST", "invitations/acceptance", token).await;
     let event = id_of(&member.ok("POST", "events", event_form(0)).await);
-    let (codes, code) = (format!("events/{event}/promo-codes"), json!({"code": "FREE", "percent_off": 100}));
+    let codes = format!("events/{event}/promo-codes");
+    let code = json!({"code": "FREE", "percent_off": 100});
     member.call("POST", &codes, code.clone()).await.assert_problem(403, "forbidden");
     member.ok("PUT", &format!("events/{event}"), event_form(5)).await;
     let upload = build_request("POST", &format!("/v1/events/{event}/pictures"));

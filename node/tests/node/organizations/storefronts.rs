@@ -53,9 +53,11 @@ async fn set_slug(seller: &Seller<'_>, slug: &str) -> TestResponse {
 
 /// Schedules the host's "Winter Tale" and a guest's "Winter Revue" in one hall. Returns the venue and the host's event.
 async fn share_a_hall(show: &SalesFixture, host: &Seller<'_>) -> (String, EventId) {
-    let (guest, (venue, hall)) = (Seller::of_fixture(show), host.add_venue().await);
+    let guest = Seller::of_fixture(show);
+    let (venue, hall) = host.add_venue().await;
     host.ok("POST", "~/shares", json!({"venue_id": venue, "organization_id": guest.id})).await;
-    let (tale, revue) = (add_event(host, "Winter Tale").await, add_event(&guest, "Winter Revue").await);
+    let tale = add_event(host, "Winter Tale").await;
+    let revue = add_event(&guest, "Winter Revue").await;
     host.schedule(&tale.to_string(), &hall, 11, 0).await;
     guest.schedule(&revue.to_string(), &hall, 10, 0).await;
     wait_for_index(show, async || search_page(show, "q=winter").await["total"] == 2).await;
@@ -65,7 +67,8 @@ async fn share_a_hall(show: &SalesFixture, host: &Seller<'_>) -> (String, EventI
 #[tokio::test]
 async fn former_slugs_keep_working_and_stay_reserved() {
     let show = SalesFixture::without_webhooks().await;
-    let (seller, rival) = (Seller::apply(&show).await, Seller::of_fixture(&show));
+    let seller = Seller::apply(&show).await;
+    let rival = Seller::of_fixture(&show);
     assert_eq!(show.house.get(&format!("/s/{}", seller.id)).await.status, 404);
     assert_eq!(set_slug(&seller, "early").await.status, 403);
     seller.set_status("active").await;
@@ -97,7 +100,8 @@ async fn an_organizer_without_a_record_has_a_storefront_and_renames_it() {
     // Printed URLs depend on this code.
     let derived = "/s/shop-9nnfhx";
     assert!(page(&show, derived).await.contains("Harbour Lights"));
-    let (mut browser, path) = (organizer_browser(&show.house), "/organizer/storefront");
+    let mut browser = organizer_browser(&show.house);
+    let path = "/organizer/storefront";
     let form = browser.get(path).await;
     assert!(body_text(&form).contains(&format!("href=\"{derived}\" data-testid=\"shop-link\"")));
     let id = OrganizationId::from_owner(ORGANIZER).to_string();
@@ -114,7 +118,8 @@ async fn records_from_before_storefronts_get_distinct_slugs() {
     let show = SalesFixture::without_webhooks().await;
     let seller = approved_seller(&show).await.id;
     {
-        let (stored, old) = (show.house.app.replica.catalog_cache().read(), CatalogCache::default());
+        let stored = show.house.app.replica.catalog_cache().read();
+        let old = CatalogCache::default();
         // These ids have the same code.
         let events = [3_999, 5_218]
             .map(|id| Arc::new(Event { id: EventId(id), ..Event::clone(stored.event(show.event).unwrap()) }));
@@ -161,7 +166,8 @@ async fn event_urls_are_distinct_and_survive_a_new_title() {
 #[tokio::test]
 async fn a_storefront_shows_nothing_of_other_sellers() {
     let show = SalesFixture::without_webhooks().await;
-    let (seller, guest) = (approved_seller(&show).await, Seller::of_fixture(&show));
+    let seller = approved_seller(&show).await;
+    let guest = Seller::of_fixture(&show);
     let (venue, tale) = share_a_hall(&show, &seller).await;
     // These rank higher, and would fill a page of results.
     for _copy in 0..30 {
@@ -221,7 +227,8 @@ async fn a_sellers_host_has_its_canonical_urls() {
     let (_venue, tale) = share_a_hall(&show, &approved_seller(&show).await).await;
     let id = OrganizationId::from_owner(ORGANIZER);
     give_host(&show.house.app, id, "own.test").await;
-    let (own, foreign) = (path_of_event(&show, show.event), path_of_event(&show, tale));
+    let own = path_of_event(&show, show.event);
+    let foreign = path_of_event(&show, tale);
     let mut browser = Browser::on_host(&show.house.address, "own.test");
     for path in ["/", "/search", "/feed.atom", "/sitemap-0.xml"] {
         let response = browser.get(path).await;
@@ -254,7 +261,8 @@ async fn a_single_sellers_storefront_replaces_the_marketplace() {
         let list = show.house.get(&path).await.json();
         assert_eq!(list["items"].as_array().unwrap().iter().map(id_of).collect::<Vec<_>>(), [id], "{path}");
     }
-    let (widget, venue) = (format!("/embed/venues/{venue}"), format!("/venues/{venue}"));
+    let widget = format!("/embed/venues/{venue}");
+    let venue = format!("/venues/{venue}");
     for path in [
         "/",
         "/search?q=winter",

@@ -102,8 +102,8 @@ async fn audit_log_records_changes_once_and_support_access_to_personal_data() {
 #[tokio::test]
 async fn an_organization_is_approved_and_gets_a_team_and_an_api_key() {
     let show = SalesFixture::without_webhooks().await;
-    let (ann, bob) =
-        (show.sign_up("ann@example.com", "Ann").await, show.sign_up("bob@example.com", "Bob").await);
+    let ann = show.sign_up("ann@example.com", "Ann").await;
+    let bob = show.sign_up("bob@example.com", "Bob").await;
     let operator = show.bearer(STRANGER, &[Role::Operator]);
     let created = call_ok(&show, &ann, "POST", "organizations", json!({"name": " Riverside "})).await;
     assert_eq!((&created["name"], &created["status"]), (&json!("Riverside"), &json!("pending")));
@@ -138,8 +138,8 @@ async fn an_organization_is_approved_and_gets_a_team_and_an_api_key() {
     call_ok(&show, &ann, "PUT", &member, json!({"role": "finance"})).await;
     call_ok(&show, &bob, "DELETE", &path("/members/me"), Value::Null).await;
 
-    let (keys, headers) =
-        (format!("/v1/{}", path("/api-keys")), [("authorization", ann.as_str()), ("idempotency-key", "1")]);
+    let keys = format!("/v1/{}", path("/api-keys"));
+    let headers = [("authorization", ann.as_str()), ("idempotency-key", "1")];
     let form = json!({"name": "CRM", "role": "read_only"});
     let key = show.post(&keys, &headers, &form).await.json();
     assert_eq!(show.post(&keys, &headers, &form).await.json(), key, "a retry returns the same key");
@@ -158,8 +158,10 @@ async fn an_organization_is_approved_and_gets_a_team_and_an_api_key() {
 #[tokio::test]
 async fn buyers_see_an_organizations_profile_and_logo() {
     let show = SalesFixture::open().await;
-    let (organizer, id) = (show.bearer(ORGANIZER, &[Role::Organizer]), OrganizationId::from_owner(ORGANIZER));
-    let (own, public) = (format!("organizations/{id}"), format!("/sellers/{id}"));
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let id = OrganizationId::from_owner(ORGANIZER);
+    let own = format!("organizations/{id}");
+    let public = format!("/sellers/{id}");
     call_ok(&show, &organizer, "PATCH", &own, json!({"name": "Riverside"})).await;
     assert_eq!(show.house.get(&public).await.status, 404, "a name alone is not published");
     let profile = json!({"tax_number": "DE123", "terms": "<b>No dogs</b>", "color": "#ffff00"});
@@ -236,7 +238,8 @@ async fn an_operator_declines_approves_and_suspends_on_the_pages() {
 async fn support_finds_an_account_and_only_operators_change_its_roles_or_end_its_sessions() {
     let show = SalesFixture::without_webhooks().await;
     let ann = show.sign_up("ann@example.com", "Ann").await;
-    let (search, agent) = ("accounts?email=ANN@example.com", show.bearer(STRANGER, &[Role::Support]));
+    let search = "accounts?email=ANN@example.com";
+    let agent = show.bearer(STRANGER, &[Role::Support]);
     assert_eq!(call(&show, &ann, "GET", search, Value::Null).await.status, 403);
     let none = call_ok(&show, &agent, "GET", "accounts?email=bob@example.com", Value::Null).await;
     assert_eq!(none["items"], json!([]));
@@ -270,7 +273,8 @@ async fn support_finds_an_account_and_only_operators_change_its_roles_or_end_its
 #[tokio::test]
 async fn an_invited_person_joins_through_pages_and_gets_the_access_of_the_role() {
     let show = SalesFixture::without_webhooks().await;
-    let (mut owner, mut bob) = (organizer_browser(&show.house), Browser::new(&show.house));
+    let mut owner = organizer_browser(&show.house);
+    let mut bob = Browser::new(&show.house);
     let id = OrganizationId::from_owner(ORGANIZER).to_string();
     let own = ("organization", id.as_str());
     let settings = owner.get("/organizer/settings").await;
@@ -314,8 +318,8 @@ async fn an_invited_person_joins_through_pages_and_gets_the_access_of_the_role()
 #[tokio::test]
 async fn an_organizers_own_organization_shares_a_venue_and_is_suspended() {
     let show = SalesFixture::open().await;
-    let (organizer, operator) =
-        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Operator]));
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
     let own = format!("organizations/{}", OrganizationId::from_owner(ORGANIZER));
     assert_eq!(
         call_ok(&show, &organizer, "GET", "organizations", Value::Null).await["items"][0]["role"],
@@ -323,7 +327,8 @@ async fn an_organizers_own_organization_shares_a_venue_and_is_suspended() {
     );
     let guest = call_ok(&show, &operator, "POST", "organizations", json!({"name": "Touring"})).await;
     let venues = call_ok(&show, &organizer, "GET", "venues", Value::Null).await;
-    let (venue, guest) = (venues["items"][0]["id"].as_str().unwrap(), guest["id"].as_str().unwrap());
+    let venue = venues["items"][0]["id"].as_str().unwrap();
+    let guest = guest["id"].as_str().unwrap();
     let share = json!({"venue_id": venue, "organization_id": guest});
     assert_eq!(
         call_ok(&show, &organizer, "POST", &format!("{own}/shares"), share.clone()).await["shares"][0],
@@ -331,7 +336,8 @@ async fn an_organizers_own_organization_shares_a_venue_and_is_suspended() {
     );
     call_ok(&show, &organizer, "DELETE", &format!("{own}/shares/{venue}/{guest}"), Value::Null).await;
 
-    let (status, holds) = (format!("{own}/status"), show.performance_path("holds"));
+    let status = format!("{own}/status");
+    let holds = show.performance_path("holds");
     let seats = json!({"seats": [show.seat_id(1).await]});
     let held = show.hold(&[0]).await;
     call_ok(&show, &operator, "PUT", &status, json!({"status": "suspended"})).await;
@@ -346,8 +352,8 @@ async fn an_organizers_own_organization_shares_a_venue_and_is_suspended() {
 async fn a_guest_sells_in_a_shared_hall_and_the_host_runs_the_door() {
     let mut show = SalesFixture::without_webhooks().await;
     let guest = show.sign_up("ann@example.com", "Ann").await;
-    let (host, operator) =
-        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Operator]));
+    let host = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
     let created = call_ok(&show, &guest, "POST", "organizations", json!({"name": "Touring"})).await;
     let guest_id = created["id"].as_str().unwrap();
     let status = format!("organizations/{guest_id}/status");
@@ -383,8 +389,8 @@ async fn a_guest_sells_in_a_shared_hall_and_the_host_runs_the_door() {
     show.performance = scheduled["id"].as_str().unwrap().parse().unwrap();
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let booking = format!("bookings/{}", order["id"].as_str().unwrap());
-    let (refunds, refund) =
-        (format!("{booking}/refunds"), json!({"amount": 500, "reason": "restricted view"}));
+    let refunds = format!("{booking}/refunds");
+    let refund = json!({"amount": 500, "reason": "restricted view"});
     call_ok(&show, &guest, "GET", &booking, Value::Null).await;
     // An order that the caller may not read is reported as not found.
     assert_eq!(call(&show, &host, "POST", &refunds, refund.clone()).await.status, 404);

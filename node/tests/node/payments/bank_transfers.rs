@@ -21,10 +21,8 @@ const IBAN: &str = "DE89 3704 0044 0532 0130 00";
 async fn set_up_seller(show: &SalesFixture, seller: OrganizationId) -> MockEndpoint {
     let token = show.bearer(seller.owner(), &[Role::Organizer]);
     let headers = [("authorization", token.as_str())];
-    let (path, bank) = (
-        format!("/v1/organizations/{seller}/invoicing"),
-        json!({"bank": {"holder": "Riverside", "iban": IBAN}}),
-    );
+    let path = format!("/v1/organizations/{seller}/invoicing");
+    let bank = json!({"bank": {"holder": "Riverside", "iban": IBAN}});
     assert_eq!(show.send("PUT", &path, &headers, &bank).await.status, 200);
     let endpoint = MockEndpoint::start(Vec::new()).await;
     let kinds = [

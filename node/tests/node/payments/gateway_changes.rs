@@ -135,7 +135,8 @@ async fn pending_payments_are_listed_for_operators() {
 /// Runs reconciliation through all its pages. Returns each difference and whether it was repaired.
 pub(crate) async fn run_reconciliation(show: &SalesFixture, query: &str) -> Vec<(String, bool)> {
     let ops = show.bearer(ORGANIZER, &[Role::Operator]);
-    let (mut found, mut after) = (Vec::new(), String::new());
+    let mut found = Vec::new();
+    let mut after = String::new();
     loop {
         let path = format!("/v1/payments/reconciliation?{query}{after}");
         let told = show.post(&path, &[("authorization", &*ops)], &json!({})).await;
@@ -250,7 +251,8 @@ pub(crate) async fn create_performance(show: &mut SalesFixture, owner: AccountId
     let facts = sales_fixture::venue_facts("Roxie");
     let venue = create(Action::CreateVenue { number: None, key: None, facts }).await;
     let CreatedEntity::Venue(venue) = venue else { panic!("{venue:?}") };
-    let (name, seat_map) = ("Main".to_owned(), Box::new(sales_fixture::default_seat_map()));
+    let name = "Main".to_owned();
+    let seat_map = Box::new(sales_fixture::default_seat_map());
     let hall = create(Action::CreateHall { venue, key: None, name, seat_map }).await;
     let CreatedEntity::Hall(hall) = hall else { panic!("{hall:?}") };
     let event = create(Action::CreateEvents { events: vec![(None, sales_fixture::event_facts())] }).await;
@@ -347,7 +349,8 @@ async fn forged_or_stale_webhooks_are_rejected_and_valid_ones_checked_at_the_gat
             .unwrap()
             .order
     };
-    let (before, now) = (order(), Timestamp::now());
+    let before = order();
+    let now = Timestamp::now();
     let intent = json!({
         "id": before.intent, "order": waits["id"], "amount_minor": before.total, "currency": "USD",
         "captured_minor": before.total, "refunded_minor": 0, "status": "succeeded",
@@ -384,7 +387,8 @@ async fn forged_or_stale_webhooks_are_rejected_and_valid_ones_checked_at_the_gat
 
 #[tokio::test]
 async fn seller_is_shown_on_pages_and_stored_with_the_order() {
-    let (folder, mut settings) = (tempfile::tempdir().unwrap(), Settings::default());
+    let folder = tempfile::tempdir().unwrap();
+    let mut settings = Settings::default();
     for page in ["terms", "privacy", "imprint"] {
         std::fs::write(folder.path().join(format!("{page}.md")), format!("Our own {page}.")).unwrap();
     }

@@ -84,8 +84,8 @@ async fn an_interrupted_comparison_resumes_and_equals_the_immediate_one() {
 
     let started = settlement(&show, "&gateway=true&background=true").await;
     assert!(started["gateway"].is_null() && started["gateway_job"]["days_done"] == 0, "{started}");
-    let (mut browser, path) =
-        (organizer_browser(&show.house), format!("/organizer/accounting?{ALL_DAYS}&gateway=true"));
+    let mut browser = organizer_browser(&show.house);
+    let path = format!("/organizer/accounting?{ALL_DAYS}&gateway=true");
     let page = browser.get(&path).await;
     assert!(body_text(&page).contains("comparison-progress") && !body_text(&page).contains("report-gateway"));
     let export =
@@ -115,10 +115,12 @@ async fn an_interrupted_comparison_resumes_and_equals_the_immediate_one() {
 #[tokio::test]
 async fn fees_and_payouts_tie_the_gateway_account_to_the_bank() {
     let show = Box::pin(SalesFixture::open()).await;
-    let (gateway, id) = (show.gateway_address(), OrganizationId::from_owner(ORGANIZER));
-    let (seller, operator) =
-        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Operator]));
-    let (seller, operator) = ([("authorization", seller.as_str())], [("authorization", operator.as_str())]);
+    let gateway = show.gateway_address();
+    let id = OrganizationId::from_owner(ORGANIZER);
+    let seller = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
+    let seller = [("authorization", seller.as_str())];
+    let operator = [("authorization", operator.as_str())];
     let path = |rest: &str| format!("/v1/organizations/{id}/{rest}");
     assert_eq!(show.post(&path("payouts/onboarding"), &seller, &Value::Null).await.status, 200);
     let account = show.get(&path("payouts"), &seller).await.json();
@@ -142,7 +144,8 @@ async fn fees_and_payouts_tie_the_gateway_account_to_the_bank() {
     let disputed = show.book(&show.hold(&[1]).await, "card_ok").await.json();
     change_at_gateway(&show, &disputed, "dispute", &json!({"status": "lost"})).await;
     run_reconciliation(&show, "").await;
-    let (pay_out, import) = (format!("{control}/payouts"), path("payouts/import"));
+    let pay_out = format!("{control}/payouts");
+    let import = path("payouts/import");
     let payout = call_gateway(gateway, "POST", &pay_out, None, &json!({"currency": "USD"})).await;
     assert_eq!(show.post(&import, &seller, &json!({})).await.status, 202);
     let worker = start_worker(&show);
@@ -164,8 +167,9 @@ async fn fees_and_payouts_tie_the_gateway_account_to_the_bank() {
     show.post(&import, &seller, &foreign).await.assert_problem(404, "unknown-venue");
     let action = Action::CreateVenue { number: None, key: None, facts: venue_facts("Annex") };
     let CreatedEntity::Venue(annex) = create_in_catalog(&show.house, action).await else { panic!() };
-    let (mut browser, organization, annex) =
-        (organizer_browser(&show.house), id.to_string(), annex.to_string());
+    let mut browser = organizer_browser(&show.house);
+    let organization = id.to_string();
+    let annex = annex.to_string();
     let page = browser.get("/organizer/payouts").await;
     let fields = [("organization", organization.as_str()), ("do", "import"), ("venue_id", annex.as_str())];
     assert!(browser.submit(&page, "/organizer/payouts", &fields).await.status.is_redirection());
@@ -208,13 +212,16 @@ async fn a_rate_limited_comparison_becomes_a_job_that_finds_payments_from_before
 #[tokio::test]
 async fn the_operators_payouts_are_imported_once_across_venues() {
     let show = Box::pin(SalesFixture::open()).await;
-    let (gateway, id) = (show.gateway_address(), OrganizationId::from_owner(ORGANIZER));
-    let (seller, operator) =
-        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Operator]));
-    let (seller, operator) = ([("authorization", seller.as_str())], [("authorization", operator.as_str())]);
+    let gateway = show.gateway_address();
+    let id = OrganizationId::from_owner(ORGANIZER);
+    let seller = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
+    let seller = [("authorization", seller.as_str())];
+    let operator = [("authorization", operator.as_str())];
     call_gateway(gateway, "POST", "/control/fees", None, &json!({"charge_minor": 30, "dispute_minor": 0}))
         .await;
-    let (mut payouts, body) = (Vec::new(), json!({"currency": "USD"}));
+    let mut payouts = Vec::new();
+    let body = json!({"currency": "USD"});
     for seat in 0..2 {
         show.book(&show.hold(&[seat]).await, "card_ok").await;
         payouts.push(call_gateway(gateway, "POST", "/control/accounts/operator/payouts", None, &body).await);

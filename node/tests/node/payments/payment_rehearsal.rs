@@ -33,7 +33,8 @@ struct Run {
 }
 
 fn respond(fault: Option<Fault>, path: &str, headers: &HeaderMap, body: &str) -> (StatusCode, Value) {
-    let (has, is_seller) = (|other: Fault| fault == Some(other), headers.contains_key("stripe-account"));
+    let has = |other: Fault| fault == Some(other);
+    let is_seller = headers.contains_key("stripe-account");
     let error = |message: &str| json!({"error": {"type": "invalid_request_error", "message": message}});
     let list = |data: Value| json!({"data": data, "has_more": false});
     let object = |id: &str, status: &str| {

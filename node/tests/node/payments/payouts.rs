@@ -66,10 +66,12 @@ async fn deliver(show: &SalesFixture, kind: &str, account: &str, object: &Value)
 #[tokio::test]
 async fn an_organization_connects_an_account_and_sells_on_it() {
     let show = SalesFixture::open().await;
-    let (app, id) = (&show.house.app, OrganizationId::from_owner(ORGANIZER));
-    let (seller, operator) =
-        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Operator]));
-    let (seller, operator) = ([("authorization", seller.as_str())], [("authorization", operator.as_str())]);
+    let app = &show.house.app;
+    let id = OrganizationId::from_owner(ORGANIZER);
+    let seller = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
+    let seller = [("authorization", seller.as_str())];
+    let operator = [("authorization", operator.as_str())];
     let path = |rest: &str| format!("/v1/organizations/{id}/{rest}");
     let stored = || {
         let catalog = app.replica.catalog_cache().read();
@@ -160,17 +162,19 @@ async fn wait_for_block(show: &SalesFixture, is_blocked: bool) {
 #[tokio::test]
 async fn a_seller_that_cannot_be_paid_is_paused_until_the_gateway_accepts_payments() {
     let show = SalesFixture::open().await;
-    let (app, id) = (&show.house.app, OrganizationId::from_owner(ORGANIZER));
+    let app = &show.house.app;
+    let id = OrganizationId::from_owner(ORGANIZER);
     let seller = show.bearer(ORGANIZER, &[Role::Organizer]);
     let seller = [("authorization", seller.as_str())];
     let payouts = format!("/v1/organizations/{id}/payouts");
     assert_eq!(show.post(&format!("{payouts}/onboarding"), &seller, &Value::Null).await.status, 200);
     let account = show.get(&payouts, &seller).await.json();
-    let (gateway, control) =
-        (show.gateway_address(), format!("/control/accounts/{}", account["account"].as_str().unwrap()));
+    let gateway = show.gateway_address();
+    let control = format!("/control/accounts/{}", account["account"].as_str().unwrap());
     call_gateway(gateway, "POST", &control, None, &json!({"status": "ready"})).await;
     assert_eq!(show.get(&payouts, &seller).await.json()["status"], "ready");
-    let (first, second) = (show.hold(&[0]).await, show.hold(&[1]).await);
+    let first = show.hold(&[0]).await;
+    let second = show.hold(&[1]).await;
 
     call_gateway(gateway, "POST", &control, None, &json!({"status": "disconnected"})).await;
     let rejected = show.book(&first, "card_ok").await.json();
@@ -217,7 +221,8 @@ async fn a_seller_that_cannot_be_paid_is_paused_until_the_gateway_accepts_paymen
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn confined_office_charges_and_refunds_on_the_sellers_current_account() {
     let cluster = Box::pin(BoxOfficeCluster::open_confined()).await;
-    let (town, gateway) = (&cluster.trio.town, cluster.trio.gateway_address());
+    let town = &cluster.trio.town;
+    let gateway = cluster.trio.gateway_address();
     let id = OrganizationId::from_owner(ORGANIZER);
     let path = |rest: &str| format!("/v1/organizations/{id}/{rest}");
     let is_connected = |app: &App| {
@@ -273,7 +278,8 @@ async fn confined_office_charges_and_refunds_on_the_sellers_current_account() {
 #[tokio::test]
 async fn owners_are_emailed_and_a_block_allows_free_orders_and_bank_transfers() {
     let (show, catcher) = start_with_mail().await;
-    let (app, id) = (&show.house.app, OrganizationId::from_owner(ORGANIZER));
+    let app = &show.house.app;
+    let id = OrganizationId::from_owner(ORGANIZER);
     let seller = show.bearer(ORGANIZER, &[Role::Organizer]);
     let host = CatalogClient::with_bearer(&show.house, &seller);
     let fixture = Box::pin(host.create_fixture()).await;
@@ -281,11 +287,13 @@ async fn owners_are_emailed_and_a_block_allows_free_orders_and_bank_transfers() 
     let payouts = format!("/v1/organizations/{id}/payouts");
     assert_eq!(show.post(&format!("{payouts}/onboarding"), &seller, &Value::Null).await.status, 200);
     let account = show.get(&payouts, &seller).await.json()["account"].as_str().unwrap().to_owned();
-    let (gateway, control) = (show.gateway_address(), format!("/control/accounts/{account}"));
+    let gateway = show.gateway_address();
+    let control = format!("/control/accounts/{account}");
     call_gateway(gateway, "POST", &control, None, &json!({"status": "ready"})).await;
     assert_eq!(show.get(&payouts, &seller).await.json()["status"], "ready");
 
-    let (email, token) = ("ann@example.com", show.sign_up("ann@example.com", "Ann").await);
+    let email = "ann@example.com";
+    let token = show.sign_up("ann@example.com", "Ann").await;
     let ann = [("authorization", token.as_str()), ("prefer", "wait=30")];
     let owner = show.get("/v1/accounts/me", &ann).await.json()["id"].as_str().unwrap().parse().unwrap();
     let link = AccountLink::new(owner, LinkAction::ProveAddress, &email.parse().unwrap(), app.now_ms());

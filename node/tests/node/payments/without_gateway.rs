@@ -51,7 +51,8 @@ async fn no_order_or_payment_link_waits_for_a_card_payment() {
         .assert_problem(409, NO_GATEWAY);
     assert_eq!(show.seat_statuses().await, before);
 
-    let (first, second) = (show.hold(&[0]).await, show.hold(&[1]).await);
+    let first = show.hold(&[0]).await;
+    let second = show.hold(&[1]).await;
     show.book(&first, "card_ok").await.assert_problem(409, NO_GATEWAY);
     let holds = [&first, &second].map(|hold| json!({"hold_id": hold["id"], "hold_token": hold["token"]}));
     let basket = json!({"holds": holds, "payment": {"method": "card_ok"}, "email": "ada@example.com"});

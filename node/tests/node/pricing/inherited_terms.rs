@@ -154,7 +154,9 @@ impl Theater {
     async fn create(&self, path: Path, time: &str, has_overrides: bool) {
         let own: &[(&str, &str)] =
             if has_overrides { &[("price-0-0", "50"), ("ticket_limit", "1")] } else { &[] };
-        let (day, event, hall) = ("2099-05-01", self.event.to_string(), self.halls[0].to_string());
+        let day = "2099-05-01";
+        let event = self.event.to_string();
+        let hall = self.halls[0].to_string();
         let start = format!("{day}T{time}");
         match path {
             Path::Api => {
@@ -185,7 +187,8 @@ impl Theater {
                 }
             }
             Path::Planner => {
-                let (url, mut browser) = (format!("/organizer/calendar?from={day}"), self.browser());
+                let url = format!("/organizer/calendar?from={day}");
+                let mut browser = self.browser();
                 let fields = [
                     ("act", "add"),
                     ("event", event.as_str()),
@@ -222,7 +225,8 @@ impl Theater {
         };
         let mut expected = PartialTerms::default();
         if has_overrides {
-            (expected.currency, expected.ticket_limit) = (terms.currency, Some(1));
+            expected.currency = terms.currency;
+            expected.ticket_limit = Some(1);
             expected.prices.push(TermsPrice::new(Some("best"), Some("adult"), Some(5_000)));
         }
         assert_eq!(inheritance.map(|own| own.overrides), Some(expected), "{path:?}");
@@ -265,8 +269,8 @@ async fn every_path_creates_a_performance_with_the_same_terms() {
     let matinee = |terms: &Value| price_list("Matinee", "12:00", "17:00", terms);
     let list = theater.api("POST", "/v1/price-lists", matinee(&json!({}))).await.json();
     let list = format!("/v1/price-lists/{}", list["id"].as_str().unwrap());
-    let (mut runner, strategy) =
-        (TestRunner::deterministic(), array::uniform4(array::uniform6(option::of(2_u16..40))));
+    let mut runner = TestRunner::deterministic();
+    let strategy = array::uniform4(array::uniform6(option::of(2_u16..40)));
     let starts = [("11:59", false), ("12:00", true), ("16:59", true), ("17:00", false)];
     for ((time, is_matinee), has_overrides) in
         starts.into_iter().flat_map(|start| [(start, false), (start, true)])
@@ -464,11 +468,14 @@ async fn losing_a_fee_or_tax_to_the_first_price_list_needs_confirmation() {
     let terms = json!({"currency": "USD", "prices": [{"amount": 800}]});
     theater.api("POST", "/v1/price-lists", price_list("Evening", "17:00", "23:00", &terms)).await;
 
-    let (day, event, hall) = ("2099-05-01", theater.event.to_string(), theater.halls[0].to_string());
+    let day = "2099-05-01";
+    let event = theater.event.to_string();
+    let hall = theater.halls[0].to_string();
     let form = theater.fill(&url, &[("starts_at", "2099-05-01T19:00")]).await;
     let series = [("from", day), ("until", day), ("weekdays", "fri"), ("times[]", "19:00")];
     let series = theater.fill(&theater.url("series", 0), &series).await;
-    let (week, mut browser) = (format!("/organizer/calendar?from={day}"), theater.browser());
+    let week = format!("/organizer/calendar?from={day}");
+    let mut browser = theater.browser();
     let added = [
         ("act", "add"),
         ("event", event.as_str()),

@@ -58,7 +58,8 @@ pub(crate) async fn set_rules_with_fee(show: &SalesFixture, tax_percent: &str, s
         }],
         ..SalesRules::default()
     };
-    let (app, performance) = (&show.house.app, show.performance);
+    let app = &show.house.app;
+    let performance = show.performance;
     let terms = Terms {
         rules: Some(rules.into()),
         ..app.selling.ledger_performance(performance).unwrap().unwrap().terms
@@ -131,7 +132,8 @@ async fn lines_and_answers_reach_the_booking_the_order_page_and_the_export() {
         "email": "ada@example.com", "payment": {"method": "card_ok"}, "expected_total": 4_500,
         "answers": {"diet": "<b>Vegan"}, "billing_address": "Ada Ltd\n1 Main St",
     });
-    let (path, wait) = (format!("/v1/events/{}/bookings", show.event), [("prefer", "wait=30")]);
+    let path = format!("/v1/events/{}/bookings", show.event);
+    let wait = [("prefer", "wait=30")];
     let rejected = show.post(&path, &wait, &purchase).await;
     assert_eq!(rejected.assert_problem(409, "total-changed")["total"]["amount"], 5_470);
     purchase["expected_total"] = json!(5_470);
@@ -190,7 +192,8 @@ async fn staff_correct_an_answer_and_the_history_has_no_value() {
         assert!(!body_text(&page).contains("Pescatarian"));
     }
 
-    let (path, bearer) = (format!("/v1/bookings/{id}"), show.bearer(ORGANIZER, &[Role::Organizer]));
+    let path = format!("/v1/bookings/{id}");
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let headers = [("authorization", bearer.as_str())];
     let mixed = json!({"answers": {"diet": "Vegan"}, "name": "Eve", "reason": "Call"});
     show.send("PATCH", &path, &headers, &mixed).await.assert_problem(422, "invalid");
@@ -257,8 +260,10 @@ async fn assert_programs(show: &SalesFixture, expected: [u32; 3]) {
 
 /// Exchanges the first ticket of an order. Returns the new order.
 async fn exchange_ticket(show: &SalesFixture, order: OrderId, target: PerformanceId) -> OrderId {
-    let (mut staff, path) = (organizer_browser(&show.house), format!("/organizer/orders/{order}/exchange"));
-    let (form, target) = (staff.get(&path).await, target.to_string());
+    let mut staff = organizer_browser(&show.house);
+    let path = format!("/organizer/orders/{order}/exchange");
+    let form = staff.get(&path).await;
+    let target = target.to_string();
     let held =
         staff.submit(&form, &path, &[("ticket", "0"), ("waive", "yes"), ("performance", &target)]).await;
     let review = staff.follow(&held).await;
@@ -267,7 +272,8 @@ async fn exchange_ticket(show: &SalesFixture, order: OrderId, target: Performanc
 }
 
 async fn cancel_ticket(show: &SalesFixture, order: OrderId, index: u8) {
-    let (tickets, ground) = (vec![order.ticket(index)], CancellingParty::Seller);
+    let tickets = vec![order.ticket(index)];
+    let ground = CancellingParty::Seller;
     let command = Command::CancelTickets { order, tickets, ground, reason: String::new(), by: None };
     show.house.app.replica.submit_ledger(Request { key: None, command }).await.unwrap().result.unwrap();
 }

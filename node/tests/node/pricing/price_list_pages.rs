@@ -61,7 +61,8 @@ async fn list_is_created_changed_duplicated_and_deleted() {
     let id = Box::pin(attach_to_new_list(&fixture, &mut browser)).await;
     assert_eq!(terms(&fixture).price("best", "child"), Some(600));
 
-    let (hold, path) = (fixture.hold(&[0]).await, format!("{LISTS}/{id}"));
+    let hold = fixture.hold(&[0]).await;
+    let path = format!("{LISTS}/{id}");
     let preview = edit(&mut browser, &path, &[("price-0", "12")]).await;
     assert_eq!(element_text(&preview, "affected-count"), "1 performance will change.");
     assert!(element_text(&preview, "terms-change").ends_with("Adult: $10.00 → $12.00"));
@@ -85,7 +86,8 @@ async fn list_is_created_changed_duplicated_and_deleted() {
 #[tokio::test]
 async fn only_edited_values_become_overrides_and_they_can_be_reset() {
     let fixture = Box::pin(SalesFixture::open()).await;
-    let (mut browser, path) = (organizer_browser(&fixture.house), rules_path(&fixture));
+    let mut browser = organizer_browser(&fixture.house);
+    let path = rules_path(&fixture);
     Box::pin(attach_to_new_list(&fixture, &mut browser)).await;
     let fee = || terms(&fixture).sales_rules(None).fees[0].fixed;
     edit_and_confirm(
@@ -152,7 +154,8 @@ async fn interrupted_change_is_shown_and_resumed() {
 #[tokio::test]
 async fn quantities_are_set_counted_and_copied() {
     let fixture = Box::pin(SalesFixture::open()).await;
-    let (mut browser, path) = (organizer_browser(&fixture.house), rules_path(&fixture));
+    let mut browser = organizer_browser(&fixture.house);
+    let path = rules_path(&fixture);
     let entered = [
         ("tiers-0-name", "First"),
         ("tiers-0-quantity", "1"),
@@ -166,8 +169,8 @@ async fn quantities_are_set_counted_and_copied() {
     assert!(
         element_text(&browser.get(&path).await, "buyer-price").ends_with("→ $10.00 (First, then $45.00)")
     );
-    let (form, bulk_path) =
-        (browser.get(&next).await, format!("/organizer/events/{}/bulk-edit", fixture.event));
+    let form = browser.get(&next).await;
+    let bulk_path = format!("/organizer/events/{}/bulk-edit", fixture.event);
     let preview = submit(&mut browser, &form, &bulk_path, &[]).await;
     submit(&mut browser, &preview, &bulk_path, &[("confirm", "yes")]).await;
     let copied =

@@ -22,8 +22,8 @@ use crate::catalog::images::write_backup;
 
 /// Sends `METHOD PATH` as the organizer, and checks the status.
 async fn call(fixture: &SalesFixture, request: &str, body: Value, status: u16) -> Value {
-    let ((method, path), bearer) =
-        (request.split_once(' ').unwrap(), fixture.bearer(ORGANIZER, &[Role::Organizer]));
+    let (method, path) = request.split_once(' ').unwrap();
+    let bearer = fixture.bearer(ORGANIZER, &[Role::Organizer]);
     let headers = [("authorization", bearer.as_str()), ("if-match", "*")];
     let response = Box::pin(fixture.send(method, path, &headers, &body)).await;
     assert_eq!(response.status, status, "{request}: {response:?}");
@@ -228,7 +228,8 @@ async fn implausible_terms_are_accepted_with_warnings() {
     let fixture = Box::pin(SalesFixture::open()).await;
     let tier = |name: &str, until: &str| json!({"name": name, "until": until, "percent_off": 10});
     let group = |size: u16, percent: u8| json!({"name": size.to_string(), "min_tickets": size, "percent_off": percent});
-    let (june, first) = ("2099-06-01T00:00", json!({"name": "First", "quantity": 5, "price": 900}));
+    let june = "2099-06-01T00:00";
+    let first = json!({"name": "First", "quantity": 5, "price": 900});
     let mut base = new_performance(&fixture).await;
     base["currency"] = json!("USD");
     base["prices"] = json!([{"category": "best", "amount": 2_500}]);
@@ -294,7 +295,8 @@ async fn venue_terms_are_validated_and_a_guest_has_its_own() {
     assert_eq!(fixture.get(&path, &guest).await.status, 403);
     let event =
         fixture.post("/v1/events", &guest, &json!({"kind": "concert", "title": "On tour"})).await.json();
-    let (host_id, guest_id) = (OrganizationId::from_owner(ORGANIZER), OrganizationId::from_owner(STRANGER));
+    let host_id = OrganizationId::from_owner(ORGANIZER);
+    let guest_id = OrganizationId::from_owner(STRANGER);
     let share = json!({"venue_id": known["venue"]["id"], "organization_id": guest_id});
     let host = fixture.bearer(ORGANIZER, &[Role::Organizer]);
     let shared = fixture

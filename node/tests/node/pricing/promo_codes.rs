@@ -29,7 +29,8 @@ async fn concurrent_holds_cannot_exceed_a_limit() {
     let created =
         manage(&show, "POST", "", json!({"code": "Spring", "percent_off": 20, "max_uses": 3})).await;
     assert_eq!((created.status.as_u16(), &created.json()["code"]), (201, &json!("SPRING")), "{created:?}");
-    let (path, seats) = (show.performance_path("holds"), show.seat_map().await);
+    let path = show.performance_path("holds");
+    let seats = show.seat_map().await;
     let bodies: Vec<_> =
         (0..8).map(|seat| json!({"seats": [seats["seats"][seat]["id"]], "promo_code": "spring"})).collect();
     let responses = join_all(bodies.iter().map(|body| show.post(&path, &[], body))).await;

@@ -21,7 +21,8 @@ pub(crate) async fn submit(
 ) -> TestResponse {
     let main = between(body_text(page), "<main", "</main>").unwrap();
     let form = between(main, &format!("action=\"{path}\""), "</form>").unwrap_or_else(|| panic!("{main}"));
-    let (mut fields, mut select) = (Vec::new(), "");
+    let mut fields = Vec::new();
+    let mut select = "";
     for element in form.split('<') {
         let (tag, text) = element.split_once('>').unwrap_or_default();
         let name = between(tag, " name=\"", "\"").unwrap_or_default();
@@ -118,7 +119,8 @@ async fn rules_are_previewed_saved_and_copied_to_upcoming_performances() {
     assert!(body_text(&browser.get(&path).await).contains(">Thank you.</textarea>"));
 
     // The bulk edit copies only the rule that changed.
-    let (form, path) = (browser.get(&next).await, format!("/organizer/events/{}/bulk-edit", show.event));
+    let form = browser.get(&next).await;
+    let path = format!("/organizer/events/{}/bulk-edit", show.event);
     let preview = submit(&mut browser, &form, &path, &[]).await;
     submit(&mut browser, &preview, &path, &[("confirm", "yes")]).await;
     let copied = rules(show.other_performance);

@@ -101,7 +101,8 @@ async fn a_venue_tax_reaches_later_batches_with_or_without_its_request() {
 #[tokio::test]
 async fn public_reads_show_all_in_prices_and_omit_hidden_ticket_types() {
     let house = TestNode::start().await;
-    let (host, guest) = (CatalogClient::organizer(&house, 1), CatalogClient::guest(&house));
+    let host = CatalogClient::organizer(&house, 1);
+    let guest = CatalogClient::guest(&house);
     let made = Box::pin(host.create_fixture()).await;
     let price = |concession: &str, amount: i64| json!({"category": "stalls", "concession": concession, "amount": amount});
     let prices = json!([price("adult", 4_500), price("child", 2_000), price("insider", 1_000)]);

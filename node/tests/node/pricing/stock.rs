@@ -17,7 +17,8 @@ use crate::web::pages::Browser;
 async fn set_limits(show: &SalesFixture, quantity: Option<u32>) {
     let tier =
         Tier { name: "Early bird".to_owned(), ends: TierEnd::NEVER, reduction: Reduction::Amount(1_000) };
-    let (key, name) = ("parking".to_owned(), "Parking".to_owned());
+    let key = "parking".to_owned();
+    let name = "Parking".to_owned();
     let mut extension = Box::<RecordExtension>::default();
     extension.limits.set_tier(&tier.name, quantity);
     extension.limits.set_add_on(&key, quantity);
@@ -43,7 +44,8 @@ async fn at_till(show: &SalesFixture) -> Value {
 async fn assert_price(show: &SalesFixture, amount: i64) -> Value {
     let performance = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
     let geometry = show.get(&show.performance_path("seats/geometry"), &[]).await.json();
-    let (seats, till) = (show.seat_map().await, at_till(show).await);
+    let seats = show.seat_map().await;
+    let till = at_till(show).await;
     let lists = [&performance["all_in_prices"], &geometry["prices"], &seats["prices"], &till["prices"]];
     assert_eq!(lists.map(|prices| prices[0]["amount"].as_i64()), [Some(amount); 4]);
     performance["version"].clone()
@@ -77,11 +79,13 @@ async fn checkout_and_till_show_a_sold_out_add_on() {
     let show = Box::pin(SalesFixture::open()).await;
     set_limits(&show, Some(2)).await;
     let rival = show.hold(&[0]).await;
-    let (mut browser, seats) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
+    let mut browser = Browser::new(&show.house);
+    let seats = format!("/performances/{}", show.performance);
     let page = browser.get(&seats).await;
     assert_shows(&page, 200, &["Early bird while tickets last"]);
     let held = browser.submit(&page, &format!("{seats}/hold"), &[("quantity", "2")]).await;
-    let (checkout, page) = (held.header("location"), browser.follow(&held).await);
+    let checkout = held.header("location");
+    let page = browser.follow(&held).await;
     assert_shows(&page, 200, &["$80.00", "– $35.00", "– $45.00", "Only 2 left"]);
 
     let path = format!("/v1/holds/{}", rival["id"].as_str().unwrap());

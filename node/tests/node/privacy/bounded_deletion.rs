@@ -61,7 +61,8 @@ async fn record_sends(replica: &Replica, by: AccountId, id: u128, batches: u128)
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn send_records_are_gone_before_the_last_step_of_a_deletion() {
     let cluster = Box::pin(TestCluster::open(2, 1)).await;
-    let (replica, owner) = (&cluster.app(1).replica, &cluster.app(2).replica);
+    let replica = &cluster.app(1).replica;
+    let owner = &cluster.app(2).replica;
     for (counter, batches) in [(1, 1), (2, 10)] {
         let by = remote_account(replica, counter);
         Box::pin(record_sends(owner, by, 1, batches)).await;
@@ -69,8 +70,8 @@ async fn send_records_are_gone_before_the_last_step_of_a_deletion() {
         Box::pin(record_sends(owner, by, 2, 2)).await;
         owner.submit_messages(messages::Command::RemoveTimed { by, id: 2 }).await.unwrap().unwrap();
 
-        let (rows, runs) =
-            (total("ForgetAccount", RowCounter::rows), total("ForgetAccount", RowCounter::runs));
+        let rows = total("ForgetAccount", RowCounter::rows);
+        let runs = total("ForgetAccount", RowCounter::runs);
         Box::pin(delete_account_messages(replica, "ann@example.com".parse().unwrap(), by)).await.unwrap();
         assert!(total("ForgetAccount", RowCounter::runs) > runs);
         let rows = total("ForgetAccount", RowCounter::rows) - rows;
@@ -83,7 +84,8 @@ async fn send_records_are_gone_before_the_last_step_of_a_deletion() {
 async fn webhook_deliveries_are_deleted_in_steps() {
     let cluster = Box::pin(TestCluster::open(2, 1)).await;
     let replica = &cluster.app(1).replica;
-    let (endpoint, kind) = (MockEndpoint::start(Vec::new()).await, WebhookEventType::BookingPaid);
+    let endpoint = MockEndpoint::start(Vec::new()).await;
+    let kind = WebhookEventType::BookingPaid;
     let event = || WebhookEvent {
         kind,
         at_ms: 7,
@@ -95,7 +97,9 @@ async fn webhook_deliveries_are_deleted_in_steps() {
     };
     for (counter, batches, steps) in [(1, 1, 1), (2, 10, 12)] {
         let account = remote_account(replica, counter);
-        let (id, url, kinds) = (EndpointId(account.0), endpoint.url.clone(), [kind].into_iter().collect());
+        let id = EndpointId(account.0);
+        let url = endpoint.url.clone();
+        let kinds = [kind].into_iter().collect();
         let add = webhooks::Command::Add { account, id, url, kinds, secret: Secret([1; 32]) };
         replica.submit_webhooks(add).await.unwrap().unwrap();
         for batch in 0..batches {
@@ -114,16 +118,18 @@ async fn webhook_deliveries_are_deleted_in_steps() {
 async fn organization_data_is_deleted_before_its_last_owner_leaves() {
     let show = SalesFixture::without_webhooks().await;
     let replica = &show.house.app.replica;
-    let (ann, bob) =
-        (show.sign_up("ann@example.com", "Ann").await, show.sign_up("bob@example.com", "Bob").await);
+    let ann = show.sign_up("ann@example.com", "Ann").await;
+    let bob = show.sign_up("bob@example.com", "Bob").await;
     let created = call_ok(&show, &ann, "POST", "organizations", json!({"name": "Riverside"})).await;
     let organization: OrganizationId = created["id"].as_str().unwrap().parse().unwrap();
     let path = |rest: &str| format!("organizations/{organization}{rest}");
     let operator = show.bearer(STRANGER, &[Role::Operator]);
     call_ok(&show, &operator, "PUT", &path("/status"), json!({"status": "active"})).await;
     let endpoint = MockEndpoint::start(Vec::new()).await;
-    let (account, kinds) = (organization.owner(), [WebhookEventType::BookingPaid].into_iter().collect());
-    let (id, url) = (EndpointId(1), endpoint.url.clone());
+    let account = organization.owner();
+    let kinds = [WebhookEventType::BookingPaid].into_iter().collect();
+    let id = EndpointId(1);
+    let url = endpoint.url.clone();
     let add = webhooks::Command::Add { account, id, url, kinds, secret: Secret([1; 32]) };
     replica.submit_webhooks(add).await.unwrap().unwrap();
     let endpoint_count = || replica.snapshot().unwrap().webhooks().endpoints(account).unwrap().len();

@@ -50,7 +50,8 @@ impl TableVisitor for RowSearch<'_> {
         };
         for row in table.iter().unwrap() {
             let (key, value) = row.unwrap();
-            let (key, value) = (key.value(), value.value());
+            let key = key.value();
+            let value = value.value();
             let mut bytes = K::as_bytes(&key).as_ref().to_vec();
             bytes.extend_from_slice(V::as_bytes(&value).as_ref());
             if String::from_utf8_lossy(&bytes).to_lowercase().contains(self.word) {
@@ -145,7 +146,8 @@ async fn erased_people_remain_in_no_table() {
     assert_eq!(show.post(&format!("{ticket}/erasure"), &holder, &none).await.json()["status"], "erased");
     assert_eq!(show.get(&ticket, &holder).await.json()["status"], "valid");
 
-    let (mut browser, booking) = (Browser::new(&show.house), format!("/bookings/{}", field(1, "id")));
+    let mut browser = Browser::new(&show.house);
+    let booking = format!("/bookings/{}", field(1, "id"));
     let opened = browser.get(&format!("{booking}?key={}", field(1, "token"))).await;
     let path = format!("{booking}/erasure");
     assert!(body_text(&browser.follow(&opened).await).contains(&path));
@@ -170,9 +172,11 @@ async fn erased_people_remain_in_no_table() {
     wait_until_erased(&show, &["apiguest", "ticketholder", "pageguest", "supportguest", "accountholder"])
         .await;
 
-    let (replica, year) = (&show.house.app.replica, Duration::from_secs(365 * 24 * 3_600));
+    let replica = &show.house.app.replica;
+    let year = Duration::from_secs(365 * 24 * 3_600);
     let periods = Retention { orders: year, ..Retention::default() };
-    let (mut cursors, year_ms) = (ReceiptCursors::new(), year.as_secs() * 1_000);
+    let mut cursors = ReceiptCursors::new();
+    let year_ms = year.as_secs() * 1_000;
     apply_retention(replica, periods, replica.now_ms() + year_ms, &mut cursors).await.unwrap();
     assert!(tables_with(&show, "retainedguest").iter().any(|table| table.ends_with("ledger_orders")));
     apply_retention(replica, periods, replica.now_ms() + 2 * year_ms, &mut cursors).await.unwrap();
@@ -220,11 +224,12 @@ async fn support_erases_an_imported_buyer_who_got_no_email() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn worker_completes_a_deferred_request_and_redacts_expired_receipts() {
     let show = SalesFixture::open().await;
-    let (till, replica) = (show.performance.office().till(1), &show.house.app.replica);
-    let (organizer, support) =
-        (show.bearer(ORGANIZER, &[Role::Organizer]), show.bearer(STRANGER, &[Role::Support]));
-    let (organizer, support) =
-        ([("authorization", organizer.as_str())], [("authorization", support.as_str())]);
+    let till = show.performance.office().till(1);
+    let replica = &show.house.app.replica;
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let support = show.bearer(STRANGER, &[Role::Support]);
+    let organizer = [("authorization", organizer.as_str())];
+    let support = [("authorization", support.as_str())];
     let opening = json!({"currency": "USD", "float": 0});
     assert!(show.post(&format!("/v1/tills/{till}/opening"), &organizer, &opening).await.status.is_success());
     let selection = json!({"best_available": {"quantity": 2}});
@@ -247,7 +252,9 @@ async fn worker_completes_a_deferred_request_and_redacts_expired_receipts() {
         let ledger = state.ledger().unwrap();
         ledger.till_receipt(till, number).unwrap().unwrap().0
     };
-    let (issued, off, mut cursors) = (receipt(3), Retention::default(), ReceiptCursors::new());
+    let issued = receipt(3);
+    let off = Retention::default();
+    let mut cursors = ReceiptCursors::new();
     let on = Retention { orders: off.invoices, ..off };
     apply_retention(replica, on, replica.now_ms(), &mut cursors).await.unwrap();
     assert_eq!((name().as_str(), &receipt(3)), ("", &issued));
@@ -267,7 +274,8 @@ async fn worker_completes_a_deferred_request_and_redacts_expired_receipts() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn retention_schedule_reads_an_order_only_when_it_has_changed_or_is_due() {
     let show = SalesFixture::open().await;
-    let (till, replica) = (show.performance.office().till(1), &show.house.app.replica);
+    let till = show.performance.office().till(1);
+    let replica = &show.house.app.replica;
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let organizer = [("authorization", organizer.as_str())];
     let opening = json!({"currency": "USD", "float": 0});
@@ -283,10 +291,12 @@ async fn retention_schedule_reads_an_order_only_when_it_has_changed_or_is_due() 
         !state.ledger().unwrap().deferred_erasures_of(order().id).unwrap().is_empty()
     };
 
-    let (changes, year) = (Arc::<RetentionChanges>::default(), Duration::from_secs(365 * 24 * 3_600));
+    let changes = Arc::<RetentionChanges>::default();
+    let year = Duration::from_secs(365 * 24 * 3_600);
     let report_change =
         || changes.ledger_changed(&[Change::Order { order: order().id, status: order().status }]);
-    let (mut schedule, mut cursors) = (RetentionSchedule::new(Arc::clone(&changes)), ReceiptCursors::new());
+    let mut schedule = RetentionSchedule::new(Arc::clone(&changes));
+    let mut cursors = ReceiptCursors::new();
     let periods = Retention { orders: year, invoices: 10 * year };
     let in_years = |years: u64| replica.now_ms() + years * year.as_secs() * 1_000;
     schedule.run_round(replica, periods, in_years(0), &mut cursors).await.unwrap();
@@ -314,7 +324,8 @@ async fn page_and_api_report_the_ticket_count_that_outlasts_an_erasure() {
         SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 1 }, Settings::default()).await;
     let order = buy(&show, "pageguest", 0, None).await;
     let [id, token] = ["id", "token"].map(|name| order[name].as_str().unwrap());
-    let (mut browser, path) = (Browser::new(&show.house), format!("/bookings/{id}/erasure"));
+    let mut browser = Browser::new(&show.house);
+    let path = format!("/bookings/{id}/erasure");
     browser.get(&format!("/bookings/{id}?key={token}")).await;
     let review = browser.get(&path).await;
     let done = browser.submit(&review, &path, &[]).await;
@@ -335,7 +346,8 @@ async fn restore_keeps_an_erasure_and_its_ticket_count() {
     let order = buy(&show, "erasedguest", 0, None).await;
     buy(&show, "retainedguest", 1, None).await;
     let [id, token] = ["id", "token"].map(|name| order[name].as_str().unwrap());
-    let (booking, buyer) = (format!("/v1/bookings/{id}"), [("x-order-token", token)]);
+    let booking = format!("/v1/bookings/{id}");
+    let buyer = [("x-order-token", token)];
     let report = show.post(&format!("{booking}/erasure"), &buyer, &json!(null)).await.json();
     assert_eq!(report["retained"], json!(["ticket_count"]));
     wait_until_erased(&show, &["erasedguest"]).await;
@@ -366,7 +378,8 @@ async fn restore_keeps_an_erasure_and_its_ticket_count() {
 async fn a_buyer_whom_a_restore_marked_as_erased_gets_no_confirmation() {
     let (show, catcher) = start_with_mail().await;
     let order = show.book(&show.hold(&[0]).await, "card_two_step").await.json();
-    let (id, token) = (order["id"].as_str().unwrap(), [("x-order-token", order["token"].as_str().unwrap())]);
+    let id = order["id"].as_str().unwrap();
+    let token = [("x-order-token", order["token"].as_str().unwrap())];
     let booking = format!("/v1/bookings/{id}");
     // A restore leaves these two behind: a deferred erasure and the record.
     let erasure = show.post(&format!("{booking}/erasure"), &token, &json!(null)).await;

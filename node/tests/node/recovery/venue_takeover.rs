@@ -265,7 +265,8 @@ impl BoxOfficeCluster {
         let cancel = format!("/v1/bookings/{}/cancellation", late.cancelled.id);
         let cancelling = self.send_as_operator(BOX_OFFICE_NODE, "POST", &cancel, &json!({})).await;
         assert_eq!(cancelling.status, 200, "{cancelling:?}");
-        let (venue, facts) = (self.on_sale.venue, sales_fixture::venue_facts("Renamed Theater"));
+        let venue = self.on_sale.venue;
+        let facts = sales_fixture::venue_facts("Renamed Theater");
         self.trio
             .town
             .apply_catalog_action(BOX_OFFICE_NODE, Action::UpdateVenue { venue, version: None, facts })
@@ -409,7 +410,8 @@ async fn venue_that_no_standby_has_cannot_be_promoted_but_can_be_written_off() {
     cluster.wait_until_replicated().await;
     cluster.trio.town.stop(BOX_OFFICE_NODE).await;
     // The directory records a move of which the standbys have received nothing.
-    let (venue, to) = (missed.venue.partition(), GroupId(BOX_OFFICE_NODE));
+    let venue = missed.venue.partition();
+    let to = GroupId(BOX_OFFICE_NODE);
     for command in [Command::BeginMove { venue, to }, Command::FinishMove { venue, epoch: 1, to }] {
         cluster.trio.town.app(1).replica.submit_directory(None, command).await.unwrap().unwrap();
     }
@@ -429,7 +431,8 @@ async fn venue_that_no_standby_has_cannot_be_promoted_but_can_be_written_off() {
     }
 
     // The standbys can still save the other venue.
-    let (write_off, form) = ("/v1/cluster/groups/g3/write-off", json!({ "accept_loss": true }));
+    let write_off = "/v1/cluster/groups/g3/write-off";
+    let form = json!({ "accept_loss": true });
     cluster.send_as_operator(1, "POST", write_off, &form).await.assert_problem(409, "group-not-lost");
     let promoted = cluster.promote(&json!({ "to": "node-1", "accept_loss": true }), "").await;
     assert_eq!(promoted.status, 200, "{promoted:?}");
@@ -453,7 +456,8 @@ async fn move_to_a_box_office_waits_for_its_standby_if_it_has_one() {
             .is_some_and(|replica| replica.group().level() >= levels::TRANSACTIONS)
     };
     trio.town.wait_until("the box office has its feature level", BOX_OFFICE_NODE, is_upgraded).await;
-    let (first, second) = (trio.put_on_sale(1).await, trio.put_on_sale(1).await);
+    let first = trio.put_on_sale(1).await;
+    let second = trio.put_on_sale(1).await;
     trio.move_venue(&first, BOX_OFFICE_NODE).await;
 
     let add_standby = Command::SetReplicas { group: to, replicas: vec![NodeId(BOX_OFFICE_NODE), NodeId(2)] };
@@ -733,7 +737,8 @@ async fn drill_simulates_a_takeover_and_changes_nothing() {
     let placements = |fair: &BoxOfficeCluster| {
         fair.trio.town.app(1).replica.context().views.current().placements().clone()
     };
-    let (before, path) = (placements(&fair), format!("/v1/cluster/venues/{}/drill", fair.on_sale.venue));
+    let before = placements(&fair);
+    let path = format!("/v1/cluster/venues/{}/drill", fair.on_sale.venue);
     // One of the two nodes runs the drill, and the other forwards the request to it.
     for node in [1, 2] {
         let told = fair.send_as_operator(node, "POST", &path, &Value::Null).await.json();

@@ -171,7 +171,8 @@ async fn only_the_seller_cancels_counter_tickets() {
     };
     let office = shop.performance.office();
     for operation in [Operation::Open("USD".parse().unwrap(), 0), Operation::Trade(Box::new(trade))] {
-        let (job, permissions) = (DeviceJob::default(), ClerkPermissions::default());
+        let job = DeviceJob::default();
+        let permissions = ClerkPermissions::default();
         let ring = TillCommand::Ring { clerk: "Kim".to_owned(), operation, job, permissions };
         submit_action(&shop.replica, None, office, OfficeCommand::Till(1, ring)).await.unwrap();
     }
@@ -250,8 +251,8 @@ async fn only_staff_choose_the_amount_and_the_tickets_of_a_refund() {
     assert_eq!((&lines[0]["active"], &lines[0]["open_amount"]["amount"]), (&json!(false), &json!(4_500)));
     assert_eq!(order["refund_if_cancelled_now"]["amount"], 2_000);
 
-    let (mut browser, path) =
-        (organizer_browser(&show.house), format!("/organizer/orders/{}/refund", booking.id));
+    let mut browser = organizer_browser(&show.house);
+    let path = format!("/organizer/orders/{}/refund", booking.id);
     let review = browser.get(&format!("{path}?review=yes&what=all&refund_amount=10")).await;
     assert!(body_text(&review).contains("The seller keeps $30.00."), "{}", body_text(&review));
     browser.submit(&review, &path, &[("what", "all"), ("refund_amount", "10"), ("expected", "1000")]).await;
@@ -374,7 +375,8 @@ async fn an_organizer_manages_their_own_order_but_a_support_agent_does_not() {
         let path = format!("/v1/bookings/{}/invoice-write-off", order["id"].as_str().unwrap());
         assert_eq!(show.post(&path, &headers, &json!({"reason": "Mine"})).await.json()["code"], expected);
 
-        let (id, status) = (order["id"].as_str().unwrap(), if role == Role::Support { 403 } else { 200 });
+        let id = order["id"].as_str().unwrap();
+        let status = if role == Role::Support { 403 } else { 200 };
         let waiver =
             json!({"selection": {"seats": [show.seat_id(seat + 3).await]}, "waive_difference": true});
         let held = show.post(&format!("/v1/bookings/{id}/exchanges"), &headers, &waiver).await;
@@ -397,11 +399,13 @@ async fn an_organizer_manages_their_own_order_but_a_support_agent_does_not() {
 #[tokio::test]
 async fn the_page_and_the_api_reject_a_long_reason_for_a_buyer_change() {
     let show = SalesFixture::open().await;
-    let (id, reason) = (Booking::buy_online(&show, [0, 1], "card_ok").await.id, "x".repeat(501));
+    let id = Booking::buy_online(&show, [0, 1], "card_ok").await.id;
+    let reason = "x".repeat(501);
     let response =
         as_organizer(&show, "PATCH", &format!("/v1/bookings/{id}"), json!({"reason": reason})).await;
     response.assert_problem(422, "invalid");
-    let (mut browser, path) = (organizer_browser(&show.house), format!("/organizer/orders/{id}/buyer"));
+    let mut browser = organizer_browser(&show.house);
+    let path = format!("/organizer/orders/{id}/buyer");
     let form = browser.get(&path).await;
     let page = browser.submit(&form, &path, &[("email", "ada@example.com"), ("reason", &reason)]).await;
     assert_eq!(page.status, 422);
@@ -490,7 +494,8 @@ async fn only_staff_return_used_tickets_and_see_the_door_records() {
 
     let note = json!({"note": "Internal note", "is_blocked": true});
     expect_ok(&as_organizer(&show, "PUT", &format!("/v1/bookings/{}/note", freed.id), note).await);
-    let (order, page) = (freed.read_as_buyer().await, freed.page("").await);
+    let order = freed.read_as_buyer().await;
+    let page = freed.page("").await;
     assert_eq!(column(&order["tickets"], "status"), ["blocked", "blocked"]);
     assert_eq!((&order["history"], &order["tickets"][0]["used"]), (&Value::Null, &Value::Null));
     assert!(page.contains("The venue has suspended") && !page.contains("Internal note"), "{page}");

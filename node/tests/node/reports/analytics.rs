@@ -68,7 +68,8 @@ async fn sales_are_reported_immediately_by_day_event_and_type() {
         dollars["types"],
         json!([{"category": "BEST", "concession": "adult", "tickets": 2, "amount": 9_000}])
     );
-    let (holds, bought) = (&told["conversion"]["holds"], &told["conversion"]["bought"]);
+    let holds = &told["conversion"]["holds"];
+    let bought = &told["conversion"]["bought"];
     assert!(holds.as_u64() > bought.as_u64(), "{told}");
 
     // Views by browsers are counted; those by crawlers and scripts are not.
@@ -259,9 +260,11 @@ async fn ticket_types_follow_a_new_seat_map() {
     wait_for_report(|| read_report(&show), 2).await;
     let replica = &show.house.app.replica;
     let before = replica.catalog_cache().read().performance(show.performance).cloned().unwrap();
-    let (mut seat_map, mut offer) = (Box::new(default_seat_map()), default_offer(&TERMS, 0));
+    let mut seat_map = Box::new(default_seat_map());
+    let mut offer = default_offer(&TERMS, 0);
     seat_map.categories[0].name = "Premium".to_owned();
-    (offer.seat_map_version, offer.schedule) = (Some(2), before.schedule);
+    offer.seat_map_version = Some(2);
+    offer.schedule = before.schedule;
     for action in [
         Action::PutSeatMap { hall: before.hall, version: None, seat_map },
         Action::UpdatePerformance { performance: before.id, version: None, offer },

@@ -27,8 +27,8 @@ async fn buy_after_landing(show: &SalesFixture, landing_url: &str) {
 }
 
 async fn buy_on_host(show: &SalesFixture, host: &str, landing_url: &str) {
-    let (mut browser, seats) =
-        (Browser::on_host(&show.house.address, host), format!("/performances/{}", show.performance));
+    let mut browser = Browser::on_host(&show.house.address, host);
+    let seats = format!("/performances/{}", show.performance);
     assert_eq!(browser.get(landing_url).await.status, 200);
     let page = browser.get(&seats).await;
     let held = browser.submit_once(&page, &format!("{seats}/hold"), &[("quantity", "2")]).await;
@@ -169,7 +169,8 @@ async fn a_campaign_agrees_with_the_totals_after_an_exchange_a_refund_and_an_era
         .await;
     assert!(refund.status.is_success(), "{refund:?}");
 
-    let (replica, order) = (&show.house.app.replica, id.parse().unwrap());
+    let replica = &show.house.app.replica;
+    let order = id.parse().unwrap();
     let stored = || replica.snapshot().unwrap().ledger().unwrap().order_campaign(order).unwrap();
     assert_eq!(stored(), Campaign::new(["app", "", "", "", "subscriber-17"]));
     let command = Command::Anonymise { orders: vec![order], account: None, erasure: None };

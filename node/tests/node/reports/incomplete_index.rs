@@ -110,7 +110,8 @@ async fn deleting_an_account_erases_an_imported_order_that_the_index_lacks() {
     let (indexed, gaps) = find_imported_orders(&show.house.app.replica, &email, true).await;
     assert!(indexed.is_empty() && gaps.is_indexing, "{indexed:?}, {gaps:?}");
 
-    let (headers, proof) = ([("authorization", ada.as_str())], json!({"current_password": PASSWORD}));
+    let headers = [("authorization", ada.as_str())];
+    let proof = json!({"current_password": PASSWORD});
     assert_eq!(show.send("DELETE", "/v1/accounts/me", &headers, &proof).await.status, 204);
     let erased = async {
         while !order_of(&show, "001").buyer.email.is_empty() {

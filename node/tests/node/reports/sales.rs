@@ -62,7 +62,8 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
 
     // Search by seat, name, e-mail address and id, in both the performance's list and the event's.
     let orders = format!("{live}/orders");
-    let (ada, ben) = (ada["id"].as_str().unwrap().to_owned(), ben["id"].as_str().unwrap().to_owned());
+    let ada = ada["id"].as_str().unwrap().to_owned();
+    let ben = ben["id"].as_str().unwrap().to_owned();
     let found = async |browser: &mut Browser<'_>, path: &str, q: &str| {
         let q: String = form_urlencoded::byte_serialize(q.as_bytes()).collect();
         let page = browser.get(&format!("{path}?q={q}")).await;

@@ -40,8 +40,8 @@ pub(crate) fn result_titles(found: &Value) -> Vec<&str> {
 /// a search can find an event before its performances are indexed.
 pub(crate) async fn wait_for_index(show: &SalesFixture, is_so: impl AsyncFn() -> bool) {
     let app = &show.house.app;
-    let (mut commits, changes) =
-        (app.finder.watch_commits(), *app.replica.context().spread.changes().borrow());
+    let mut commits = app.finder.watch_commits();
+    let changes = *app.replica.context().spread.changes().borrow();
     let waiting = async {
         while !app.finder.has_indexed(changes) {
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -211,7 +211,8 @@ async fn sold_out_events_are_found_unless_filtered_by_availability() {
     let show = SalesFixture::open().await;
     wait_for_index(&show, async || !result_titles(&search_page(&show, "q=harbour").await).is_empty()).await;
     assert_eq!(result_titles(&search_page(&show, "q=harbour&available=true").await), ["Harbour Lights"]);
-    let (spread, group) = (&show.house.app.replica.context().spread, show.house.app.replica.id());
+    let spread = &show.house.app.replica.context().spread;
+    let group = show.house.app.replica.id();
     // The node publishes the real counts once, which must not replace the ones below.
     let is_published = async {
         while [show.performance, show.other_performance].iter().any(|id| spread.availability(*id).is_none()) {

@@ -170,7 +170,8 @@ async fn support_sees_all_conversations_and_organizers_only_their_own() {
 
     let about = about.json();
     let path = |conversation: &Value| format!("/v1/support/{}", conversation["id"].as_str().unwrap());
-    let (about_path, other_path) = (path(&about), path(&other));
+    let about_path = path(&about);
+    let other_path = path(&other);
     let token = about["token"].as_str().unwrap();
     show.get(&about_path, &[]).await.assert_problem(404, "unknown-conversation");
     let own = show.get(&about_path, &[("x-conversation-token", token)]).await.json();
@@ -344,7 +345,8 @@ async fn nobody_is_the_agent_in_their_own_conversation() {
     let note = json!({"message": "Approved", "note": true});
     show.post(&format!("/v1/support/{id}/messages"), &headers, &note).await.assert_problem(403, "forbidden");
 
-    let (mut browser, path) = (staff_browser(&show, &[Role::Support]), format!("/support/{id}"));
+    let mut browser = staff_browser(&show, &[Role::Support]);
+    let path = format!("/support/{id}");
     let redirect = browser.get(&path).await;
     assert_eq!(redirect.header("location"), format!("/conversations/{id}"));
     let page = browser.follow(&redirect).await;
@@ -394,7 +396,8 @@ async fn a_requester_cannot_tell_whether_a_booking_exists() {
 async fn a_question_names_the_prefilled_order_unless_its_number_was_changed() {
     let (show, _catcher) = start_with_mail().await;
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
-    let (order, number) = (booked["id"].as_str().unwrap(), booked["number"].as_str().unwrap());
+    let order = booked["id"].as_str().unwrap();
+    let number = booked["number"].as_str().unwrap();
     for (typed, expected) in [(number, json!(order)), ("", Value::Null)] {
         let mut guest = Browser::new(&show.house);
         let form = guest.get(&format!("/conversations/new?order={order}")).await;

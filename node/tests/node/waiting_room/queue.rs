@@ -118,7 +118,8 @@ async fn hold_everything(show: &SalesFixture, path: &str, headers: &[(&str, &str
 }
 
 async fn schedule_room(show: &SalesFixture, path: &str) {
-    let (room, bearer) = (format!("/v1{path}/waiting-room"), show.bearer(ORGANIZER, &[Role::Organizer]));
+    let room = format!("/v1{path}/waiting-room");
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     assert_eq!(show.send("PUT", &room, &[("authorization", &bearer)], &json!({})).await.status, 200);
 }
 

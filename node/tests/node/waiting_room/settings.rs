@@ -12,9 +12,11 @@ use crate::web::pages::{Browser, assert_page, body_text, field_value};
 #[tokio::test]
 async fn a_room_is_scheduled_paused_and_removed() {
     let show = SalesFixture::open().await;
-    let (mut organizer, mut guest) = (organizer_browser(&show.house), Browser::new(&show.house));
+    let mut organizer = organizer_browser(&show.house);
+    let mut guest = Browser::new(&show.house);
     let seats = format!("/performances/{}", show.performance);
-    let (here, queue) = (format!("/organizer{seats}/waiting-room"), format!("{seats}/queue"));
+    let here = format!("/organizer{seats}/waiting-room");
+    let queue = format!("{seats}/queue");
     let seat_page = guest.get(&seats).await;
     let form = organizer.get(&here).await;
     assert_page(&form, 200, "Waiting room");

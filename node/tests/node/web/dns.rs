@@ -99,7 +99,8 @@ impl TestDnsServer {
         let geo = Arc::new(GeoRouter::new(Geography::new(&settings), FakeCluster::with_nodes_down(&[])));
         let zone = Zone::new(&settings).unwrap().unwrap();
         let responder = Responder::bind(&settings.dns, zone, Arc::clone(&geo)).await.unwrap();
-        let (address, stopping) = (responder.local_addr(), CancellationToken::new());
+        let address = responder.local_addr();
+        let stopping = CancellationToken::new();
         let serving = tokio::spawn(responder.serve(stopping.clone()));
         Self { geo, address, stopping, serving }
     }

@@ -95,7 +95,8 @@ async fn a_name_belongs_to_its_latest_proven_owner() {
     zone.add_proof(&rival);
     assert_eq!(verify(&show, STRANGER).await["is_verified"], true);
     assert_eq!(verify(&show, ORGANIZER).await["is_verified"], false, "a leftover record proves nothing");
-    let (operator, path) = (show.bearer(BUYER, &[Role::Operator]), format!("organizations/{second}/status"));
+    let operator = show.bearer(BUYER, &[Role::Operator]);
+    let path = format!("organizations/{second}/status");
     for (status, owner) in [("suspended", HostOwner::Retired), ("active", HostOwner::Seller(second))] {
         call_ok(&show, &operator, "PUT", &path, json!({"status": status})).await;
         assert_eq!(owner_of_host(&app.replica, HOST), owner);
@@ -115,8 +116,10 @@ async fn a_name_belongs_to_its_latest_proven_owner() {
 #[tokio::test]
 async fn only_proven_ownership_takes_a_name_from_the_platform() {
     let show = SalesFixture::open().await;
-    let (app, mut browser) = (&show.house.app, Browser::on_host(&show.house.address, HOST));
-    let (zone, seller) = (Zone::serve(app).await, OrganizationId::from_owner(ORGANIZER));
+    let app = &show.house.app;
+    let mut browser = Browser::on_host(&show.house.address, HOST);
+    let zone = Zone::serve(app).await;
+    let seller = OrganizationId::from_owner(ORGANIZER);
     zone.add(HOST, RData::A(A::new(127, 0, 0, 1)));
     let setup = claim(&show, ORGANIZER, HOST).await.json();
     assert_eq!(verify(&show, ORGANIZER).await["is_routed"], true);
@@ -240,11 +243,14 @@ async fn the_platforms_names_and_an_eleventh_name_are_refused() {
 async fn the_page_shows_the_records_and_each_step() {
     let show = SalesFixture::open().await;
     let zone = Zone::serve(&show.house.app).await;
-    let (path, id) = ("/organizer/host-name", OrganizationId::from_owner(ORGANIZER).to_string());
-    let (mut browser, organization) = (organizer_browser(&show.house), ("organization", id.as_str()));
+    let path = "/organizer/host-name";
+    let id = OrganizationId::from_owner(ORGANIZER).to_string();
+    let mut browser = organizer_browser(&show.house);
+    let organization = ("organization", id.as_str());
     let page = browser.get(path).await;
     assert_eq!(browser.submit(&page, path, &[organization, ("name", HOST)]).await.status, 303);
-    let (page, setup) = (browser.get(path).await, verify(&show, ORGANIZER).await);
+    let page = browser.get(path).await;
+    let setup = verify(&show, ORGANIZER).await;
     assert!(body_text(&page).contains(setup["records"][0]["value"].as_str().unwrap()));
     assert_eq!(body_text(&page).matches(">Pending<").count(), 4);
 
@@ -274,7 +280,8 @@ async fn behind_a_proxy_links_wait_for_its_certificate() {
     cluster.settings_mut(1).http.public_url = Some(url.try_into().unwrap());
     cluster.start(1).await;
     cluster.wait_for_leader(1, 1).await;
-    let (app, seller) = (cluster.app(1), OrganizationId::from_owner(ORGANIZER));
+    let app = cluster.app(1);
+    let seller = OrganizationId::from_owner(ORGANIZER);
     let zone = Zone::serve(app).await;
     zone.add("platform.test", RData::A(A::new(127, 0, 0, 1)));
     give_host(app, seller, HOST).await;
@@ -322,7 +329,8 @@ async fn a_name_is_registered_on_the_account_that_takes_the_charges() {
     tokio::spawn(async move { axum::serve(listener, stripe).await });
 
     let node = TestNode::start_with(settings, None, |_app, router| router).await;
-    let (app, seller) = (&node.app, OrganizationId::from_owner(ORGANIZER));
+    let app = &node.app;
+    let seller = OrganizationId::from_owner(ORGANIZER);
     give_host(app, seller, HOST).await;
     let steps = async {
         assert_eq!(registrations.recv().await.unwrap(), None);

@@ -91,7 +91,8 @@ async fn http2_is_served_on_the_same_port() {
 #[tokio::test]
 async fn responses_have_a_request_id_and_keep_a_valid_client_one() {
     let house = TestNode::start().await;
-    let (one, two) = (house.get("/health").await, house.get("/health").await);
+    let one = house.get("/health").await;
+    let two = house.get("/health").await;
     assert_eq!(one.header("x-request-id").len(), 16);
     assert_ne!(one.header("x-request-id"), two.header("x-request-id"));
     for (sent, kept) in [("abc-1", true), ("a b", false), ("<script>", false), (&*"x".repeat(65), false)] {
@@ -282,8 +283,10 @@ async fn connections_per_ip_address_are_limited() {
 
 #[tokio::test]
 async fn shutdown_finishes_in_flight_requests() {
-    let (entered, release) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
-    let (inside, gate) = (Arc::clone(&entered), Arc::clone(&release));
+    let entered = Arc::new(Notify::new());
+    let release = Arc::new(Notify::new());
+    let inside = Arc::clone(&entered);
+    let gate = Arc::clone(&release);
     let house = TestNode::start_with(Settings::default(), None, move |_app, router| {
         router.route(
             "/slow",
@@ -341,7 +344,8 @@ async fn shutdown_does_not_wait_for_endless_streams() {
 async fn tls_offers_http2() {
     let folder = tempfile::tempdir().unwrap();
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
-    let (cert, key) = (folder.path().join("cert.pem"), folder.path().join("key.pem"));
+    let cert = folder.path().join("cert.pem");
+    let key = folder.path().join("key.pem");
     std::fs::write(&cert, made.cert.pem()).unwrap();
     std::fs::write(&key, made.signing_key.serialize_pem()).unwrap();
     let config = tls::server_config(&cert, &key).unwrap();

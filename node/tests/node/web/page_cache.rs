@@ -92,7 +92,8 @@ async fn client_that_copies_the_empty_token_of_a_public_page_can_buy() {
     let paid = client.send("POST", held.header("location"), form).await;
     assert!(paid.header("location").starts_with("/bookings/"), "{paid:?}");
 
-    let (holds, wish) = (show.performance_path("holds"), json!({"best_available": {"quantity": 1}}));
+    let holds = show.performance_path("holds");
+    let wish = json!({"best_available": {"quantity": 1}});
     for cookie in ["", "marquee_guest=x"] {
         let held = show.post(&holds, &[("cookie", cookie), ("x-csrf-token", "")], &wish).await;
         assert_eq!(held.status, 201, "{held:?}");
@@ -126,7 +127,8 @@ async fn cached_hold_form_works_again_after_a_release() {
     let show = SalesFixture::open().await;
     let mut browser = Browser::new(&show.house);
     let path = format!("/performances/{}", show.performance);
-    let (page, hold) = (browser.get(&path).await, format!("{path}/hold"));
+    let page = browser.get(&path).await;
+    let hold = format!("{path}/hold");
     for quantity in ["2", "2", "1"] {
         let held = browser.submit(&page, &hold, &[("quantity", quantity)]).await;
         let checkout = browser.follow(&held).await;
@@ -140,9 +142,11 @@ async fn cached_hold_form_works_again_after_a_release() {
 #[tokio::test]
 async fn double_submit_of_a_first_visit_without_javascript_makes_one_hold() {
     let show = SalesFixture::open().await;
-    let (mut first, mut second) = (Browser::new(&show.house), Browser::new(&show.house));
+    let mut first = Browser::new(&show.house);
+    let mut second = Browser::new(&show.house);
     let path = format!("/performances/{}", show.performance);
-    let (page, hold) = (first.get(&path).await, format!("{path}/hold"));
+    let page = first.get(&path).await;
+    let hold = format!("{path}/hold");
     let image = body_text(&page).split_once("</p><img src=\"").unwrap().1.split('"').next().unwrap();
     first.get(image).await;
     // The second click comes before the first response.

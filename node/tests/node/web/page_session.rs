@@ -75,9 +75,11 @@ impl SessionFixture {
     /// Signs a user up and in, and returns the browser's cookies.
     async fn sign_in(&self, email: &str) -> Vec<String> {
         let app = self.node.app();
-        let (email, password) = (email.parse().unwrap(), Password::new("correct horse"));
+        let email = email.parse().unwrap();
+        let password = Password::new("correct horse");
         let account = NewAccount { email, name: "Ann".parse().unwrap(), zip: None, password };
-        let (email, password) = (account.email.clone(), account.password.clone());
+        let email = account.email.clone();
+        let password = account.password.clone();
         app.accounts().sign_up(None, account).await.unwrap();
         let signed_in =
             app.accounts().sign_in(None, [7; 32], &[email], password, UserAgent::default()).await.unwrap();

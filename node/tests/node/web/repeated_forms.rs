@@ -74,7 +74,8 @@ async fn staff_exchange_an_order_and_change_its_buyer() {
     for (seat, root, mut staff) in [(0, "organizer", organizer_browser(&show.house)), (1, "support", agent)] {
         let old = show.book(&show.hold(&[seat]).await, "card_ok").await.json();
         let path = format!("/{root}/orders/{}/exchange", old["id"].as_str().unwrap());
-        let (form, target) = (staff.get(&path).await, show.other_performance.to_string());
+        let form = staff.get(&path).await;
+        let target = show.other_performance.to_string();
         let held = staff.submit(&form, &path, &[("ticket", "0"), ("performance", &target)]).await;
         let review = staff.follow(&held).await;
         let order =
@@ -100,7 +101,8 @@ async fn a_customer_follows_an_event_and_exchanges_a_ticket() {
     let mut browser = Browser::new(&show.house);
     let token = create_and_sign_in(&show.house, "ann@example.com", None).await;
     browser.cookies.insert("marquee_access".to_owned(), token);
-    let (event, back) = (show.event.to_string(), ("back", "/"));
+    let event = show.event.to_string();
+    let back = ("back", "/");
     let page = browser.get(&format!("/events/{event}")).await;
     for path in [format!("/events/{event}/follow"), "/account/following".to_owned()] {
         expect_redirect(
@@ -127,7 +129,8 @@ async fn a_customer_follows_an_event_and_exchanges_a_ticket() {
     assert_eq!(browser.submit(&page, &changes, &[]).await.status, 200);
     let paid = browser.submit(&page, held.header("location"), &[("method", "card_ok")]).await;
     let path = format!("{}/exchange", expect_redirect(&paid));
-    let (page, target) = (browser.get(&path).await, show.other_performance.to_string());
+    let page = browser.get(&path).await;
+    let target = show.other_performance.to_string();
     let held = browser.submit(&page, &path, &[("ticket", "0"), ("performance", &target)]).await;
     let page = browser.follow(&held).await;
     expect_redirect(&browser.submit(&page, held.header("location"), &[("method", "card_ok")]).await);

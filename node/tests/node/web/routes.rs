@@ -245,7 +245,8 @@ async fn every_route_enforces_its_declared_access() {
         let path = path.replace(['{', '}', '*'], "");
         for caller in CALLER_ROLES {
             let token = caller.map(|role| {
-                let (now_ms, roles) = (house.app.now_ms(), Roles::default().with(role));
+                let now_ms = house.app.now_ms();
+                let roles = Roles::default().with(role);
                 house.app.tokens.issue(account, SessionId::random(now_ms), roles, now_ms).0
             });
             let method = route.method.as_str();

@@ -426,8 +426,8 @@ use marquee_ledger::accounting::documents::DocumentPaymentMethod;
             })
             .collect();
         let number = BookingNumber::from(invoice.order);
-        let (booking, reference) =
-            (format!("Booking number | {number}"), format!("Payment reference | {number}"));
+        let booking = format!("Booking number | {number}");
+        let reference = format!("Payment reference | {number}");
         let expected = [
             "Riverside Ltd | ",
             "Mill Lane 4",

@@ -159,7 +159,8 @@ pub fn render_export(
     let rows = bought.chain(begins_tickets).chain(received);
     let rows = rows.chain(begins_conversations).chain(stream_conversations(context.clone()));
     let rows = rows.chain(stream::iter([Ok(vec![ExportItem::Unavailable(unavailable)])]));
-    let (writer, by) = (app.clone(), *by);
+    let writer = app.clone();
+    let by = *by;
     let write = move |rows: Vec<ExportItem>| {
         let mut piece = String::new();
         for row in rows {

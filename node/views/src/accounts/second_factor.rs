@@ -13,7 +13,8 @@ pub fn enrollment_url(app: &App, secret: &TotpSecret, email: &EmailAddress) -> S
     // Authenticator apps do not decode `+` as a space.
     let encode =
         |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20");
-    let (site, operator) = (Branding::for_site(&app.selling), app.settings().cluster.seller.name.clone());
+    let site = Branding::for_site(&app.selling);
+    let operator = app.settings().cluster.seller.name.clone();
     let name = if site.custom_name().is_some() || operator.is_empty() { site.name } else { operator };
     // A colon separates the issuer from the account.
     let issuer = encode(&name.replace(':', ""));

@@ -216,8 +216,8 @@ pub(crate) fn presentation_formats_text(texts: Texts, performance: &Performance)
 
 /// Returns the title with the performance's formats: `Metropolis (3D)`.
 pub fn title_with_formats(texts: Texts, showing: &PerformanceDetails) -> String {
-    let (title, formats) =
-        (&showing.event.facts.title, presentation_formats_text(texts, &showing.performance));
+    let title = &showing.event.facts.title;
+    let formats = presentation_formats_text(texts, &showing.performance);
     if formats.is_empty() { title.clone() } else { format!("{title} ({formats})") }
 }
 

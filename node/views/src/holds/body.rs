@@ -146,7 +146,8 @@ impl SeatResolver {
         places: &[PricedSeat],
         currency: Currency,
     ) -> (Vec<HeldSeatBody<'_>>, Vec<HeldAreaBody<'_>>) {
-        let (mut seats, mut areas) = (Vec::with_capacity(places.len()), Vec::new());
+        let mut seats = Vec::with_capacity(places.len());
+        let mut areas = Vec::new();
         let tag = self.map.id_prefix();
         for priced in places {
             let price = MoneyBody::new(priced.price, currency);

@@ -53,7 +53,8 @@ impl EmailBranding {
         let mut brand = Branding::for_event(&app.selling, &details.event);
         // A server without SMTPUTF8 may reject the tickets because of such a header.
         brand.reply_to = brand.reply_to.take().filter(|email| email.is_ascii());
-        let (origin, seller) = (app.shop_url(), app.selling.legal_seller(details, order));
+        let origin = app.shop_url();
+        let seller = app.selling.legal_seller(details, order);
         let link = |key: &str, path: &str| (texts.t(key).into_owned(), format!("{origin}{path}"));
         let storefront = brand.seller.map(|id| storefront_path(&app.replica.catalog_cache().read(), id));
         let mut links = Vec::from_iter(storefront.map(|path| link("email-storefront", &path)));

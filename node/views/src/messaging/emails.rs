@@ -335,7 +335,8 @@ impl MessageComposer {
 
     /// Fetches the records of an order, such as its purchase, from its venue's home node.
     pub(crate) async fn fetch_records(&self, id: OrderId) -> Result<Option<OrderRecords>, Problem> {
-        let (replica, query) = (&self.0.replica, OrderRecordsQuery::new(vec![id]));
+        let replica = &self.0.replica;
+        let query = OrderRecordsQuery::new(vec![id]);
         Ok(replica
             .context()
             .query_owner(replica.id(), Partition::Venue(id.partition()), query)
@@ -424,7 +425,8 @@ impl MessageComposer {
         drop(state);
         ids.sort_unstable_by_key(|id| std::cmp::Reverse(*id));
         ids.dedup();
-        let (mut orders, mut is_partial) = (Vec::new(), !gaps.is_empty());
+        let mut orders = Vec::new();
+        let mut is_partial = !gaps.is_empty();
         for id in ids {
             let found = match self.fetch_orders(vec![id]).await {
                 Err(_silent) if message.failures >= BOOKING_LIST_RETRIES => {

@@ -76,7 +76,8 @@ impl MessageComposer {
 
     /// Returns the unsubscribe URL that covers all sellers, or `None` if the message is not optional.
     pub(super) fn platform_unsubscribe_url(&self, draft: &MessageDraft) -> Option<String> {
-        let (topic, at) = (draft.about.topic()?, MailboxId::from_email(&draft.to));
+        let topic = draft.about.topic()?;
+        let at = MailboxId::from_email(&draft.to);
         Some(self.unsubscribe_url(&UnsubscribeLink { at, account: draft.account, topic }))
     }
 

@@ -68,10 +68,8 @@ impl SmsPushComposer for MessageComposer {
             return Ok(None);
         }
         let lines: Vec<String> = said.lines.into_iter().map(|line| line.words).collect();
-        let (title, text) = (
-            truncate_for_sms(&said.title, TITLE_CHARS_MAX),
-            truncate_for_sms(&lines.join("\n"), TEXT_CHARS_MAX),
-        );
+        let title = truncate_for_sms(&said.title, TITLE_CHARS_MAX);
+        let text = truncate_for_sms(&lines.join("\n"), TEXT_CHARS_MAX);
         let url = said.path.map(|path| format!("{}{path}", app.shop_url()));
         let text = match message.channel {
             Channel::Push => text,
@@ -80,7 +78,9 @@ impl SmsPushComposer for MessageComposer {
                 parts.map(String::as_str).collect::<Vec<_>>().join("\n")
             }
         };
-        let (account_id, kind, language) = (message.account.to_string(), said.kind, texts.tag());
+        let account_id = message.account.to_string();
+        let kind = said.kind;
+        let language = texts.tag();
         Ok(Some(RelayMessage { account_id, to, kind, language, title, text, url }))
     }
 }

@@ -200,7 +200,8 @@ pub struct BankTransferBody {
 
 impl BankTransferBody {
     pub fn for_order(selling: &SalesService, order: &Order) -> Option<Self> {
-        let (due, bank) = (order.transfer_due()?, selling.bank_details(order.performance));
+        let due = order.transfer_due()?;
+        let bank = selling.bank_details(order.performance);
         Some(Self {
             instructions: due.instructions_with(bank.as_ref()),
             reference: BookingNumber::from(order.id).to_string(),
@@ -385,7 +386,8 @@ impl<'a> OrderRenderer<'a> {
         let money = |amount| MoneyBody::new(amount, order.currency);
         let PerformanceDetails { performance, event, venue, zone, .. } = &self.details;
         let starts_at_ms = self.details.supplied_at_ms(order);
-        let (selling, now_ms) = (&self.app.selling, self.app.now_ms());
+        let selling = &self.app.selling;
+        let now_ms = self.app.now_ms();
         let is_for_seller = selling.may_manage_order(order, credentials);
         let door = self.records.door_status(selling, order)?;
         let cancellable = order.cancellable_by_buyer(&door.used, now_ms);
@@ -471,7 +473,8 @@ impl<'a> OrderRenderer<'a> {
     }
 
     fn render_purchase(&self, purchase: &PurchaseView<'_>) -> Result<Option<PurchaseBody>, Problem> {
-        let (order, state) = (purchase.order(), purchase.state());
+        let order = purchase.order();
+        let state = purchase.state();
         let record = match state.filter(|state| state.is_stored) {
             Some(state) => Some(PurchaseRecord::with_cards(
                 order.purchase_id(),
@@ -493,7 +496,8 @@ impl<'a> OrderRenderer<'a> {
         attendees: &Attendees,
         credentials: &CallerCredentials,
     ) -> TicketBody {
-        let (order, place) = (view.order, &ticket.place);
+        let order = view.order;
+        let place = &ticket.place;
         let performance = &self.details.performance;
         let derived = view.ticket(index.into(), performance, &self.map, Some(door));
         let role = self.app.selling.ticket_role(order, index, credentials);
@@ -571,7 +575,8 @@ fn render_payment(view: &OrderView<'_>) -> PaymentBody {
     if let PaymentStatus::ActionRequired { url } = &view.order.payment {
         body.url = Some(url.clone());
     } else if let PaymentStatus::Declined { code, message } = &view.order.payment {
-        (body.code, body.message) = (Some(code.clone()), Some(message.clone()));
+        body.code = Some(code.clone());
+        body.message = Some(message.clone());
     }
     body
 }

@@ -112,7 +112,8 @@ impl HistoryEntryBody {
                 entry.tickets = Some(tickets);
             }
             OrderAction::UsedTicketsReturned { tickets, are_seats_freed } => {
-                (entry.tickets, entry.seats_freed) = (Some(tickets), Some(are_seats_freed));
+                entry.tickets = Some(tickets);
+                entry.seats_freed = Some(are_seats_freed);
             }
             OrderAction::TransferOffered(index)
             | OrderAction::TransferAccepted(index)
@@ -121,7 +122,8 @@ impl HistoryEntryBody {
                 entry.booking_id = Some(other)
             }
             OrderAction::RefundedThrough { order: other, amount } => {
-                (entry.booking_id, entry.amount) = (Some(other), money(amount));
+                entry.booking_id = Some(other);
+                entry.amount = money(amount);
             }
             OrderAction::DoorNoteChanged { is_blocked } => entry.blocked = Some(is_blocked),
             OrderAction::RefundFailed(refund)

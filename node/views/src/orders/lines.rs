@@ -100,7 +100,8 @@ pub(crate) fn line_bodies<'l>(
 impl PriceBreakdown {
     pub(crate) fn new(pricing: Option<&Pricing>, currency: Currency) -> Self {
         let Some(pricing) = pricing else { return Self::default() };
-        let (money, tax) = (|amount| MoneyBody::new(amount, currency), pricing.tax_amount());
+        let money = |amount| MoneyBody::new(amount, currency);
+        let tax = pricing.tax_amount();
         let body = |sum: TaxTotal| TaxTotalBody {
             rate_percent: sum.rate.map(|rate| rate.to_string()),
             net: money(sum.net),

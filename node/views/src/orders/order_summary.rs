@@ -85,8 +85,10 @@ impl OrderSummary {
         refunded: &dyn Fn(usize, &OrderLine) -> i64,
     ) -> Self {
         let row = |label: String, amount: i64| SummaryRow { label, amount: texts.money(amount, currency) };
-        let (mut ticket_count, mut subtotal) = (0_u64, 0);
-        let (mut discounts, mut fees) = (Vec::new(), Vec::new());
+        let mut ticket_count = 0_u64;
+        let mut subtotal = 0;
+        let mut discounts = Vec::new();
+        let mut fees = Vec::new();
         let mut extras = Vec::<Extra>::new();
         for (index, line) in lines.iter().enumerate() {
             let extra =

@@ -181,7 +181,8 @@ impl EmailArtwork {
     /// Selects the uploaded poster or hero image, or else the event's generated link preview. That has
     /// English text, so readers of other languages get no image.
     pub(crate) fn select(app: &App, texts: Texts, showing: &PerformanceDetails) -> Option<Self> {
-        let (origin, event) = (app.shop_url(), &showing.event);
+        let origin = app.shop_url();
+        let event = &showing.event;
         let with_role = |role: ImageRole| event.showcase.pictures.iter().find(|image| image.role == role);
         let Some(image) = with_role(ImageRole::Poster).or_else(|| with_role(ImageRole::Hero)) else {
             let url = format!("{origin}/events/{}/picture.png", event.id);

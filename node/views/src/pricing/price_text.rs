@@ -62,7 +62,8 @@ fn describe_fee(texts: Texts, list: PriceList<'_>, fee: &Fee) -> Option<String> 
     };
     let basis_points =
         (u128::from(fee.percent.0) * 10_000 * (whole + fee_rate)).div_ceil(base * (whole + ticket_rate));
-    let (fixed, basis_points) = (i64::try_from(fixed).ok()?, u16::try_from(basis_points).ok()?);
+    let fixed = i64::try_from(fixed).ok()?;
+    let basis_points = u16::try_from(basis_points).ok()?;
     let parts = [
         (fixed > 0).then(|| texts.money(fixed, list.currency)),
         (basis_points > 0).then(|| texts.percentage(basis_points)),

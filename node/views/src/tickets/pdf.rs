@@ -239,7 +239,8 @@ pub fn build_ticket_sheet(
     // The next line says "local time", so a zone without an abbreviation does not repeat it.
     let abbreviation =
         if start.zone == texts.t("time-at-venue") { String::new() } else { format!(" {}", start.zone) };
-    let (hall_name, venue) = (distinct_hall_name(&showing), format_venue(&showing));
+    let hall_name = distinct_hall_name(&showing);
+    let venue = format_venue(&showing);
     let title = &showing.event.facts.title;
     let refund = format_order_refund_terms(texts, order, when, app.now_ms());
     let printed = (0..).zip(&order.tickets).filter_map(|(index, ticket)| {

@@ -168,8 +168,9 @@ fn describe_series(pass: &mut Pass, series: &SeriesPass, next: &PerformanceDetai
 
 fn pass_event_details(app: &App, showing: &PerformanceDetails) -> PassPerformance {
     let brand = Branding::for_event(&app.selling, &showing.event);
-    let (hall, venue, schedule) =
-        (distinct_hall_name(showing), format_venue(showing), &showing.performance.schedule);
+    let hall = distinct_hall_name(showing);
+    let venue = format_venue(showing);
+    let schedule = &showing.performance.schedule;
     let local = |at_ms| timestamp_from_ms(at_ms).to_zoned_datetime(showing.zone.clone());
     PassPerformance {
         id: showing.performance.id.to_string(),

@@ -49,7 +49,8 @@ pub fn describe_offer(
     details: &PerformanceDetails,
     hold: &Hold,
 ) -> Result<Vec<String>, Problem> {
-    let (hall, now_ms) = (app.selling.seat_map(&details.performance)?, app.now_ms());
+    let hall = app.selling.seat_map(&details.performance)?;
+    let now_ms = app.now_ms();
     let deadline_ms = offer_deadline_ms(hold, details.performance.schedule.starts_at_ms, now_ms);
     let seats: Vec<String> =
         hold.places.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)).collect();

@@ -178,7 +178,8 @@ impl PeerClient {
                 if self.way == AppendMode::Beats || Some(*at) <= *acked =>
             {
                 if !self.is_told.swap(true, Ordering::Relaxed) {
-                    let (group, peer) = (self.group, self.peer);
+                    let group = self.group;
+                    let peer = self.peer;
                     tracing::error!(%group, %peer, "{}", PeerCallError::Reverted);
                 }
                 return Err(PeerCallError::Reverted);

@@ -220,7 +220,9 @@ impl Replica for ActiveReplica {
         from: NodeId,
         index: u64,
     ) -> BoxFuture<'static, Result<Result<Digest, LaggingReplica>, PeerRejection>> {
-        let (marks, digests, patience) = (Arc::clone(&self.marks), self.digests.clone(), self.lease);
+        let marks = Arc::clone(&self.marks);
+        let digests = self.digests.clone();
+        let patience = self.lease;
         async move {
             if !marks.members.lock().contains(from) {
                 return Err(PeerRejection::UnknownGroup);
@@ -241,9 +243,12 @@ impl Replica for ActiveReplica {
         to: NodeId,
         index: u64,
     ) -> BoxFuture<'static, Result<bool, PeerRejection>> {
-        let (marks, patience, node) = (Arc::clone(&self.marks), self.lease, self.node);
-        let (receiver, renewing, raft) =
-            (Arc::clone(&self.receiver), Arc::clone(&self.renewing), self.raft.clone());
+        let marks = Arc::clone(&self.marks);
+        let patience = self.lease;
+        let node = self.node;
+        let receiver = Arc::clone(&self.receiver);
+        let renewing = Arc::clone(&self.renewing);
+        let raft = self.raft.clone();
         async move {
             if !marks.members.lock().contains(to) {
                 return Err(PeerRejection::UnknownGroup);
@@ -301,7 +306,9 @@ impl Replica for ActiveReplica {
     }
 
     fn beat(&self) -> BoxFuture<'static, ()> {
-        let (raft, lease, marks) = (self.raft.clone(), self.lease, Arc::clone(&self.marks));
+        let raft = self.raft.clone();
+        let lease = self.lease;
+        let marks = Arc::clone(&self.marks);
         let stalls = Arc::clone(&self.stalls);
         async move {
             // A diverged leader sends no heartbeats, so that the other replicas elect a leader that has the

@@ -193,7 +193,8 @@ impl SnapshotReceiver {
         }
         // The leader takes the response as proof that these entries are durable here. If the snapshot was skipped,
         // they are committed, but possibly by other replicas alone. An entry is applied only once it is durable.
-        let (index, mut applied) = (head.at.to_log_id().index, status.applied.subscribe());
+        let index = head.at.to_log_id().index;
+        let mut applied = status.applied.subscribe();
         // `status` owns the sender, so the channel never closes.
         let durable = async { _ = applied.wait_for(|applied| *applied >= index).await };
         tokio::time::timeout(CHUNK_TIMEOUT, durable).await.map_err(|_elapsed| ReceiveError::NotDurable)?;

@@ -170,7 +170,8 @@ impl<K: Key + 'static, V: Value + 'static> SnapshotTable for TypedTable<K, V> {
         let after = after.map_or(Bound::Unbounded, |key| Bound::Excluded(K::from_bytes(key)));
         for row in table.range::<K::SelfType<'_>>((after, Bound::Unbounded))? {
             let (key, value) = row?;
-            let (key, value) = (key.value(), value.value());
+            let key = key.value();
+            let value = value.value();
             let key = K::as_bytes(&key);
             rows.push(key.as_ref(), V::as_bytes(&value).as_ref());
             if rows.bytes.len() >= bytes_max {

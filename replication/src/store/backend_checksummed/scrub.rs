@@ -51,7 +51,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
             let _ = parity.truncate(self.groups());
         }
         drop(covered);
-        let (mut scrubbed, mut cost) = (0, 0);
+        let mut scrubbed = 0;
+        let mut cost = 0;
         while scrubbed < self.groups() && cost < GROUPS_PER_STEP * REBUILD_FACTOR {
             let Some(group) = parity.covered.lock().next_group_to_scrub(self.groups()) else { break };
             let has_rebuilt = self.scrub_group(parity, group).unwrap_or_else(|error| {
@@ -113,7 +114,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         if !parity.is_stored() {
             return Ok(false);
         }
-        let (stored, mut computed) = (parity.read(group)?, parity::compute_parity(&pages));
+        let stored = parity.read(group)?;
+        let mut computed = parity::compute_parity(&pages);
         if is_covered {
             // Keep the old parity pages that cover damaged data pages. If one of two damaged pages with the
             // same parity page becomes readable again, the other can then be reconstructed.

@@ -169,7 +169,8 @@ fn multi_bit_corruption_is_never_returned() {
     }
     // A misdirected write.
     let mut misled = file;
-    let (from, to) = (page_offset(0, 0) as usize, page_offset(0, 1) as usize);
+    let from = page_offset(0, 0) as usize;
+    let to = page_offset(0, 1) as usize;
     misled.copy_within(from..from + PAGE_BYTES, to);
     assert!(read_contents(&new_disk(misled), 4 * PAGE_BYTES).is_err());
 }
@@ -267,7 +268,8 @@ fn scrubbing_repairs_corruption_in_unread_pages() {
 
 #[test]
 fn scrub_is_faster_only_while_parity_is_outdated() {
-    let (folder, disk) = (tempfile::tempdir().unwrap(), new_disk(Vec::new()));
+    let folder = tempfile::tempdir().unwrap();
+    let disk = new_disk(Vec::new());
     let storage = ChecksummedBackend::new(disk.clone());
     storage.set_len(logical_page(6, 0) * PAGE_BYTES_U64).unwrap();
     for group in 0..6 {
@@ -286,12 +288,15 @@ fn scrub_is_faster_only_while_parity_is_outdated() {
 
 #[test]
 fn scrub_thread_keeps_concurrent_writes_and_repairs_an_idle_file() {
-    let (folder, disk) = (tempfile::tempdir().unwrap(), new_disk(Vec::new()));
+    let folder = tempfile::tempdir().unwrap();
+    let disk = new_disk(Vec::new());
     let storage = Arc::new(open_with_parity(disk.clone(), folder.path()));
     storage.set_len(20 * PAGE_BYTES_U64).unwrap();
-    let ((stop, stopped), file) = (mpsc::channel(), Arc::downgrade(&storage));
+    let (stop, stopped) = mpsc::channel();
+    let file = Arc::downgrade(&storage);
     let thread = std::thread::spawn(move || scrub::run_scrub(&file, &stopped, Duration::from_micros(50)));
-    let (offset, mut page) = (logical_page(0, 3) * PAGE_BYTES_U64, [0; PAGE_BYTES]);
+    let offset = logical_page(0, 3) * PAGE_BYTES_U64;
+    let mut page = [0; PAGE_BYTES];
     for byte in 0..=u8::MAX {
         storage.write(offset, &[byte; PAGE_BYTES]).unwrap();
         storage.set_len((10 + u64::from(byte % 7)) * PAGE_BYTES_U64).unwrap();

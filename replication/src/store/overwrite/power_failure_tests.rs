@@ -73,7 +73,8 @@ impl Workload {
 }
 
 fn read_rows(reader: &ReadTransaction) -> Result<Rows, redb::Error> {
-    let (table, mut rows) = (reader.open_table(TABLE)?, Rows::new());
+    let table = reader.open_table(TABLE)?;
+    let mut rows = Rows::new();
     for row in table.iter()? {
         let (key, value) = row?;
         rows.insert(key.value(), value.value().to_vec());

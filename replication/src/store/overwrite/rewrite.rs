@@ -46,7 +46,8 @@ fn rewrite_encoded(
     types: TableTypes,
     pause: Pause<'_>,
 ) -> Result<(), redb::Error> {
-    let (mut after, mut steps) = (None::<Vec<u8>>, 0_usize);
+    let mut after = None::<Vec<u8>>;
+    let mut steps = 0_usize;
     loop {
         let begun = Instant::now();
         TYPES.set(types);
@@ -77,7 +78,9 @@ fn rewrite_rows(
         source => source?,
     };
     let mut table = write.open_table(definition)?;
-    let (mut rows, mut bytes, mut last) = (Vec::new(), 0, None);
+    let mut rows = Vec::new();
+    let mut bytes = 0;
+    let mut last = None;
     let after = after.map_or(Bound::Unbounded, Bound::Excluded);
     for row in source.range::<&[u8]>((after, Bound::Unbounded))? {
         let (key, value) = row?;

@@ -113,7 +113,9 @@ impl DeliveryTask {
             return;
         }
         // Simulate retransmission until the link is restored or the connection breaks.
-        let (network, clock, switch) = (self.network.clone(), self.clock, Arc::clone(&self.switch));
+        let network = self.network.clone();
+        let clock = self.clock;
+        let switch = Arc::clone(&self.switch);
         tokio::spawn(async move {
             if connection.wait_until_deliverable(&network, clock, from).await.is_ok() {
                 parcel.dispatch(from.node, &switch);

@@ -313,7 +313,8 @@ impl Transport for MemoryTransport {
             return;
         }
         let now = self.clock.now();
-        let (bytes, from) = (payload.len(), self.end);
+        let bytes = payload.len();
+        let from = self.end;
         let copies = {
             let mut links = self.network.0.links.lock();
             if !links.is_present(from) || links.cut.contains(&(from.node, to)) {
@@ -343,7 +344,9 @@ impl Transport for MemoryTransport {
         payload: Bytes,
         deadline: Duration,
     ) -> BoxFuture<'static, Result<(), TransportError>> {
-        let (network, from, clock) = (self.network.clone(), self.end, self.clock);
+        let network = self.network.clone();
+        let from = self.end;
+        let clock = self.clock;
         async move {
             check_frame_size(&payload)?;
             let connection = connection::get_or_connect(&network, from, to, clock, deadline).await?;
@@ -360,7 +363,9 @@ impl Transport for MemoryTransport {
         kind: TrafficKind,
         deadline: Duration,
     ) -> BoxFuture<'static, Result<DuplexStream, TransportError>> {
-        let (network, from, clock) = (self.network.clone(), self.end, self.clock);
+        let network = self.network.clone();
+        let from = self.end;
+        let clock = self.clock;
         async move {
             let connection = connection::get_or_connect(&network, from, to, clock, deadline).await?;
             let due = network.frame_arrival_time(from.node, to, 1, clock.now());
@@ -372,7 +377,8 @@ impl Transport for MemoryTransport {
     }
 
     fn round_trip(&self, peer: NodeId) -> Option<Duration> {
-        let (here, links) = (self.end, self.network.0.links.lock());
+        let here = self.end;
+        let links = self.network.0.links.lock();
         let there = links.nodes.get(&peer)?.end;
         if !links.can_deliver(here, there) || !links.can_deliver(there, here) {
             return None;

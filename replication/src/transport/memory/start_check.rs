@@ -25,7 +25,8 @@ impl Topology {
     /// checks nothing. Returns `false` if either is outdated, in which case no traffic flows and the outdated
     /// node is notified.
     pub(super) fn exchange_starts(&self, one: NodeInstance, other: NodeInstance) -> bool {
-        let (takes, is_taken) = (self.accepts_peer(one, other), self.accepts_peer(other, one));
+        let takes = self.accepts_peer(one, other);
+        let is_taken = self.accepts_peer(other, one);
         takes && is_taken
     }
 

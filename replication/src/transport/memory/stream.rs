@@ -235,7 +235,9 @@ impl MemoryReceiver {
                 broke = self.way.wait_until_broken() => return Err(broke),
             }
         }
-        let (network, clock, from) = (&self.way.network, self.way.clock, self.way.from);
+        let network = &self.way.network;
+        let clock = self.way.clock;
+        let from = self.way.from;
         if !network.0.links.lock().can_deliver(from, self.way.to) {
             let passes = self.way.connection.wait_until_deliverable(network, clock, from).await;
             passes.map_err(|broke| broke.into_transport_error(self.way.peer()))?;

@@ -110,7 +110,9 @@ pub(super) fn is_confined(connection: &Connection) -> bool {
 
 /// Spawns the tasks that receive on a peer's connection until it closes.
 pub(super) fn serve_connection(inner: &Arc<TransportState>, link: &Arc<PeerConnection>) {
-    let (streams, messages, datagrams) = (accept_streams, accept_messages, receive_datagrams);
+    let streams = accept_streams;
+    let messages = accept_messages;
+    let datagrams = receive_datagrams;
     inner.spawn(streams(Arc::clone(inner), Arc::clone(link)));
     inner.spawn(messages(Arc::clone(inner), Arc::clone(link)));
     inner.spawn(datagrams(Arc::clone(inner), Arc::clone(link)));

@@ -329,7 +329,8 @@ impl QuicReceiver {
             match read.map_err(|error| self.map_read_error(&error))? {
                 Some(count) => {
                     self.half.connection().mark_data_received();
-                    (self.next, self.end) = (0, count);
+                    self.next = 0;
+                    self.end = count;
                 }
                 None => return Ok(false),
             }

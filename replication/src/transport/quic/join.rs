@@ -68,7 +68,8 @@ async fn exchange_frames(connection: quinn::Connection, question: Bytes) -> Resu
         reason: error.to_string(),
     })?;
     let link = PeerConnection::new((UNKNOWN_MEMBER_ID, None), connection, true);
-    let (counters, assembly) = (Arc::new(QuicCounters::default()), ReassemblyBudget::new(FRAME_BYTES_MAX));
+    let counters = Arc::new(QuicCounters::default());
+    let assembly = ReassemblyBudget::new(FRAME_BYTES_MAX);
     let mut sender = QuicSender::new(send, StreamHalfGuard::acquire(&link), TrafficKind::Join);
     let mut receiver =
         QuicReceiver::new(receive, StreamHalfGuard::acquire(&link), &counters, &assembly, FRAME_BYTES_MAX);

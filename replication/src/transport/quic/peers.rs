@@ -110,7 +110,8 @@ impl PeerEntry {
     }
 
     fn reset_backoff(&mut self) {
-        (self.failures, self.not_before) = (0, None);
+        self.failures = 0;
+        self.not_before = None;
     }
 }
 
@@ -276,7 +277,8 @@ mod tests {
     #[test]
     fn failed_dials_try_the_resolved_addresses_and_then_the_advertised_one() {
         let table = PeerTable::new(NodeId(1), (Duration::from_millis(50), Duration::from_secs(1)));
-        let (peer, at) = (NodeId(2), |host: u8| SocketAddr::from(([127, 0, 0, host], 7400)));
+        let peer = NodeId(2);
+        let at = |host: u8| SocketAddr::from(([127, 0, 0, host], 7400));
         table.set_resolved(peer, vec![at(2), at(3)]);
         table.set_address(peer, at(1));
         for host in [2, 3, 1, 2] {

@@ -238,7 +238,8 @@ impl TransportState {
             self.send_datagram(link, datagram);
         }
         super::accept::serve_connection(self, link);
-        let (inner, link) = (Arc::clone(self), Arc::clone(link));
+        let inner = Arc::clone(self);
+        let link = Arc::clone(link);
         self.spawn(async move {
             let error = link.connection.closed().await;
             QuicCounters::increment(&inner.counters.lost);

@@ -89,7 +89,8 @@ pub(crate) async fn run(options: Options) -> anyhow::Result<bool> {
         fleet.network().can_cut_links(),
         "simulating a network partition requires root, iproute2 and nftables"
     );
-    let (mut out, mut is_right) = (std::io::stdout(), true);
+    let mut out = std::io::stdout();
+    let mut is_right = true;
     match options.trial {
         BoxOfficeTest::Cut { venue_at, sales, scans, seconds } => {
             let sizes = partition::RunSize { sales, scans, cut: Duration::from_secs(seconds.into()) };
@@ -154,9 +155,11 @@ fn write_partition_report(
 }
 
 fn write_resource_report(report: &resources::Report, rate: u32, out: &mut impl Write) -> std::io::Result<()> {
-    let ([median, p99, worst], scans) = (report.check_in_ms, report.scans);
+    let [median, p99, worst] = report.check_in_ms;
+    let scans = report.scans;
     writeln!(out, "{scans} check-ins at {rate}/s: p50 {median:.1} ms, p99 {p99:.1} ms, max {worst:.1} ms")?;
-    let ([joined, signed_in], peak) = (report.resident_mb_before, report.resident_mb_max);
+    let [joined, signed_in] = report.resident_mb_before;
+    let peak = report.resident_mb_max;
     writeln!(
         out,
         "peak resident memory {peak:.0} MB ({joined:.0} after joining, {signed_in:.0} after sign-in)\n"

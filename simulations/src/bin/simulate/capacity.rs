@@ -129,7 +129,8 @@ async fn measure_past_sales(folder: &Path, options: &Options) -> anyhow::Result<
         let measured = Box::pin(past_sales::measure(folder.path(), *count, &parameters)).await?;
         let past_sales::Measurement { tickets, performances, anonymous_mb, ready_ms } = measured;
         let (first_mb, first_ms) = *baseline.get_or_insert((anonymous_mb, ready_ms));
-        let (memory_ratio, ready_ratio) = (anonymous_mb / first_mb, ready_ms / first_ms);
+        let memory_ratio = anonymous_mb / first_mb;
+        let ready_ratio = ready_ms / first_ms;
         let line = if options.json {
             let mut report = serde_json::to_value(&measured)?;
             report["memory_ratio"] = memory_ratio.into();
@@ -151,9 +152,11 @@ fn measure_backup(data: &Path) -> anyhow::Result<()> {
     // A node does not open existing data without a ticket key.
     KeyFolder::open(data)?.numbered_secrets("ticket")?;
     let folder = tempfile::Builder::new().prefix("marquee-capacity-").tempdir_in("/var/tmp")?;
-    let (backup, restored) = (folder.path().join("backup"), folder.path().join("restored"));
+    let backup = folder.path().join("backup");
+    let restored = folder.path().join("restored");
     for (command, flag, data) in [("backup", "--to", data), ("restore", "--from", restored.as_path())] {
-        let (began, mut peak_kib) = (Instant::now(), 0);
+        let began = Instant::now();
+        let mut peak_kib = 0;
         let mut marquee = std::process::Command::new(std::env::current_exe()?);
         marquee.args([node::SUBCOMMAND, command, flag]).arg(&backup).arg("--data").arg(data);
         let mut child = marquee.stdout(std::process::Stdio::null()).spawn()?;
@@ -196,7 +199,8 @@ impl LedgerFiller {
 
     /// Books tickets until the total reaches `tickets`, then takes the measurements.
     async fn measure(mut self, tickets: u64, holds: u32) -> anyhow::Result<(Self, CapacityMeasurement)> {
-        let (before, began) = (self.booked, Instant::now());
+        let before = self.booked;
+        let began = Instant::now();
         self.fill(tickets).await?;
         let booked_per_s = (self.booked - before) as f64 / began.elapsed().as_secs_f64();
         let holds_per_s_1 = self.holds_per_second(1, holds.min(3_000)).await?;
@@ -228,7 +232,8 @@ impl LedgerFiller {
         let replica = self.pipeline.replica();
         let report = audit(&replica.group().snapshot()?, &replica.id().table_prefix(), &mut |_progress| {})?;
         anyhow::ensure!(report.is_clean(), "the ledger audit failed: {:?}", report.violations);
-        let (stored, booked) = (report.tickets_valid, self.booked);
+        let stored = report.tickets_valid;
+        let booked = self.booked;
         anyhow::ensure!(stored == booked, "{booked} tickets were acknowledged, but {stored} are stored");
         Ok(writeln!(std::io::stderr(), "audit passed: {stored} tickets")?)
     }
@@ -269,8 +274,10 @@ impl LedgerFiller {
         let next = Arc::new(AtomicU32::new(0));
         let mut lanes = JoinSet::new();
         for _filler in 0..CONCURRENT_PURCHASES.min(orders) {
-            let (home, keys, next, bar) =
-                (self.pipeline.replica(), self.keys.clone(), next.clone(), bar.clone());
+            let home = self.pipeline.replica();
+            let keys = self.keys.clone();
+            let next = next.clone();
+            let bar = bar.clone();
             let tickets = self.tickets_per_order;
             lanes.spawn(async move {
                 loop {
@@ -293,7 +300,9 @@ impl LedgerFiller {
         let mut lanes = JoinSet::new();
         let began = Instant::now();
         for _caller in 0..callers {
-            let (home, keys, next) = (self.pipeline.replica(), self.keys.clone(), next.clone());
+            let home = self.pipeline.replica();
+            let keys = self.keys.clone();
+            let next = next.clone();
             lanes.spawn(async move {
                 loop {
                     let nth = next.fetch_add(1, Ordering::Relaxed);

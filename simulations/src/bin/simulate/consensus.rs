@@ -59,7 +59,8 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     )?;
     for ResultRow { what, measured } in rows {
         let Measurement { callers, per_second, p50_us, p99_us } = measured;
-        let (p50, p99) = (p50_us as f64 / 1000.0, p99_us as f64 / 1000.0);
+        let p50 = p50_us as f64 / 1000.0;
+        let p99 = p99_us as f64 / 1000.0;
         writeln!(out, "{what:40} {callers:>8} {per_second:>12.0} {p50:>10.2} {p99:>10.2}")?;
     }
     Ok(())

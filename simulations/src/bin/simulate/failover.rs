@@ -82,7 +82,9 @@ fn write_report(sold: &FailoverReport, out: &mut impl std::io::Write) -> std::io
         writeln!(out, "{name:8} {times:>6} {held:>10}{held_worst:>10} {booked:>10}{booked_worst:>10}")?;
     }
     let Findings { double_booked, lost, unclaimed, examples } = &sold.findings;
-    let (bought, again, refused) = (sold.bought, sold.asked_again, sold.refused.len());
+    let bought = sold.bought;
+    let again = sold.asked_again;
+    let refused = sold.refused.len();
     writeln!(out, "\n{bought} bought, {again} requests retried, {refused} rejected")?;
     writeln!(
         out,

@@ -223,7 +223,8 @@ impl LoadTest {
         let mut session = Session::open(target.address, &target.organizer).await?;
         let stage = LoadTestVenue::build(&mut session, &run).await?;
         let mut all = Self { options, target, session, stage, run, hall: None, reached_per_second: None };
-        let (mut scenarios, mut counts) = (Vec::new(), Vec::new());
+        let mut scenarios = Vec::new();
+        let mut counts = Vec::new();
         for kind in all.options.scenario.clone() {
             let (scenario, counted) = all.run_scenario(kind).await.with_context(|| kind.name())?;
             scenarios.push(scenario);
@@ -234,7 +235,8 @@ impl LoadTest {
 
     async fn run_scenario(&mut self, kind: ScenarioKind) -> anyhow::Result<(ScenarioReport, LoadStats)> {
         let crowd = self.prepare_load(kind).await?;
-        let (wish, customers) = (crowd.wish.clone(), crowd.customers);
+        let wish = crowd.wish.clone();
+        let customers = crowd.customers;
         let before = self.cpu_time();
         let bar = progress_bar(kind.name(), customers);
         let Outcome { counts, possessions } = crowd.run(|done| bar.set_position(done)).await?;
@@ -259,7 +261,8 @@ impl LoadTest {
     /// Puts seats on sale for a scenario and configures its buyers.
     async fn prepare_load(&mut self, kind: ScenarioKind) -> anyhow::Result<LoadGenerator> {
         let options = &self.options;
-        let (buyers, performances) = (options.buyers, options.performances);
+        let buyers = options.buyers;
+        let performances = options.performances;
         let (customers, connections, seats) = match kind {
             ScenarioKind::Purchases => (buyers, options.connections, options.seats),
             // Enough connections for the buyers that arrive during a one-second stall.

@@ -58,7 +58,8 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     }
     let folder = tempfile::tempdir()?;
     let (index, built) = build_index(&catalog, folder.path())?;
-    let (generated, indexed) = (built.documents, index.document_count());
+    let generated = built.documents;
+    let indexed = index.document_count();
     anyhow::ensure!(indexed == generated, "{generated} documents were generated, but {indexed} are indexed");
     tell("index built");
     let questions = generate_queries(&catalog, options.events, options.seed, options.questions as usize);
@@ -92,7 +93,8 @@ async fn run_over_http(options: &Options, catalog: &Catalog, rate: u32) -> anyho
         let cpu_ms = (own_cpu_time()? - cpu_before).as_secs_f64() * 1_000.0 / count as f64;
         failed += wrong;
         let ms = |microseconds: u64| microseconds as f64 / 1_000.0;
-        let (p50, p99) = (ms(took_us.value_at_quantile(0.5)), ms(took_us.value_at_quantile(0.99)));
+        let p50 = ms(took_us.value_at_quantile(0.5));
+        let p99 = ms(took_us.value_at_quantile(0.99));
         let name = way.name();
         let max = ms(took_us.max());
         writeln!(out, "| {name} | {p50:.2} ms | {p99:.2} ms | {max:.2} ms | {wrong} | {cpu_ms:.3} ms |")?;

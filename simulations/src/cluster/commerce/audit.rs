@@ -122,7 +122,8 @@ impl CommerceAudit {
 
     /// Runs the checks that need empty outboxes.
     pub(super) fn check_final_state(&self, world: &World) {
-        let (gateway, mut owners) = (world.gateway.totals_by_order(), 0);
+        let gateway = world.gateway.totals_by_order();
+        let mut owners = 0;
         for leader in world.leaders().values() {
             for (venue, performances) in self.venues_of(&leader.replica) {
                 let checked = read_ledger(&leader.replica, |ledger| {
@@ -285,7 +286,8 @@ impl Records {
         }
         for order in orders {
             for (index, ticket) in order.tickets.iter().enumerate() {
-                let (id, is_valid) = (order.id, ticket.status == TicketStatus::Valid);
+                let id = order.id;
+                let is_valid = ticket.status == TicketStatus::Valid;
                 let should_be_valid = was_booked(order) && !replaced.contains(&(id, index));
                 // The guest's orders must end with the exact number of tickets that their case expects.
                 let may_be_void = self.cancel_requests.contains(&(id, index))
@@ -310,7 +312,9 @@ impl Records {
             if let Some(id) = entry.offer
                 && let Some(hold) = ledger.hold(id)?
             {
-                let (secret, total, quantity) = (hold.secret, hold.total(), hold.places.len());
+                let secret = hold.secret;
+                let total = hold.total();
+                let quantity = hold.places.len();
                 self.offers.insert(entry.secret.0, Cart { performance, hold: id, secret, total, quantity });
             }
         }
@@ -352,7 +356,8 @@ impl Records {
             }
         }
         let journal = VenueJournal::read(ledger, venue)?;
-        let (stored, seen) = (journal.rows.len(), self.journal.len());
+        let stored = journal.rows.len();
+        let seen = self.journal.len();
         if stored != seen {
             self.violations.push(format!("the journal has {stored} of its {seen} entries"));
         }

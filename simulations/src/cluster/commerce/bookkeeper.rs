@@ -36,7 +36,8 @@ impl Shopper {
 
     /// Retries until the venue's group is at feature level 15.
     pub(super) async fn record_sellers(&mut self, host: OrganizationId, guest: OrganizationId) -> Option<()> {
-        let (venue, events) = (self.venue.id.partition(), vec![(HOST_EVENT, host), (GUEST_EVENT, guest)]);
+        let venue = self.venue.id.partition();
+        let events = vec![(HOST_EVENT, host), (GUEST_EVENT, guest)];
         self.require(Command::RecordSellers { venue, venue_owner: host, events }).await
     }
 
@@ -46,7 +47,8 @@ impl Shopper {
         outcome: &'static str,
     ) -> Option<()> {
         let period = self.next_closing()?;
-        let (venue, last_entry) = (Partition::Venue(period.venue.partition()), period.last_entry);
+        let venue = Partition::Venue(period.venue.partition());
+        let last_entry = period.last_entry;
         let prepare = move |own: Replica| {
             let context = own.context();
             let replica = context.replica(context.owning_group(venue, own.id()));
@@ -65,9 +67,13 @@ impl Shopper {
     /// Records a payout with its fee, and sometimes reverses it. Each command is sent with two idempotency keys, so only
     /// the reference can prevent a duplicate.
     async fn record_statement(&mut self) -> Option<()> {
-        let (venue, by, dice) = (self.venue.id.partition(), Initiator::Gateway, &mut self.client.dice);
-        let (reference, is_reversed) = (format!("payout-{:x}", dice.next_u128()), dice.chance(500));
-        let (payout, fee) = (dice.between(1, 9_000) as i64, dice.between(1, 90) as i64);
+        let venue = self.venue.id.partition();
+        let by = Initiator::Gateway;
+        let dice = &mut self.client.dice;
+        let reference = format!("payout-{:x}", dice.next_u128());
+        let is_reversed = dice.chance(500);
+        let payout = dice.between(1, 9_000) as i64;
+        let fee = dice.between(1, 90) as i64;
         let currency = "USD".parse().ok()?;
         let record = |payout: i64| {
             let items = [(StatementItemKind::Payout, payout), (StatementItemKind::GatewayFee, fee)];

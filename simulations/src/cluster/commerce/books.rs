@@ -157,7 +157,8 @@ impl Books {
 fn check_sellers(journal: &VenueJournal) -> Option<String> {
     let mut are_recorded = false;
     for (number, row) in &journal.rows {
-        let (seller, event) = (row.seller(), row.order().map(|order| order.event));
+        let seller = row.seller();
+        let event = row.order().map(|order| order.event);
         are_recorded |= seller.organization.is_some() || event != Some(HOST_EVENT);
         let expected = match event == Some(GUEST_EVENT) || event.is_some_and(EventId::is_card_product) {
             true => (Some(GUEST), Some(HOST)),

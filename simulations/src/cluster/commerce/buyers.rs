@@ -120,7 +120,8 @@ impl Shopper {
         let performance = *self.client.dice.pick(&self.venue.large)?;
         let old = self.take_ticket(owned)?;
         let hold = self.hold_request(performance, 1);
-        let (secret, tickets) = (hold.secret, vec![old.order.ticket(old.index)]);
+        let secret = hold.secret;
+        let tickets = vec![old.order.ticket(old.index)];
         let request = ExchangeRequest {
             order: old.order,
             tickets,

@@ -109,9 +109,10 @@ impl Shopper {
     pub(super) async fn handle_cases(mut self, number: u8, has_imports: bool) {
         let cases = select_cases(has_imports);
         self.record_sellers(HOST, GUEST).await;
-        let (share, till) = (GUEST_SEATS / u32::from(STAFF), self.venue.guest[0].office().till(number + 1));
-        let (first_seat, first_case) =
-            (u32::from(number) * share, usize::from(number) * cases.len() / usize::from(STAFF));
+        let share = GUEST_SEATS / u32::from(STAFF);
+        let till = self.venue.guest[0].office().till(number + 1);
+        let first_seat = u32::from(number) * share;
+        let first_case = usize::from(number) * cases.len() / usize::from(STAFF);
         for (nth, seat) in (first_seat..first_seat + share).step_by(2).enumerate() {
             if !self.pause(5, 300).await {
                 break;
@@ -140,7 +141,8 @@ impl Shopper {
     /// Buys `seat` and the next one by card, and requests a document.
     pub(super) async fn buy_pair(&mut self, seat: u32) -> Option<Order> {
         let request = self.request_pair(seat);
-        let (performance, secret) = (request.performance, request.secret);
+        let performance = request.performance;
+        let secret = request.secret;
         let cart = self.hold(Command::Hold(request), performance, secret).await?;
         let order = self.pay(cart, CARD_OK).await?;
         self.audit.expect_state(order.id, FinalState::with_tickets(2));
@@ -155,7 +157,8 @@ impl Shopper {
 
     async fn dispute(&mut self, seat: u32, case: DisputeCase) -> Option<(OrderId, FinalState)> {
         let order = self.buy_pair(seat).await?;
-        let (price, dice) = (order.tickets[0].place.price, &mut self.client.dice);
+        let price = order.tickets[0].place.price;
+        let dice = &mut self.client.dice;
         let (is_partial, is_used) = match case {
             DisputeCase::Partial => (true, dice.chance(500)),
             DisputeCase::Used => (false, true),
@@ -195,7 +198,8 @@ impl Shopper {
             states.reverse();
         }
         for act in states {
-            let (intent, name) = (order.intent.clone().unwrap_or_default(), "dispute".to_owned());
+            let intent = order.intent.clone().unwrap_or_default();
+            let name = "dispute".to_owned();
             self.require(Command::NoteAtGateway { order: order.id, intent, name, amount, act }).await?;
         }
         Some(())
@@ -253,7 +257,8 @@ impl Shopper {
             self.require(Command::Cancel(Cancellation { tickets: Vec::new(), ..cancel_first_ticket(order) }))
                 .await?;
         }
-        let (rest, is_repaid) = (total.amount - paid, self.client.dice.chance(500));
+        let rest = total.amount - paid;
+        let is_repaid = self.client.dice.chance(500);
         let state = match case {
             TransferCase::Open => FinalState { receivable: rest, ..FinalState::default() },
             TransferCase::Completed | TransferCase::Late => {
@@ -276,7 +281,8 @@ impl Shopper {
 
     async fn receive_transfer(&mut self, order: OrderId, amount: i64) -> Option<()> {
         self.audit.record_movement(Some(order), Tender::Bank, amount);
-        let (value_at_ms, by) = (START_MS - 86_400_000, organizer_identity().account);
+        let value_at_ms = START_MS - 86_400_000;
+        let by = organizer_identity().account;
         let payment = BankPayment::new(order, Some(amount), value_at_ms, String::new(), by);
         self.require(Command::RecordPayment(Box::new(payment))).await
     }

@@ -40,7 +40,8 @@ impl Shopper {
         let mut exported =
             ImportedOrder::new(self.venue.guest[0], 1, "USD".parse().ok()?, format!("R{seat}"), secret);
         let row = |seat: u32| ImportedTicket::new(SeatOrArea::Seat(seat), 0, PRICE, seat.to_string());
-        (exported.buyer, exported.tickets) = (guest(secret), vec![row(seat), row(seat + 1)]);
+        exported.buyer = guest(secret);
+        exported.tickets = vec![row(seat), row(seat + 1)];
         let import = self.import(&exported, [Imported; 2]).await?;
         let order = self.find_barcode(seat.to_string()).await?.order();
         self.audit.expect_state(order, FinalState::with_tickets(2));
@@ -82,7 +83,8 @@ impl Shopper {
     async fn find_barcode(&mut self, barcode: String) -> Option<TicketId> {
         let performance = self.venue.guest[0];
         let find = move |own: Replica| {
-            let (context, venue) = (own.context(), Partition::Venue(performance.partition()));
+            let context = own.context();
+            let venue = Partition::Venue(performance.partition());
             let ticket = context.replica(context.owning_group(venue, own.id())).and_then(|replica| {
                 read_ledger(&replica, |ledger| ledger.ticket_by_barcode(performance, &barcode)).ok().flatten()
             });

@@ -117,7 +117,8 @@ pub(super) fn run_seed(world: &mut World, audit: &CommerceAudit, seed: u64) -> O
 
 fn run_script(world: &mut World, has_imports: bool) -> Option<()> {
     let audit = CommerceAudit::new(world.auditor.clone());
-    (world.plan.customers, world.commerce) = (BUYERS, Some(audit.clone()));
+    world.plan.customers = BUYERS;
+    world.commerce = Some(audit.clone());
     run_scenario(world, &audit, STEP_TIMEOUT_MS, has_imports)
 }
 
@@ -153,7 +154,8 @@ fn run_scenario(world: &mut World, audit: &CommerceAudit, overtime_ms: u64, has_
 
 fn set_up_cluster(world: &mut World) -> Option<Venue> {
     world.add_node(NodeId(1));
-    let (mut admin, nodes) = (world.new_admin_client(), world.plan.nodes);
+    let mut admin = world.new_admin_client();
+    let nodes = world.plan.nodes;
     world.wait_for(async move {
         admin.grow_cluster(nodes).await?;
         admin.visitor.public.stage.mark_idle(&admin.visitor.name);

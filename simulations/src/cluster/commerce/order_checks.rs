@@ -142,7 +142,8 @@ fn check_lines(order: &Order, account: &OrderAccount, journal: &VenueJournal) ->
     if charged != account.open().gross() {
         return Some(format!("the journal charges {charged} for lines worth {:?}", account.open()));
     }
-    let (mut sold, mut reversed) = (0, 0);
+    let mut sold = 0;
+    let mut reversed = 0;
     for &(posted_to, amount) in order.postings.iter().flat_map(|posting| &posting.lines) {
         if posted_to == PostingAccount::Sales {
             sold -= amount.min(0);

@@ -20,7 +20,8 @@ impl Shopper {
     /// Buys seats or waits for them, and soon returns them, until the run enters its final phase.
     pub(super) async fn compete_for_seats(mut self) {
         while self.pause(5, 100).await {
-            let (size, performance) = (self.client.dice.between(1, 3) as u8, self.venue.small);
+            let size = self.client.dice.between(1, 3) as u8;
+            let performance = self.venue.small;
             let request = self.hold_request(performance, size.into());
             let secret = request.secret;
             match self.hold(Command::Hold(request), performance, secret).await {
@@ -69,7 +70,8 @@ impl Shopper {
 
     async fn join(&mut self, size: u8, may_sit_apart: bool) -> Option<EntryToken> {
         let secret = Secret(self.client.dice.next_u128());
-        let (contact, party) = (guest(secret), Party { size, category: None, may_sit_apart });
+        let contact = guest(secret);
+        let party = Party { size, category: None, may_sit_apart };
         let token = EntryToken { key: CustomerKey::from_email(&contact.email), secret };
         let sent_ms = now_ms();
         self.change_waitlist(WaitlistCommand::Join { party, contact, secret }).await?;

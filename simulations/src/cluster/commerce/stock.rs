@@ -17,7 +17,8 @@ pub(super) struct StockAudit(Option<(u64, [u32; 2])>);
 impl Shopper {
     /// Retries until the venue's group is at feature level 17.
     pub(super) async fn limit_quantities(&mut self) -> Option<()> {
-        let (performance, mut limits) = (self.venue.large[0], QuantityLimits::default());
+        let performance = self.venue.large[0];
+        let mut limits = QuantityLimits::default();
         limits.set_tier(TIER, Some(QUANTITY));
         limits.set_add_on(ADD_ON, Some(QUANTITY));
         self.require(Command::LimitQuantities { performance, limits }).await

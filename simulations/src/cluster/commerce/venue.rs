@@ -83,7 +83,8 @@ impl Venue {
             let mut rules = SalesRules { pay_later: Some(pay_later), ..sales_rules(tax) };
             // With two rates, a document can be right in total and wrong by rate.
             rules.fees[0].tax_rate = Some(Percent(70_000));
-            (terms.event, terms.rules) = (GUEST_EVENT, Some(Arc::new(rules)));
+            terms.event = GUEST_EVENT;
+            terms.rules = Some(Arc::new(rules));
             admin.open_with_terms(&show, terms).await?;
         }
         for command in venue.code_commands() {
@@ -115,7 +116,8 @@ impl Venue {
             ..PromoCode::default()
         };
         let texts = (0..LIMITED_CODES).map(|number| format!("{LIMITED_PREFIX}{number}")).collect();
-        let (venue, event) = (self.id.partition(), HOST_EVENT);
+        let venue = self.id.partition();
+        let event = HOST_EVENT;
         [
             (venue, PromoAction::Create(Box::new(limited), texts)),
             (0, PromoAction::Create(Box::new(unlimited.clone()), vec![UNLIMITED_CODE.to_owned()])),

@@ -88,7 +88,8 @@ impl CrashInjector {
                 && let Some(context) = life.seen.context()
                 && self.armed.insert(*node, site.starts) != Some(site.starts)
             {
-                let (lookout, context) = (Arc::downgrade(&self.lookout), Arc::downgrade(context));
+                let lookout = Arc::downgrade(&self.lookout);
+                let context = Arc::downgrade(context);
                 life.pace.crash_if(move || {
                     lookout.upgrade().zip(context.upgrade()).is_some_and(|(lookout, context)| {
                         context
@@ -143,7 +144,8 @@ impl StepWatcher {
         ledger: &Reader<'_>,
     ) -> Result<Vec<(CommittedStep, VenueWithBranch)>, FatalError> {
         use AllotmentStep::{Accept, Allot, Reclaim, Relinquish, Report, Settle};
-        let (mut taken, index) = (Vec::new(), ledger.last_index()?);
+        let mut taken = Vec::new();
+        let index = ledger.last_index()?;
         if self.read_upto.insert(group, index) == Some(index) {
             return Ok(taken);
         }

@@ -58,7 +58,8 @@ pub(super) fn check_sales(world: &World, house: VenueWithBranch, books: &mut Off
 
 /// Checks the records of the after-sales workloads, which ran at the venue of `house`.
 pub(super) fn check_after_sales(world: &World, house: VenueWithBranch, finished: &[Records]) {
-    let (leaders, gateway) = (world.leaders(), world.gateway.totals_by_order());
+    let leaders = world.leaders();
+    let gateway = world.gateway.totals_by_order();
     let owner = world.directory_view().and_then(|view| leaders.get(&view.group_of_venue(house.venue())));
     for records in finished {
         let checked = owner.and_then(|owner| {
@@ -151,7 +152,8 @@ impl OfficeAudit<'_> {
     }
 
     fn check_admissions(&mut self, ledger: &Reader<'_>, house: VenueWithBranch) -> Result<(), FatalError> {
-        let (books, venue) = (&*self.books, house.venue());
+        let books = &*self.books;
+        let venue = house.venue();
         let mut expected = BTreeSet::new();
         for (ticket, entries) in books.entries.iter().filter(|(ticket, _all)| ticket.partition() == venue) {
             let kept = || entries.iter().filter(|(_key, entered)| !books.is_unreplicated(venue, entered.by));
@@ -208,9 +210,11 @@ impl OfficeAudit<'_> {
 
 /// Describes the first way in which an order contradicts its recorded sale, if any.
 fn find_discrepancy(books: &OfficeRecords, sold: &TillSale, order: &Order) -> Option<&'static str> {
-    let (conflict, is_clash) = (books.conflicts.get(&order.id), books.clashes.contains(&order.id));
+    let conflict = books.conflicts.get(&order.id);
+    let is_clash = books.clashes.contains(&order.id);
     let verdict = conflict.and_then(|conflict| conflict.verdict);
-    let (is_booked, is_returned) = (order.status == OrderStatus::Booked, !sold.returns.is_empty());
+    let is_booked = order.status == OrderStatus::Booked;
+    let is_returned = !sold.returns.is_empty();
     // The box office may have refunded the sale without the new owner or the clerk learning of it.
     let is_in_doubt = conflict.is_some() && sold.returns_asked > 0;
     let may_be_cancelled = is_returned || is_clash || is_in_doubt || verdict == Some(ConflictVerdict::Refund);

@@ -31,7 +31,8 @@ pub(super) fn start_pending_tasks(world: &mut World, houses: [VenueWithBranch; 2
     if let Some(why) = world.why_unsettled() {
         return Some(why);
     }
-    let (mut chores, mut left) = (Vec::new(), Vec::new());
+    let mut chores = Vec::new();
+    let mut left = Vec::new();
     for house in houses {
         match collect_venue_tasks(world, house, &mut chores) {
             Some(open) => left.extend(open),
@@ -55,7 +56,8 @@ fn collect_venue_tasks(
     house: VenueWithBranch,
     chores: &mut Vec<ClientRequest>,
 ) -> Option<Vec<String>> {
-    let (homes, venue) = (world.leaders(), house.venue());
+    let homes = world.leaders();
+    let venue = house.venue();
     let placement = *world.directory_view()?.placements().get(&venue)?;
     let owner = &homes.get(&placement.group)?.replica;
     let mut open = Vec::new();

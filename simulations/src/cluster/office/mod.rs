@@ -195,7 +195,8 @@ async fn set_up_venue(
     let performance = PerformanceId::from_parts(START_MS, venue, 2);
     let show = PerformanceSpec { performance, seats: SEAT_COUNT, area: 0, price: PRICE };
     director.open_performance(HallId::from_parts(START_MS, venue, 1), 1, &show).await?;
-    let (visitor, name) = (&mut director.visitor, "branch".to_owned());
+    let visitor = &mut director.visitor;
+    let name = "branch".to_owned();
     let naming =
         AllotmentCommand::Name(branch_in.0 as u32, Branch { name: name.clone(), limit: None, rule: None });
     let named = visitor.send_office_action(performance.office(), OfficeCommand::Venue(naming)).await?;
@@ -224,7 +225,8 @@ struct ScenarioRun<'w> {
 
 impl<'w> ScenarioRun<'w> {
     fn set_up(world: &'w mut World, first_crash_per_mille: u64) -> Option<Self> {
-        (world.has_offices, world.plan.nodes) = (true, BOX_OFFICE.0);
+        world.has_offices = true;
+        world.plan.nodes = BOX_OFFICE.0;
         let houses = set_up_cluster(world)?;
         let books = Arc::new(Mutex::new(OfficeRecords::new(world.auditor.clone())));
         let ambush =
@@ -244,7 +246,8 @@ impl<'w> ScenarioRun<'w> {
         let Self { world, houses, books, ambush, finished, season } = self;
         let crashed_in = ambush.finish();
         convergence::converge_and_check(world);
-        let (mut books, finished) = (books.lock(), finished.lock());
+        let mut books = books.lock();
+        let finished = finished.lock();
         if world.auditor.violations().is_empty() {
             audit::check_ledgers(world, houses, &mut books);
             audit::check_after_sales(world, houses[1], &finished);
@@ -264,10 +267,8 @@ impl<'w> ScenarioRun<'w> {
                 self.world.outside.spawn(clerk.run_till(till));
             }
             for side in [PartitionSide::BoxOffice, PartitionSide::Region] {
-                let (gate, manager) = (
-                    self.new_staff_member("gate", house, side),
-                    self.new_staff_member("manager", house, side),
-                );
+                let gate = self.new_staff_member("gate", house, side);
+                let manager = self.new_staff_member("manager", house, side);
                 self.world.outside.spawn(gate.run_gate());
                 self.world.outside.spawn(manager.manage_allotments(recalling));
             }
@@ -304,7 +305,8 @@ impl<'w> ScenarioRun<'w> {
     }
 
     fn run_fault_phase(&mut self, seed: u64) {
-        let (begin_ms, heir) = (self.world.now_ms, self.heir());
+        let begin_ms = self.world.now_ms;
+        let heir = self.heir();
         for (at_ms, incident) in plan::schedule_incidents(&self.world.plan, seed, heir) {
             if !self.run_until(begin_ms + at_ms) {
                 return;

@@ -82,7 +82,8 @@ pub(super) fn schedule_incidents(plan: &Plan, seed: u64, heir: NodeId) -> Vec<(u
     let mut dice = SeededRng::new(seed ^ 0x0ff1_ce00);
     let mut all: Vec<_> =
         plan.faults.iter().map(|(at_ms, fault)| (*at_ms, Incident::Fault(*fault))).collect();
-    let (cut_ms, for_ms) = (plan.storm_ms / 2 + dice.next_below(2_000), dice.between(3_000, 6_000));
+    let cut_ms = plan.storm_ms / 2 + dice.next_below(2_000);
+    let for_ms = dice.between(3_000, 6_000);
     all.push((cut_ms, Incident::LineCut { from: REGIONAL_NODES.to_vec(), for_ms }));
     match ScenarioVariant::from_seed(seed) {
         ScenarioVariant::Moves => {

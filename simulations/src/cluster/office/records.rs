@@ -99,7 +99,8 @@ impl OfficeRecords {
     }
 
     pub(super) fn record_sale(&mut self, till: TillId, by: LogPosition, lines: &ReceiptLines) {
-        let (id, places) = (lines.order, lines.places.iter().map(|priced| priced.place).collect());
+        let id = lines.order;
+        let places = lines.places.iter().map(|priced| priced.place).collect();
         let sold = TillSale { till, by, places, returns: Vec::new(), returns_asked: 0, returns_refused: 0 };
         if let Some(other) = self.sales.insert(id, sold) {
             self.auditor.record_violation(format!("order id {id} was already used for {other:?}"));
@@ -140,7 +141,8 @@ impl OfficeRecords {
     }
 
     pub(super) fn record_scan(&mut self, scan: &Scan, answered: &OfficeResponse) {
-        let (ticket, order) = (scan.ticket, scan.ticket.order());
+        let ticket = scan.ticket;
+        let order = scan.ticket.order();
         let Ok(Some(OfficeOutcome::Scanned(verdict))) = &answered.result else {
             return self
                 .auditor

@@ -63,7 +63,8 @@ impl SimClient {
     ) -> Option<OfficeResponse> {
         let asked = ClientRequest::Office(self.dice.next_u128(), office, Box::new(act.clone()));
         let ClientResponse::Office(answered) = self.send_with_retries(asked).await? else { return None };
-        let (by, result) = (answered.by, &answered.result);
+        let by = answered.by;
+        let result = &answered.result;
         let event = answered.receipt.as_ref().map(|receipt| &receipt.event);
         note!(self.public.trace, "{}: {act:?} -> {by:?} {result:?} {event:?}", self.name);
         Some(*answered)

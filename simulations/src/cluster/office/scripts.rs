@@ -101,7 +101,8 @@ pub(in crate::cluster) fn merge_a_season(world: &mut World) -> Option<()> {
     for (till, side, task) in
         offline.into_iter().chain([(in_region, PartitionSide::Region, Task::Ticket(2, 1))])
     {
-        let (mut clerk, season) = (run.new_staff_member("season clerk", venue, side), season.clone());
+        let mut clerk = run.new_staff_member("season clerk", venue, side);
+        let season = season.clone();
         run.wait_for_staff(async move {
             season.perform(&mut clerk.visitor, till, task).await;
             clerk
@@ -137,10 +138,12 @@ pub(in crate::cluster) fn refund_an_unknown_performance(world: &mut World) -> Op
 /// Clerks are enrolled at a branch, and at its venue before and during a move. Each must keep its creator.
 pub(in crate::cluster) fn enroll_during_move(world: &mut World) -> Option<()> {
     let mut run = ScenarioRun::set_up(world, 0)?;
-    let (venue, target) = (run.houses[1], GroupId(1));
+    let venue = run.houses[1];
+    let target = GroupId(1);
     let office = venue.performance.office();
     run.wait_until("all groups reach the latest feature level", convergence::is_at_latest_level)?;
-    let (at_branch, before) = (run.enroll(venue.branch, "Ann")?, run.enroll(office, "Ben")?);
+    let at_branch = run.enroll(venue.branch, "Ann")?;
+    let before = run.enroll(office, "Ben")?;
     run.world.spawn_operator_action(OperatorAction::Move { venue: venue.venue(), to: target });
     let during = run.enroll(office, "Kim")?;
     run.wait_until("the venue has moved", |world| {
@@ -165,7 +168,8 @@ pub(in crate::cluster) fn enroll_during_move(world: &mut World) -> Option<()> {
 /// A second cancellation comes after the handover. Both times, the venue must end up at the box office.
 pub(in crate::cluster) fn cancel_move_from_offline_office(world: &mut World) -> Option<()> {
     let mut run = ScenarioRun::set_up(world, 0)?;
-    let (house, target) = (run.houses[0], GroupId(1));
+    let house = run.houses[0];
+    let target = GroupId(1);
     let venue = house.venue();
     let placement = |world: &World| world.directory_view()?.placements().get(&venue).copied();
     run.wait_until("all groups reach the latest feature level", convergence::is_at_latest_level)?;
@@ -195,7 +199,8 @@ pub(in crate::cluster) fn cancel_move_from_offline_office(world: &mut World) -> 
 impl ScenarioRun<'_> {
     /// Returns the venue that the box office keeps selling.
     fn disconnect_and_promote(&mut self) -> Option<VenueWithBranch> {
-        let (venue, heir) = (self.houses[0], self.heir());
+        let venue = self.houses[0];
+        let heir = self.heir();
         self.wait_until("the replicas catch up", convergence::have_same_index)?;
         self.world.partition(&[BOX_OFFICE], &REGIONAL_NODES);
         self.promote(heir);

@@ -125,7 +125,8 @@ impl Staff {
     }
 
     async fn scan(&mut self) -> Option<()> {
-        let (dice, performance) = (&mut self.visitor.dice, self.house.performance);
+        let dice = &mut self.visitor.dice;
+        let performance = self.house.performance;
         let Some(ticket) = self.books.lock().random_ticket(self.house.venue(), dice) else { return Some(()) };
         let scan = Scan {
             key: dice.next_u128(),

@@ -81,7 +81,8 @@ impl CustomerRecords {
     /// Runs the final checks, once reconciliation has finished and the outboxes are empty.
     pub(super) fn check_holdings(&self, orders: &BTreeMap<OrderId, Order>, gateway: &SimulatedGateway) {
         let mut wrong = Vec::new();
-        let (mut payments, mut seats) = (gateway.totals_by_order(), BTreeMap::new());
+        let mut payments = gateway.totals_by_order();
+        let mut seats = BTreeMap::new();
         // For each purchase, the value of its tickets and the money that the seller keeps.
         let mut purchases = BTreeMap::<OrderId, (i64, i64)>::new();
         for (id, order) in orders {

@@ -70,7 +70,9 @@ pub(super) fn start_backup(world: &World, node: NodeId, stale: Option<Backup>, d
         .collect();
     let context = Arc::clone(life.seen.context()?);
     let selector = Selector { node, context, opener: SimulatedOpener { nodes, stale } };
-    let (began_ms, done, trace) = (world.now_ms, Arc::clone(done), world.trace.clone());
+    let began_ms = world.now_ms;
+    let done = Arc::clone(done);
+    let trace = world.trace.clone();
     life.spawn(async move {
         let selection::Selection { copies, stale, groups, problems } = selector.select().await;
         let indexes: Vec<_> = copies.iter().map(|(group, rows)| (group.0, rows.info.index)).collect();
@@ -162,7 +164,8 @@ impl Backup {
     /// Restores the backup onto new disks, and returns them with the number of venue moves that were resolved.
     /// `skips_checks` injects a bug.
     pub(super) fn restore(&self, now_ms: u64, skips_checks: bool) -> anyhow::Result<(DiskContents, usize)> {
-        let (mut disks, mut resolved) = (DiskContents::default(), 0);
+        let mut disks = DiskContents::default();
+        let mut resolved = 0;
         edit_disks(&mut disks, self.node, |log, state, options| {
             let restoration = Restoration::begin_with(log, state, options)?;
             for group in self.groups.keys() {
@@ -212,6 +215,7 @@ fn edit_disks(
     let log = SimulatedDisk::new(std::mem::take(&mut disks.log), &power);
     let state = SimulatedDisk::new(std::mem::take(&mut disks.state), &power);
     edit(log.clone(), state.clone(), &StoreOptions::new(node_name(node)))?;
-    (disks.log, disks.state) = (log.content(), state.content());
+    disks.log = log.content();
+    disks.state = state.content();
     Ok(())
 }

@@ -50,7 +50,8 @@ impl RecoveryRun<'_> {
             })?;
             audit.watch([performance], false);
         }
-        let (mut shopper, shows) = (self.new_shopper(), self.exchanges.shows.clone());
+        let mut shopper = self.new_shopper();
+        let shows = self.exchanges.shows.clone();
         self.exchanges.originals = self.world.wait_for(async move {
             let originals =
                 vec![shopper.buy_original(&shows, 0).await, shopper.buy_original(&shows, 1).await];
@@ -65,7 +66,8 @@ impl RecoveryRun<'_> {
         if self.exchanges.shows.is_empty() {
             return Some(());
         }
-        let (mut shopper, shows) = (self.new_shopper(), self.exchanges.shows.clone());
+        let mut shopper = self.new_shopper();
+        let shows = self.exchanges.shows.clone();
         let mut originals = self.exchanges.originals.clone();
         self.exchanges.confirmed = self.world.wait_for(async move {
             originals.push(shopper.buy_original(&shows, 2).await);
@@ -107,8 +109,9 @@ impl RecoveryRun<'_> {
 
 impl Shopper {
     async fn buy_original(&mut self, shows: &[PerformanceSpec], purchase: usize) -> Option<OrderId> {
-        let (show, seat, claim) =
-            (&shows[PURCHASES[purchase].0], 2 * purchase as u32, self.client.dice.next_u128());
+        let show = &shows[PURCHASES[purchase].0];
+        let seat = 2 * purchase as u32;
+        let claim = self.client.dice.next_u128();
         let hold = hold_request(show, claim, Selection::Seats(vec![(seat, 0), (seat + 1, 0)]));
         self.hold_and_pay(show, Command::Hold(hold), claim).await
     }
@@ -119,7 +122,8 @@ impl Shopper {
         purchase: usize,
         order: OrderId,
     ) -> Option<OrderId> {
-        let (show, claim) = (&shows[1 - PURCHASES[purchase].0], self.client.dice.next_u128());
+        let show = &shows[1 - PURCHASES[purchase].0];
+        let claim = self.client.dice.next_u128();
         let hold = hold_request(show, claim, Selection::Seats(vec![(2 * purchase as u32, 0)]));
         let tickets = vec![order.ticket(0)];
         let request =

@@ -159,7 +159,8 @@ fn run_steps(
 /// Sets up the cluster and returns one performance for each of two venues.
 fn set_up_cluster(world: &mut World, scenario: Scenario) -> Option<[PerformanceSpec; 2]> {
     world.add_node(NodeId(1));
-    let (mut admin, nodes) = (world.new_admin_client(), world.plan.nodes);
+    let mut admin = world.new_admin_client();
+    let nodes = world.plan.nodes;
     world.wait_for(async move {
         admin.grow_cluster(nodes - u64::from(scenario.has_box_office)).await?;
         if scenario.has_box_office {
@@ -263,7 +264,8 @@ impl RecoveryRun<'_> {
     }
 
     fn buy_scripted_order(&mut self) -> Option<OrderId> {
-        let (mut shopper, show) = (self.new_shopper(), self.shows[0].clone());
+        let mut shopper = self.new_shopper();
+        let show = self.shows[0].clone();
         self.world.wait_for(async move {
             let order = shopper.buy(&show, 6).await;
             shopper.mark_idle();
@@ -279,7 +281,8 @@ impl RecoveryRun<'_> {
     }
 
     fn new_shopper(&mut self) -> Shopper {
-        let (client, records) = (self.world.new_admin_client().visitor, Arc::clone(&self.records));
+        let client = self.world.new_admin_client().visitor;
+        let records = Arc::clone(&self.records);
         Shopper { client, records, requests_documents: self.world.commerce.is_some() }
     }
 
@@ -290,7 +293,8 @@ impl RecoveryRun<'_> {
             self.world.outside.spawn(shopper.shop(self.shows.clone()));
         }
         if self.scenario.has_box_office {
-            let (mut clerk, performance) = (self.new_shopper(), self.shows[0].performance);
+            let mut clerk = self.new_shopper();
+            let performance = self.shows[0].performance;
             "clerk".clone_into(&mut clerk.client.name);
             self.world.outside.spawn(clerk.run_till(performance, performance.office().till(1)));
         }
@@ -528,8 +532,8 @@ impl RecoveryRun<'_> {
         let refunded = |world: &World| {
             world.gateway.totals_by_order().get(&order.to_string()).map_or(0, |paid| paid.refunded)
         };
-        let (tickets, mut shopper) =
-            (SCRIPTED_RETURNS.get(self.stats.rollbacks)?.to_vec(), self.new_shopper());
+        let tickets = SCRIPTED_RETURNS.get(self.stats.rollbacks)?.to_vec();
+        let mut shopper = self.new_shopper();
         let expected = refunded(self.world) + PRICE * tickets.len() as i64;
         self.world.wait_for(async move {
             let returned = shopper.return_tickets(order, tickets).await;

@@ -37,7 +37,8 @@ pub(super) fn remove_lost_nodes(world: &mut World, node: NodeId, lost: &BTreeSet
 
 /// Reconciles with the gateway and rebooks or refunds each lost payment, until no difference remains.
 pub(super) fn reconcile(world: &mut World, node: NodeId, rebooks_per_mille: u64) -> Option<()> {
-    let (mut dice, trace) = (world.dice.fork(node.0), world.trace.clone());
+    let mut dice = world.dice.fork(node.0);
+    let trace = world.trace.clone();
     repeat_on_node(world, node, "reconciliation", |_replica, outbox| {
         reconcile_once(outbox, dice.fork(1), rebooks_per_mille, trace.clone())
     })

@@ -13,7 +13,8 @@ pub(in crate::cluster) fn restore_after_move(world: &mut World) -> Option<()> {
         let order = run.buy_scripted_order()?;
         run.take_backup()?;
         run.buy_scripted_order()?;
-        let (show, to) = (run.shows[1].clone(), GroupId(2));
+        let show = run.shows[1].clone();
+        let to = GroupId(2);
         run.world.spawn_operator_action(OperatorAction::Move { venue: show.performance.partition(), to });
         run.world.wait_until("the venue has moved", |world| {
             world.why_unsettled().is_none() && owner(world, &show).is_some_and(|replica| replica.id() == to)

@@ -33,8 +33,10 @@ const ENDPOINT: EndpointId = EndpointId(1);
 /// Each step of an endpoint's removal deletes one batch of deliveries on every node.
 pub(super) fn remove_endpoint(world: &mut World) -> Option<()> {
     world.begin_script()?;
-    let (account, kind) = (organizer_identity().account, WebhookEventType::BookingPaid);
-    let (url, kinds) = ("https://example.com/hook".to_owned(), std::iter::once(kind).collect());
+    let account = organizer_identity().account;
+    let kind = WebhookEventType::BookingPaid;
+    let url = "https://example.com/hook".to_owned();
+    let kinds = std::iter::once(kind).collect();
     submit_webhooks(
         world,
         webhooks::Command::Add { account, id: ENDPOINT, url, kinds, secret: Secret([1; 32]) },
@@ -51,8 +53,8 @@ pub(super) fn remove_endpoint(world: &mut World) -> Option<()> {
     let deliveries = (1..=600).map(|id| (DeliveryId(id), event)).collect();
     submit_webhooks(world, webhooks::Command::Tell { account, told: deliveries })?;
     for remaining in [350, 100] {
-        let (replica, step) =
-            (world.replica(FIRST_NODE)?, webhooks::Command::PrepareRemoval { account, id: ENDPOINT });
+        let replica = world.replica(FIRST_NODE)?;
+        let step = webhooks::Command::PrepareRemoval { account, id: ENDPOINT };
         world.run_on_first_node(async move { replica.submit(None, step).await.ok()?.ok() })?;
         world.restart_all()?;
         wait_for_deliveries(world, account, remaining)?;
@@ -93,7 +95,8 @@ pub(super) fn change_tax(world: &mut World) -> Option<()> {
     let venue = record.id;
     let hall = create_hall(world, venue)?;
     let event = create_event(world)?;
-    let (terms, event_owner) = (sale_terms(hall, 1, &spec), Some(organizer_identity().account));
+    let terms = sale_terms(hall, 1, &spec);
+    let event_owner = Some(organizer_identity().account);
     for day in 0..30 {
         let offer = offer_on_day(&terms, day);
         submit_catalog(world, Action::CreatePerformance { key: None, event, event_owner, hall, offer })?;
@@ -104,7 +107,8 @@ pub(super) fn change_tax(world: &mut World) -> Option<()> {
     world.restart_all()?;
     world.move_venue_and_wait(number, GroupId(3))?;
     wait_for_taxed(world, venue, catalog::VENUE_UPDATE_BATCH_SIZE)?;
-    let (replica, step) = (world.replica(FIRST_NODE)?, catalog::Command::ContinueVenueUpdate { venue });
+    let replica = world.replica(FIRST_NODE)?;
+    let step = catalog::Command::ContinueVenueUpdate { venue };
     world.run_on_first_node(async move { replica.submit(None, step).await.ok()?.ok() })?;
     wait_for_taxed(world, venue, 30)?;
     world.end_script()
@@ -113,11 +117,14 @@ pub(super) fn change_tax(world: &mut World) -> Option<()> {
 /// A new price list reaches the performances that inherit their event's terms, after a power cut and a venue move.
 pub(super) fn change_prices(world: &mut World) -> Option<()> {
     world.begin_script()?;
-    let (spec, by) = (world.performance(Admission::Paid)?, organizer_identity());
-    let (number, seller) = (spec.performance.partition(), OrganizationId::from_owner(by.account));
+    let spec = world.performance(Admission::Paid)?;
+    let by = organizer_identity();
+    let number = spec.performance.partition();
+    let seller = OrganizationId::from_owner(by.account);
     let venue = world.replica(LEADER)?.catalog_cache().read().venue_by_number(number)?.id;
     let hall = create_hall(world, venue)?;
-    let (event, terms) = (create_event(world)?, sale_terms(hall, 1, &spec));
+    let event = create_event(world)?;
+    let terms = sale_terms(hall, 1, &spec);
     let mut layer = TermsLayer::default();
     layer.terms.currency = Some(terms.currency);
     layer.terms.prices = vec![TermsPrice::new(None, None, Some(1_000))];
@@ -148,7 +155,8 @@ pub(super) fn change_prices(world: &mut World) -> Option<()> {
         })?;
     }
     layer.terms.prices = vec![TermsPrice::new(None, None, Some(1_200))];
-    (layer.name, layer.is_automatic) = ("Standard".to_owned(), true);
+    layer.name = "Standard".to_owned();
+    layer.is_automatic = true;
     let edit =
         Edit::Terms { scope: TermsScope::List(PriceListId(1)), version: 0, layer: Some(Arc::new(layer)) };
     organizations::submit_edit(world, seller, edit)?;
@@ -219,8 +227,8 @@ fn offer_on_day(terms: &Terms, day: u64) -> PerformanceOffer {
 }
 
 fn submit_catalog(world: &mut World, action: Action) -> Option<catalog::Outcome> {
-    let (replica, command) =
-        (world.replica(FIRST_NODE)?, catalog::ActionRequest { by: organizer_identity(), action });
+    let replica = world.replica(FIRST_NODE)?;
+    let command = catalog::ActionRequest { by: organizer_identity(), action };
     world.run_on_first_node(async move { replica.submit_catalog(None, command).await.ok()?.ok() })
 }
 

@@ -47,7 +47,8 @@ pub(super) fn replay_log(world: &mut World) -> Option<()> {
     while world.metrics(LEADER)?.last_index % 3 != 2 {
         world.send(&ClientRequest::Touch(GROUP))?;
     }
-    let (show, secret) = (world.performance(Admission::Paid)?, world.dice.next_u128());
+    let show = world.performance(Admission::Paid)?;
+    let secret = world.dice.next_u128();
     world.auditor.record_request(secret, show.performance, 1, true);
     let selection = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 1 }]);
     let command = Command::Hold(hold_request(&show, secret, selection));

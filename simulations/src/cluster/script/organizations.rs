@@ -64,7 +64,8 @@ fn host() -> OrganizationId {
 }
 
 fn add_member_with_key(world: &mut World) -> Option<()> {
-    let (email, hash) = ("member@example.org".parse::<EmailAddress>().ok()?, [1; 32]);
+    let email = "member@example.org".parse::<EmailAddress>().ok()?;
+    let hash = [1; 32];
     let invite = Edit::Invite { id: 1, hash, email: email.clone(), membership: Membership::OWNER };
     submit(world, change_host(None, invite))?;
     submit(world, Command::Accept { organization: host(), hash, account: MEMBER, email })?;

@@ -54,7 +54,8 @@ pub(super) fn race_for_ticket_limit(world: &mut World) -> Option<()> {
     world.crash(world.leader()?, "scripted crash");
     let erased = [oldest, race.finish(world, 2)?[0]];
 
-    let (venue, target) = (performance.partition(), GroupId(3));
+    let venue = performance.partition();
+    let target = GroupId(3);
     world.spawn_operator_action(OperatorAction::Move { venue, to: target });
     let erasure = Some(Erasure { scope: ErasureScope::Buyer { changes: 0 }, invoices_before_ms: 0 });
     submit(world, Command::Anonymise { orders: erased.to_vec(), account: None, erasure })?;
@@ -115,12 +116,14 @@ pub(super) fn resize_hold(world: &mut World) -> Option<()> {
 /// A corrected answer and its history must survive a power cut and a venue move.
 pub(super) fn correct_answer(world: &mut World) -> Option<()> {
     world.begin_script()?;
-    let (key, label) = ("diet".to_owned(), "Diet".to_owned());
+    let key = "diet".to_owned();
+    let label = "Diet".to_owned();
     let question = Question { key, label, choices: Vec::new(), is_required: false, is_shown_at_door: false };
     let rules = SalesRules { questions: vec![question], ..SalesRules::default() };
     let show = open_limited_sale(world, Some(Arc::new(rules)))?;
     let order = Race::start(world, &show, 1).finish(world, 1)?[0];
-    let (venue, target) = (show.performance.partition(), GroupId(3));
+    let venue = show.performance.partition();
+    let target = GroupId(3);
     send_answer(world, order, "Fish")?;
     world.spawn_operator_action(OperatorAction::Move { venue, to: target });
     send_answer(world, order, "Vegan")?;
@@ -156,7 +159,8 @@ impl Race {
         for route in routes.into_iter().cycle().take(racers) {
             let mut client = world.new_admin_client().visitor;
             client.reaches = route;
-            let (show, results) = (show.clone(), Arc::clone(&race.results));
+            let show = show.clone();
+            let results = Arc::clone(&race.results);
             world.outside.spawn(async move {
                 let order = order_as_alias(&mut client, &show).await;
                 client.public.stage.mark_idle(&client.name);
@@ -190,7 +194,8 @@ impl Race {
 
 /// Orders a ticket as a new guest with a new alias. Any rejection other than the ticket limit is a violation.
 async fn order_as_alias(client: &mut SimClient, show: &PerformanceSpec) -> Option<OrderId> {
-    let (secret, auditor) = (client.dice.next_u128(), client.public.auditor.clone());
+    let secret = client.dice.next_u128();
+    let auditor = client.public.auditor.clone();
     auditor.record_request(secret, show.performance, 1, true);
     let selection = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 1 }]);
     let held = match client.send_command(Command::Hold(hold_request(show, secret, selection))).await?.1 {
@@ -239,7 +244,8 @@ fn open_limited_sale(world: &mut World, rules: Option<Arc<SalesRules>>) -> Optio
 }
 
 fn cancel(world: &mut World, order: OrderId) -> Option<()> {
-    let (ground, reason) = (CancellingParty::Seller, "returned".to_owned());
+    let ground = CancellingParty::Seller;
+    let reason = "returned".to_owned();
     world.auditor.record_cancel_request(order);
     submit(world, Command::CancelTickets { order, tickets: Vec::new(), ground, reason, by: None })?;
     world.auditor.record_cancel_result(order, true);

@@ -56,12 +56,10 @@ pub(super) fn index_sales(world: &mut World) -> Option<()> {
     world.begin_script()?;
     let seller = OrganizationId::from_owner(organizer_identity().account);
     for spec in world.auditor.performance_specs() {
-        let (venue, events) =
-            (spec.performance.partition(), vec![(EventId::from_parts(START_MS, 0, 1), seller)]);
-        let (replica, command) = (
-            world.replica(FIRST_NODE)?,
-            marquee_ledger::Command::RecordSellers { venue, venue_owner: seller, events },
-        );
+        let venue = spec.performance.partition();
+        let events = vec![(EventId::from_parts(START_MS, 0, 1), seller)];
+        let replica = world.replica(FIRST_NODE)?;
+        let command = marquee_ledger::Command::RecordSellers { venue, venue_owner: seller, events };
         world.run_on_first_node(async move { replica.submit(None, command).await.ok() })?;
     }
     let venue = world.performance(Admission::Paid)?.performance.partition();

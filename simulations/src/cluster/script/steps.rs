@@ -180,7 +180,8 @@ impl World {
     }
 
     pub(super) fn choose_seat(&mut self, admission: Admission, seat: SeatIndex) -> Option<SeatRequest> {
-        let (show, secret) = (self.performance(admission)?, self.dice.next_u128());
+        let show = self.performance(admission)?;
+        let secret = self.dice.next_u128();
         self.auditor.record_request(secret, show.performance, 1, false);
         Some(SeatRequest { show, seat, secret })
     }

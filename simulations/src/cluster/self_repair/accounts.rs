@@ -15,7 +15,8 @@ pub(super) const MOVABLE_SHARDS: [u32; 6] = [0, 20, 35, 50, 55, 63];
 
 pub(super) fn create_command(email: EmailAddress, shard: u32) -> Command {
     // Nobody signs in, and hashing a password needs another thread.
-    let (salt, hash) = ([0_u8; 16], [0_u8; 32]);
+    let salt = [0_u8; 16];
+    let hash = [0_u8; 32];
     let password =
         serde_json::json!({ "memory_kib": 8, "iterations": 1, "parallelism": 1, "salt": salt, "hash": hash });
     Command::Create(CreateAccount {
@@ -72,7 +73,8 @@ impl Scenario {
 
     /// Checks that each account is in its shard's group and in no other. All groups must have a leader.
     pub(super) fn audit_accounts(&self, world: &World) -> Option<()> {
-        let (view, leaders) = (world.directory_view()?, world.leaders());
+        let view = world.directory_view()?;
+        let leaders = world.leaders();
         let accounts = self.accounts.lock().clone();
         for (email, id) in accounts {
             let mut copies = Vec::new();
@@ -85,7 +87,9 @@ impl Scenario {
                     copies.push((*group, by_email.map(|account| account.id)));
                 }
             }
-            let (shard, owner, count) = (id.partition(), view.group_of_shard(id.partition()), copies.len());
+            let shard = id.partition();
+            let owner = view.group_of_shard(id.partition());
+            let count = copies.len();
             if copies != [(owner, Some(id))] {
                 self.fail(format!(
                     "{id} in shard {shard} belongs in {owner}, but has {count} copies: {copies:?}"

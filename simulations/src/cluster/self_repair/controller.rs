@@ -120,7 +120,8 @@ impl Scenario {
     /// Reads the directory and the controller's record from one snapshot, and checks the changes since the last one.
     pub(super) fn audit_directory(&self, world: &World) -> Result<(), Failure> {
         let Some(leader) = world.leaders().remove(&DIRECTORY_GROUP) else { return Ok(()) };
-        let (state, mut audit) = (leader.replica.snapshot()?, self.controller.lock());
+        let state = leader.replica.snapshot()?;
+        let mut audit = self.controller.lock();
         let index = *leader.replica.group().watch_applied_index().borrow();
         if index < audit.index {
             return Ok(());
@@ -147,7 +148,9 @@ impl Scenario {
             self.reach("accounts-moved");
         }
         audit.waits = self.record_messages(&report.waits(&view));
-        (audit.view, audit.index, audit.decisions) = (view, index, decisions);
+        audit.view = view;
+        audit.index = index;
+        audit.decisions = decisions;
         Ok(())
     }
 

@@ -118,10 +118,12 @@ impl Scenario {
             lines.push(format!("{node} is down; restart at {:?} ms", host.back_at_ms));
         }
         for node in self.running_nodes() {
-            let (alive, values) = (node.reachable_nodes(), settings::values_in_effect(&node));
+            let alive = node.reachable_nodes();
+            let values = settings::values_in_effect(&node);
             lines.push(format!("{} reaches {alive:?} and has the settings {values:?}", node.id));
             for replica in node.context().replicas() {
-                let (metrics, members) = (replica.group().metrics(), replica.group().members());
+                let metrics = replica.group().metrics();
+                let members = replica.group().members();
                 lines.push(format!(
                     "    {}: leader {:?}, term {}, applied {} of {}, {members:?}",
                     replica.id(),
@@ -167,7 +169,8 @@ impl Scenario {
 
     /// Starts a client, which counts as busy until `work` ends.
     fn spawn_client(&self, world: &World, activity: &str, work: impl Future<Output = ()> + Send + 'static) {
-        let (phase, name) = (Arc::clone(&self.clients.stage), format!("client {:x}", self.random(1 << 40)));
+        let phase = Arc::clone(&self.clients.stage);
+        let name = format!("client {:x}", self.random(1 << 40));
         phase.mark_busy(&name, activity.to_owned());
         world.outside.spawn(async move {
             work.await;

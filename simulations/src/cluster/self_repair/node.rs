@@ -57,7 +57,8 @@ impl Scenario {
         groups.membership.tolerate_stalls();
         groups.network.tolerate_stalls();
         node.add_group(replica, workers);
-        let (store, context) = (groups.store.clone(), Arc::clone(&groups.context));
+        let store = groups.store.clone();
+        let context = Arc::clone(&groups.context);
         let assignments = ReplicaAssignments::new(node.id, store, context, Arc::clone(&node) as _);
         for worker in assignments.into_workers(&groups.network) {
             tokio::spawn(worker);
@@ -89,7 +90,8 @@ impl Scenario {
         loop {
             let node = self.pick(&self.running_nodes());
             if let Some(node) = node {
-                let (id, runtime) = (node.id, node.runtime.clone());
+                let id = node.id;
+                let runtime = node.runtime.clone();
                 let task = runtime.spawn(attempt(node));
                 match task.await {
                     Ok(Ok(response)) => return response,

@@ -87,8 +87,8 @@ pub(super) fn run_scenario(world: &mut World, seed: u64) -> Option<()> {
 /// Blocks a node's commit pipeline for longer than the detection time.
 pub(super) fn hang_disk(world: &mut World, node: NodeId, step: PipelineStep) -> Option<()> {
     note!(world.trace, "fault: {node} hangs at {step:?}");
-    let (pipeline, duration_ms) =
-        (world.sites.get(&node)?.life.as_ref()?.pace.clone(), long_outage_ms(world));
+    let pipeline = world.sites.get(&node)?.life.as_ref()?.pace.clone();
+    let duration_ms = long_outage_ms(world);
     pipeline.set_hanging_step(Some(step));
     run_for(world, duration_ms)?;
     pipeline.set_hanging_step(None);
@@ -96,7 +96,8 @@ pub(super) fn hang_disk(world: &mut World, node: NodeId, step: PipelineStep) -> 
 }
 
 fn spawn_clients(world: &mut World, scenario: &Arc<Scenario>) {
-    let (rng, performances) = (world.dice.fork(100), world.auditor.performance_specs());
+    let rng = world.dice.fork(100);
+    let performances = world.auditor.performance_specs();
     world.outside.spawn(Customer::new("customer".to_owned(), world.public.clone(), rng, performances).run());
     let member = Arc::clone(scenario);
     scenario.spawn_client(world, "using accounts", async move {
@@ -132,7 +133,8 @@ fn inject(world: &mut World, scenario: &Scenario, event: Event) -> Option<()> {
             world.wait_until("every group can lose a voter", is_redundant)?;
             let node = world.select_node(scenario.random(1_000))?;
             let host = world.sites.get_mut(&node)?;
-            (host.is_given_up, host.back_at_ms) = (true, None);
+            host.is_given_up = true;
+            host.back_at_ms = None;
             world.crash(node, "permanent loss");
             scenario.reach(if scenario.has_reached("node-lost") { "second-node-lost" } else { "node-lost" });
             if surviving_nodes(world).len() < REPLICAS_MIN {
@@ -198,7 +200,8 @@ fn has_full_lists(world: &World) -> bool {
 
 /// Returns whether every node's group has enough voters, and no member that is lost for good.
 fn is_redundant(world: &World) -> bool {
-    let (leaders, survivors) = (world.leaders(), surviving_nodes(world));
+    let leaders = world.leaders();
+    let survivors = surviving_nodes(world);
     world.sites.keys().all(|node| {
         leaders.get(&GroupId(node.0)).is_some_and(|leader| {
             let members = leader.replica.group().members();

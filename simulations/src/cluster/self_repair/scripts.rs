@@ -104,8 +104,8 @@ pub(super) fn expose_bug(world: &mut World, bug: RepairBug) -> Option<()> {
         }
         RepairBug::AccountLost | RepairBug::AccountDuplicated => {
             scenario.wait_until_stable(world)?;
-            let ((email, account), view) =
-                (scenario.accounts.lock().first().cloned()?, world.directory_view()?);
+            let (email, account) = scenario.accounts.lock().first().cloned()?;
+            let view = world.directory_view()?;
             let owner = view.group_of_shard(account.partition());
             let command = if bug == RepairBug::AccountLost {
                 accounts::Command::Delete { account, version: None, credential: None }

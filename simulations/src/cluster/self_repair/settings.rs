@@ -76,7 +76,9 @@ fn assignment(key: &str, value: &str) -> SharedSettings {
 impl Scenario {
     /// Puts the configuration file and the local copy into effect, before a node opens its groups.
     pub(in crate::cluster) fn load_settings(&self, groups: &GroupManager) -> anyhow::Result<()> {
-        let (node, context, source) = (groups.own(), &groups.context, self.read_configuration()?);
+        let node = groups.own();
+        let context = &groups.context;
+        let source = self.read_configuration()?;
         let mut settings = Settings::parse(CONFIGURATION, FILE_NAME)?;
         settings.storage.data_dir = self.directory.path().join(node_name(node));
         std::fs::create_dir_all(&settings.storage.data_dir)?;
@@ -166,7 +168,8 @@ impl Scenario {
     pub(super) fn audit_settings(&self) {
         let latest = self.latest_value();
         for node in self.running_nodes() {
-            let (id, values) = (node.id, values_in_effect(&node));
+            let id = node.id;
+            let values = values_in_effect(&node);
             let before = self.settings.lock().observed.insert(id, values).unwrap_or([INITIAL_VALUE; 2]);
             if values.iter().any(|value| *value > latest) {
                 self.fail(format!(

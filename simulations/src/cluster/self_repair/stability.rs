@@ -24,7 +24,8 @@ impl Scenario {
         world.heal();
         world.public.stage.is_closing.store(true, Ordering::Relaxed);
         let deadline_ms = world.now_ms + STEP_TIMEOUT_MS;
-        let (mut layout, mut quiet_since_ms) = (Vec::new(), world.now_ms);
+        let mut layout = Vec::new();
+        let mut quiet_since_ms = world.now_ms;
         while world.now_ms < quiet_since_ms + QUIET_MS {
             run_for(world, AUDIT_INTERVAL_MS)?;
             let previous = std::mem::replace(&mut layout, self.controller.lock().layout());
@@ -77,7 +78,8 @@ impl Scenario {
         if let Some((client, activity)) = world.public.stage.busy_clients().first() {
             return Some(format!("{client} is busy: {activity}"));
         }
-        let (audit, leaders) = (self.controller.lock(), world.leaders());
+        let audit = self.controller.lock();
+        let leaders = world.leaders();
         if let Some(moving) = audit.view.shards().moving {
             return Some(format!("a shard is moving: {moving:?}"));
         }
@@ -99,7 +101,8 @@ impl Scenario {
 
     /// Describes the stored replicas that the directory assigns elsewhere. A node always keeps its own group.
     pub(super) fn leftover_replicas(&self) -> Vec<String> {
-        let (audit, mut leftovers) = (self.controller.lock(), Vec::new());
+        let audit = self.controller.lock();
+        let mut leftovers = Vec::new();
         for node in self.running_nodes() {
             let id = node.id;
             let is_leftover = |group: &GroupId| group.0 != id.0 && !audit.view.replicas(*group).contains(&id);

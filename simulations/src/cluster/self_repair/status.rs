@@ -91,8 +91,8 @@ impl Scenario {
             return;
         };
         let command = LedgerCommand::FinishTasks { tasks: Vec::new() };
-        let (scenario, command) =
-            (Arc::clone(self), Command::Ledger(Request { key: None, command }).encode());
+        let scenario = Arc::clone(self);
+        let command = Command::Ledger(Request { key: None, command }).encode();
         node.runtime.spawn(async move {
             if replica.propose_locally(command).await.is_ok() {
                 scenario.status.lock().stalls.remove(&group);

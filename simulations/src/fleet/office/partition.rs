@@ -103,7 +103,8 @@ pub async fn sell_during_partition(
         VenueLocation::Region => SalesChannel::Web(Client::new(fleet.address(OTHER_REGIONAL_NODE))),
     };
     let other = SalesChannel::open_till(fleet.address(away), &branch).await?;
-    let (performance, (audience, queue)) = (&house.performance, unbounded_channel());
+    let performance = &house.performance;
+    let (audience, queue) = unbounded_channel();
     let (mut tickets, of_branch, ()) = tokio::try_join!(
         sell_all(own, performance, sizes.sales - allotted, span, &audience),
         sell_all(other, performance, allotted, span, &audience),
@@ -126,7 +127,8 @@ pub async fn sell_during_partition(
     // Upload again, as a scanner would if it missed the response.
     gates.upload_offline_scans().await?;
 
-    let (sold_by_venue, sold_by_branch) = (tickets.len(), of_branch.len());
+    let sold_by_venue = tickets.len();
+    let sold_by_branch = of_branch.len();
     tickets.extend(of_branch);
     Ok(Report {
         venue_at,
@@ -225,7 +227,8 @@ async fn sell_all(
 /// Waits until a node's door count, seat map and catalog all show the venue sold out, with `visitors`
 /// admitted.
 async fn wait_until_visible(mut scanner: Client, performance: &str, visitors: u32) -> anyhow::Result<()> {
-    let (path, mut guest) = (format!("/v1/performances/{performance}"), scanner.guest());
+    let path = format!("/v1/performances/{performance}");
+    let mut guest = scanner.guest();
     let mut look = async || {
         let listed = guest.get(&path).await.ok()?["availability"].take();
         let count = scanner.get(&format!("{path}/door/count")).await.ok()?;

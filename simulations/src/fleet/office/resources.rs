@@ -70,8 +70,8 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
     );
     let at = fleet.address(BOX_OFFICE);
     let mut house = TestVenue::build(fleet, "machine", seats, BOX_OFFICE).await?;
-    let (mut scanner, mut till) =
-        (house.set_up_scanner("North", at).await?, SalesChannel::open_till(at, &house.venue).await?);
+    let mut scanner = house.set_up_scanner("North", at).await?;
+    let mut till = SalesChannel::open_till(at, &house.venue).await?;
     let resident_mb_before = [joined_mb, resident_mb_peak(fleet)?];
     let mut tickets = Vec::new();
     for _sale in RESTART_CASES.len()..seats as usize {
@@ -83,7 +83,8 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
         [50, 99, 100].map(|percent| waits[(waits.len() * percent).div_ceil(100) - 1].as_secs_f64() * 1e3);
 
     let office = format!("/v1/offices/{}", house.venue);
-    let (mut resident_mb_max, mut restarts) = (resident_mb_peak(fleet)?, Vec::new());
+    let mut resident_mb_max = resident_mb_peak(fleet)?;
+    let mut restarts = Vec::new();
     for (after, hours) in RESTART_CASES {
         let Some(program) = with_clock_offset(&fleet.program, hours) else { continue };
         if restarts.is_empty() {

@@ -51,7 +51,8 @@ impl TestVenue {
         house.add_clerk(&venue).await?;
 
         let mut operator = fleet.operator(REGIONAL_NODE).await?;
-        let (path, group) = (format!("/v1/cluster/venues/{venue}/move"), format!("g{home}"));
+        let path = format!("/v1/cluster/venues/{venue}/move");
+        let group = format!("g{home}");
         if fleet.group_of(REGIONAL_NODE, &venue).await? != group {
             operator.create(&path, &json!({"to": format!("n{home}")})).await?;
         }
@@ -96,8 +97,8 @@ impl TestVenue {
 
     /// Sets up a gate's scanner, connected to the node at `address`.
     pub(super) async fn set_up_scanner(&mut self, gate: &str, address: SocketAddr) -> anyhow::Result<Client> {
-        let (office, form) =
-            (format!("/v1/offices/{}", self.venue), json!({"name": gate, "duty": "scanner"}));
+        let office = format!("/v1/offices/{}", self.venue);
+        let form = json!({"name": gate, "duty": "scanner"});
         let member = self.organizer.create(&format!("{office}/members"), &form).await?;
         let mut scanner = Client::new(address);
         let given = scanner
@@ -113,8 +114,8 @@ impl TestVenue {
             |ticket: Ticket| AcquiredSeats { performance: 0, id: ticket.booking, seats: vec![ticket.seat] };
         let performances = vec![self.performance.clone()];
         let wish = PurchaseParams { performances, tickets: 1, card: String::new(), run: String::new() };
-        let (mut organizer, sold) =
-            (fleet.organizer(REGIONAL_NODE).await?, tickets.into_iter().map(possession));
+        let mut organizer = fleet.organizer(REGIONAL_NODE).await?;
+        let sold = tickets.into_iter().map(possession);
         read_back(&mut organizer, &wish, CustomerTask::Purchase, sold.collect(), |_read| {}).await
     }
 
@@ -127,7 +128,8 @@ impl TestVenue {
 impl SalesChannel {
     /// Signs an office's clerk in at a node and opens the first till.
     pub(super) async fn open_till(address: SocketAddr, office: &str) -> anyhow::Result<Self> {
-        let (mut clerk, office) = (Client::new(address), format!("/v1/offices/{office}"));
+        let mut clerk = Client::new(address);
+        let office = format!("/v1/offices/{office}");
         let shift = clerk
             .post(&format!("{office}/shifts"), &json!({"name": CLERK_NAME, "password": PASSWORD}))
             .await?;

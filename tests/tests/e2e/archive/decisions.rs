@@ -79,7 +79,8 @@ async fn revoked_credentials_stay_revoked_and_a_changed_password_is_listed() {
     let fixture = ArchiveFixture::with_directory(folder.path(), "");
     fixture.create("first").await;
     let node = fixture.start("first").await;
-    let (owner, operator) = (fixture.sign_in("organizer").await, fixture.sign_in("operator").await);
+    let owner = fixture.sign_in("organizer").await;
+    let operator = fixture.sign_in("operator").await;
     let owner_id = account_id(&owner).await;
     let keys = format!("{}/api-keys", own_organization(&owner_id));
     let revoked = owner.post(&keys, &json!({"name": "Old", "role": "read_only"})).await.expect_status(201);
@@ -95,10 +96,8 @@ async fn revoked_credentials_stay_revoked_and_a_changed_password_is_listed() {
         assert_eq!(delete(&fixture.client(&session["access_token"]), "/v1/sessions/current").await, 204);
     }
     assert_eq!(delete(&owner, &format!("{members}/{}", scanner["number"])).await, 204);
-    let (intruder, change) = (
-        fixture.sign_in("demo").await,
-        json!({"password": "an intruder chose this", "current_password": "marquee-demo"}),
-    );
+    let intruder = fixture.sign_in("demo").await;
+    let change = json!({"password": "an intruder chose this", "current_password": "marquee-demo"});
     intruder
         .send(Method::PATCH, "/v1/accounts/me", &[("if-match", "*")], Some(&change))
         .await
@@ -285,7 +284,8 @@ async fn unsubscription_is_added_to_the_restored_ones() {
     let venue = fixture.create("first").await;
     let node = fixture.start("first").await;
     let choices = |reminders: bool, news: bool| json!({ "reminders": reminders, "news": news, "announcements": true, "returns": true });
-    let (user, guest) = (fixture.sign_in("organizer").await, Client::new(&fixture.url));
+    let user = fixture.sign_in("organizer").await;
+    let guest = Client::new(&fixture.url);
     assert!(user.send(Method::PUT, PATH, &[], Some(&choices(false, true))).await.status < 300);
     let order = order_body(&venue.hold(&guest, 1).await, "card_ok");
     guest.post("/v1/bookings", &order).await.expect_status(201);

@@ -132,7 +132,8 @@ impl ArchiveFixture {
         }
         new_codes.push(show.transfer(&orders[3]).await);
         assert!(admits(&organizer, &first_code(&orders[4])).await);
-        let (reason, canceled_performance) = (json!({"reason": "See the file"}), venue.performance.clone());
+        let reason = json!({"reason": "See the file"});
+        let canceled_performance = venue.performance.clone();
         post(&organizer, &format!("/v1/bookings/{paid_invoice}/invoice-payments"), &Value::Null, &reason)
             .await;
         post(
@@ -176,7 +177,8 @@ async fn dismiss_and_refund_one(fixture: &ArchiveFixture, plan: &Value) {
 /// Restores the node, and checks the list of changes. Then runs `--rebook --refund` if `rebooks` is set, and adopts or
 /// dismisses the rest.
 async fn restore_and_resolve(rebooks: bool, adopts: bool) {
-    let (folder, smtp) = (create_temp_dir(), MockSmtpServer::start(1_000).await);
+    let folder = create_temp_dir();
+    let smtp = MockSmtpServer::start(1_000).await;
     let mail =
         format!("[cluster.mail]\nfrom = 'tickets@example.com'\nservers = [{{ url = '{}' }}]", smtp.url);
     let fixture = ArchiveFixture::with_directory(folder.path(), &mail);
@@ -304,7 +306,8 @@ async fn a_restore_lists_the_documents_that_it_loses() {
     fixture.wait_until_archived(2, &[]).await;
     let point = jiff::Timestamp::now().to_string();
     fixture.wait_until_archived(2, &[]).await;
-    let (first, last) = (issue_receipt(&unchanged_order).await, issue_receipt(&show.buy(2).await).await);
+    let first = issue_receipt(&unchanged_order).await;
+    let last = issue_receipt(&show.buy(2).await).await;
     show.buy(3).await;
     fixture.wait_until_archived(4, &[]).await;
     node.kill();

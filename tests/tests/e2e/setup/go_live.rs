@@ -38,7 +38,8 @@ fn stripe_settings(key: &str) -> String {
 #[tokio::test]
 async fn going_live_keeps_the_catalog_and_deletes_sandbox_sales() {
     let folder = create_temp_dir();
-    let (node, (_gateway, gateway_url)) = (NewNode::new(folder.path(), "node"), start_gateway(folder.path()));
+    let node = NewNode::new(folder.path(), "node");
+    let (_gateway, gateway_url) = start_gateway(folder.path());
     let written = initialize(&node).await;
     fs::write(node.config(), format!("{written}[cluster.payments]\nurl = '{gateway_url}'\n")).unwrap();
     let running = serve(&node.config(), &node.url).await;
@@ -56,7 +57,8 @@ async fn going_live_keeps_the_catalog_and_deletes_sandbox_sales() {
     let payouts = format!("/v1/organizations/{}/payouts", resource_id(&organizations["items"][0]));
     organizer.post(&format!("{payouts}/onboarding"), &json!({})).await.expect_status(200);
 
-    let (live, live_file) = (stripe_settings("rk_live_a"), node.root.join("live.toml"));
+    let live = stripe_settings("rk_live_a");
+    let live_file = node.root.join("live.toml");
     fs::write(&live_file, &live).unwrap();
     let set = ["cluster", "settings", "set", "--force", "--from-file", live_file.to_str().unwrap()];
     expect_failure(&node.run(&set).await, "marquee go-live");
@@ -75,7 +77,8 @@ async fn going_live_keeps_the_catalog_and_deletes_sandbox_sales() {
     expect_failure(&node.run(&["go-live", "--delete-orders", "0"]).await, "the number of orders is 1");
     expect_failure(&node.run(&["go-live", "--keep-sales"]).await, "cannot be kept");
     expect_failure(&node.run(&confirm).await, "--without-archive");
-    let (key, blocked) = (node.root.join("etc/archive.key"), live_file.join("archive"));
+    let key = node.root.join("etc/archive.key");
+    let blocked = live_file.join("archive");
     fs::copy(node.root.join("etc/storage.key"), &key).unwrap();
     fs::write(&key, "ab".repeat(32)).unwrap();
     let configure_archive = |location: &Path| {
@@ -97,7 +100,8 @@ async fn going_live_keeps_the_catalog_and_deletes_sandbox_sales() {
     let organizer = guest.sign_in(ORGANIZER, PASSWORD).await;
     assert_eq!(venue.count_seats(&guest, "free").await, SEAT_COUNT);
     assert_eq!(organizer.get(&payouts).await.expect_status(200)["account"], Value::Null);
-    let (link, token) = (format!("/v1/bookings/{}", resource_id(&order)), order["token"].as_str().unwrap());
+    let link = format!("/v1/bookings/{}", resource_id(&order));
+    let token = order["token"].as_str().unwrap();
     assert_eq!(guest.send(Method::GET, &link, &[("x-order-token", token)], None).await.status, 404);
     let scan = json!({"code": order["tickets"][0]["code"], "gate": "Main"});
     assert_eq!(organizer.post("/v1/checkins", &scan).await.expect_status(200)["reason"], "unknown");
@@ -133,13 +137,15 @@ async fn sales_without_the_gateway_can_be_kept() {
 #[tokio::test]
 async fn venue_goes_live_without_a_gateway_and_adds_stripe_later() {
     let folder = create_temp_dir();
-    let (node, office) = (NewNode::new(folder.path(), "node"), NewNode::new(folder.path(), "office"));
+    let node = NewNode::new(folder.path(), "node");
+    let office = NewNode::new(folder.path(), "office");
     let written = initialize(&node).await;
     fs::write(node.config(), format!("{written}{}", stripe_settings("rk_test_a"))).unwrap();
     let running = serve(&node.config(), &node.url).await;
     let guest = Client::new(&node.url);
     let organizer = guest.sign_in(ORGANIZER, PASSWORD).await;
-    let (free, paid) = (TestVenue::open_with_price(&organizer, 0).await, TestVenue::open(&organizer).await);
+    let free = TestVenue::open_with_price(&organizer, 0).await;
+    let paid = TestVenue::open(&organizer).await;
     guest.post("/v1/bookings", &order_body(&free.hold(&guest, 2).await, "hosted")).await.expect_status(201);
     let turn_off = ["cluster", "settings", "set", "cluster.payments.gateway=none"];
     expect_failure(&node.run(&turn_off).await, "marquee go-live");
@@ -164,8 +170,8 @@ async fn venue_goes_live_without_a_gateway_and_adds_stripe_later() {
     let join = ["join", token["address"].as_str().unwrap(), "--token", token["token"].as_str().unwrap()];
     expect_success(&office.set_up(&join).await);
     let _office = serve(&office.config(), &office.url).await;
-    let (at_office, performance) =
-        (Client::new(&office.url), format!("/v1/performances/{}", paid.performance));
+    let at_office = Client::new(&office.url);
+    let performance = format!("/v1/performances/{}", paid.performance);
     poll_until("the box office to inherit the setting", async || {
         (at_office.get(&performance).await.body["online_payment_blocked"] == true).then_some(())
     })
@@ -217,7 +223,8 @@ async fn imported_orders_stay_while_test_sales_are_deleted() {
 #[tokio::test]
 async fn cluster_of_two_nodes_is_rejected() {
     let folder = create_temp_dir();
-    let (first, second) = (NewNode::new(folder.path(), "first"), NewNode::new(folder.path(), "second"));
+    let first = NewNode::new(folder.path(), "first");
+    let second = NewNode::new(folder.path(), "second");
     let written = initialize(&first).await;
     fs::write(first.config(), format!("{written}{}", stripe_settings("rk_test_a"))).unwrap();
     let running = serve(&first.config(), &first.url).await;

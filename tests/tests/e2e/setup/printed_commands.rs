@@ -59,8 +59,8 @@ async fn a_lost_box_office_is_replaced() {
     fs::write(node.config(), format!("{written}{NO_GATEWAY}")).unwrap();
     let _node = serve(&node.config(), &node.url).await;
     let guest = Client::new(&node.url);
-    let (operator, organizer) =
-        (guest.sign_in(OPERATOR, PASSWORD).await, guest.sign_in(ORGANIZER, PASSWORD).await);
+    let operator = guest.sign_in(OPERATOR, PASSWORD).await;
+    let organizer = guest.sign_in(ORGANIZER, PASSWORD).await;
     let venue = TestVenue::open(&organizer).await;
     let office = node.add_box_office(&old).await;
     let assign = format!("marquee cluster assign 'Small House' --to old --staff-url {}", old.url);
@@ -99,7 +99,8 @@ async fn a_lost_box_office_is_replaced() {
 #[tokio::test]
 async fn a_restored_node_sends_nothing_until_it_is_confirmed() {
     let folder = create_temp_dir();
-    let (node, smtp) = (NewNode::new(folder.path(), "node"), MockSmtpServer::start(0).await);
+    let node = NewNode::new(folder.path(), "node");
+    let smtp = MockSmtpServer::start(0).await;
     let written = initialize(&node).await;
     let mail =
         format!("[cluster.mail]\nfrom = 'tickets@example.org'\nservers = [{{ url = '{}' }}]\n", smtp.url);
@@ -120,7 +121,8 @@ async fn a_restored_node_sends_nothing_until_it_is_confirmed() {
     running.kill();
 
     fs::remove_dir_all(node.root.join("data")).unwrap();
-    let (archive, key) = (node.root.join("archive"), node.root.join("etc/archive.key"));
+    let archive = node.root.join("archive");
+    let key = node.root.join("etc/archive.key");
     fs::copy(node.root.join("etc/storage.key"), &key).unwrap();
     fs::write(&key, "ab".repeat(32)).unwrap();
     fs::create_dir(&archive).unwrap();

@@ -45,8 +45,10 @@ impl LedgerEntry<'_> {
             return Err(FatalError::contradiction(format!("a deferred trade at {id} returns no tickets")));
         };
         let CheckedSale { sale, priced, payments, source, .. } = checked;
-        let (performance, credit) = (sale.performance, back.priced.lines.amount);
-        let (order, receipt) = (OrderId(self.next_id(performance)), till.receipts + 1);
+        let performance = sale.performance;
+        let credit = back.priced.lines.amount;
+        let order = OrderId(self.next_id(performance));
+        let receipt = till.receipts + 1;
         till.unpaid.push(PendingCardPayment { receipt, order, amount: priced.total() - credit });
         let sold = ReceiptLines::for_sale(order, performance, &priced, &payments);
         let reference = format!("{}/{receipt}", id.number());
@@ -67,7 +69,8 @@ impl LedgerEntry<'_> {
         self.store_returned_tax(id, receipt, &back.priced)?;
         let mut tax = TaxShares::of_lines(&sold.lines);
         tax.subtract(&self.tables.offices.one::<TaxShares>(id.0, receipt.into())?.unwrap_or_default());
-        let (tickets, by) = (self.ticket_states(old, chosen)?, clerk.clone());
+        let tickets = self.ticket_states(old, chosen)?;
+        let by = clerk.clone();
         let pending = PendingExchange {
             hold: self.hold_until_confirmed(&sale, performance, None)?,
             sale,
@@ -91,8 +94,8 @@ impl LedgerEntry<'_> {
         receipt: u64,
         pending: &PendingExchange,
     ) -> Result<Option<(Order, PricedReturn)>, FatalError> {
-        let (old, chosen) =
-            (self.load_linked_order(pending.replacement.order)?, pending.replacement.indices());
+        let old = self.load_linked_order(pending.replacement.order)?;
+        let chosen = pending.replacement.indices();
         let valid = old.valid_ticket_indices();
         if !chosen.iter().all(|index| valid.contains(index))
             || self.ticket_states(&old, &chosen)? != pending.replacement.tickets

@@ -88,15 +88,20 @@ impl LedgerEntry<'_> {
         if back.tickets.as_ref().is_some_and(Vec::is_empty) {
             return Err(Refusal::EmptySelection.into());
         }
-        let (performance, tender, cash_increment) = (sale.performance, &trade.tender, session.cash_increment);
-        let (old, tickets) = (self.load_order(back.order)?, back.tickets.as_deref().unwrap_or_default());
+        let performance = sale.performance;
+        let tender = &trade.tender;
+        let cash_increment = session.cash_increment;
+        let old = self.load_order(back.order)?;
+        let tickets = back.tickets.as_deref().unwrap_or_default();
         let source = self.check_exchange(old, tickets, Party::Clerk(clerk.permissions), performance)?;
         let pending = self.tables.offices.all::<PendingExchange>(id.office().0)?;
         if pending.iter().any(|(_order, pending)| pending.replacement.order == back.order) {
             return Err(ExchangeRefusal::CardPaymentOpen.into());
         }
         let refund_source = self.refund_source(&source.order)?;
-        let (now_ms, level, max_seats) = (self.at.now_ms, self.level(), self.limits.max_seats_per_hold());
+        let now_ms = self.at.now_ms;
+        let level = self.level();
+        let max_seats = self.limits.max_seats_per_hold();
         let available = &self.available_quantities(performance, source.replaced())?;
         let inventory = self.scheduled_inventory(performance)?;
         let terms = &inventory.offer.terms;
@@ -113,7 +118,8 @@ impl LedgerEntry<'_> {
         };
         let PricedExchange { sale: priced, payments, back: taken, replacement } =
             PricedExchange::new(&source, refund_source, seats, exchange)?;
-        let (currency, chosen) = (source.order.currency, source.indices());
+        let currency = source.order.currency;
+        let chosen = source.indices();
         let selling = CheckedSale {
             sale,
             priced,
@@ -147,7 +153,8 @@ impl LedgerEntry<'_> {
         let CheckedSale { sale, priced, payments, cards, .. } = selling;
         let performance = sale.performance;
         let tender = trade.tender.clone();
-        let (order, receipt) = (OrderId(self.next_id(performance)), till.receipts + 1);
+        let order = OrderId(self.next_id(performance));
+        let receipt = till.receipts + 1;
         let mut sold = ReceiptLines::for_sale(order, performance, &priced, &payments);
         sold.amount -= cards.paid_for(0);
         let cards: Vec<CardPayment> = cards.parts.iter().map(|part| part.to_payment(order)).collect();
@@ -160,10 +167,8 @@ impl LedgerEntry<'_> {
         let CheckedReturn { priced: returned, frees_used_seats, .. } = returning;
         self.store_returned_tax(id, receipt, &returned)?;
         if self.steps.defers_exchange(self, card_due) {
-            let (hold, mut tax) = (
-                self.hold_until_confirmed(&made, performance, Some(&replacement))?,
-                TaxShares::of_lines(&sold.lines),
-            );
+            let hold = self.hold_until_confirmed(&made, performance, Some(&replacement))?;
+            let mut tax = TaxShares::of_lines(&sold.lines);
             tax.subtract(&returned.tax.unwrap_or_default());
             let pending = PendingExchange {
                 sale: made,
@@ -273,7 +278,8 @@ impl LedgerEntry<'_> {
             pricing: sale.pricing.clone(),
         };
         // The seats are already selected.
-        let (selection, secret) = (Selection::Seats(Vec::new()), sale.secret);
+        let selection = Selection::Seats(Vec::new());
+        let secret = sale.secret;
         let request =
             HoldRequest { performance, holder: RESERVATION_HOLDER, selection, secret, options: None };
         let (id, hold) = self.make_hold(&request, granted)?;
@@ -318,7 +324,8 @@ impl LedgerEntry<'_> {
         new: Order,
     ) -> Result<bool, FatalError> {
         let old = self.load_linked_order(pending.replacement.order)?;
-        let (state, imported_rate) = (self.load_purchase(&old)?, self.imported_rate(&old)?);
+        let state = self.load_purchase(&old)?;
+        let imported_rate = self.imported_rate(&old)?;
         Ok(pending.current_tax(state, new, imported_rate, self.steps).is_some_and(|tax| tax == pending.tax))
     }
 
@@ -339,7 +346,8 @@ impl LedgerEntry<'_> {
         // The till enforces no ticket limit, but an exchange must not make room for more online purchases.
         let customers = if terms.ticket_limit == 0 { Vec::new() } else { customers };
         let mut order = Order { buyer, details, customers, ..made.to_order(performance, terms) };
-        let (total, credit) = (order.total, replacement.credit);
+        let total = order.total;
+        let credit = replacement.credit;
         if let Some(sale) = order.postings.iter_mut().find(|posting| !posting.lines.is_empty()) {
             sale.lines = vec![(Gateway, total - credit), (Exchange, credit), (Sales, -total)];
             sale.lines.retain(|line| line.1 != 0);

@@ -103,7 +103,8 @@ impl LedgerEntry<'_> {
         trade: &TillTransaction,
         clerk: &Clerk,
     ) -> Result<(i64, ReceiptEvent), ApplyError> {
-        let (office, tender) = (id.office(), &trade.tender);
+        let office = id.office();
+        let tender = &trade.tender;
         if matches!(tender, Tender::Split { .. }) && trade.sale.is_some() && trade.back.is_some() {
             return Err(invalid_refusal(
                 "an exchange cannot be split; return the tickets and sell the new ones separately",
@@ -185,8 +186,10 @@ impl LedgerEntry<'_> {
         cash_increment: i64,
     ) -> Result<CheckedSale<'s>, ApplyError> {
         check_same_venue(office, sale.performance.partition(), Refusal::UnknownPerformance)?;
-        let (now_ms, places_max) = (self.at.now_ms, self.limits.max_seats_per_hold());
-        let (level, options) = (self.level(), sale.options.as_deref());
+        let now_ms = self.at.now_ms;
+        let places_max = self.limits.max_seats_per_hold();
+        let level = self.level();
+        let options = sale.options.as_deref();
         let kind = tender.sale_kind(options)?;
         let (priced, currency, source) = match (&sale.places, office.is_venue_office()) {
             (RequestedSeats::Free(selection), true) => {
@@ -340,7 +343,8 @@ impl LedgerEntry<'_> {
         session: &Session,
         back: &Return,
     ) -> Result<CheckedReturn, ApplyError> {
-        let (office, cash_increment) = (id.office(), session.cash_increment);
+        let office = id.office();
+        let cash_increment = session.cash_increment;
         check_same_venue(office, back.order.partition(), Refusal::UnknownOrder)?;
         if !office.is_venue_office() {
             let (consignment, sold) =
@@ -362,7 +366,8 @@ impl LedgerEntry<'_> {
             {
                 return Err(Refusal::UnknownTicket.into());
             }
-            let (priced, undo) = (pending.price_void(), ReturnTarget::Exchange(Box::new(pending)));
+            let priced = pending.price_void();
+            let undo = ReturnTarget::Exchange(Box::new(pending));
             return Ok(CheckedReturn { priced, currency: session.currency, undo, frees_used_seats: false });
         }
         let order = self.load_order(back.order)?;
@@ -382,7 +387,8 @@ impl LedgerEntry<'_> {
         }
         // The cast is safe: an order has at most 200 tickets.
         priced.lines.used = self.used_among(&order, &chosen)?.len() as u16;
-        let (currency, undo) = (order.currency, ReturnTarget::Tickets(Box::new(order), chosen));
+        let currency = order.currency;
+        let undo = ReturnTarget::Tickets(Box::new(order), chosen);
         Ok(CheckedReturn { priced, currency, undo, frees_used_seats: back.frees_used_seats })
     }
 

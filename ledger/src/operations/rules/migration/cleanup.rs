@@ -119,7 +119,8 @@ impl LedgerEntry<'_> {
         performance: PerformanceId,
         left: &mut usize,
     ) -> Result<(), FatalError> {
-        let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
+        let first = order_key(performance, OrderId(0));
+        let last = order_key(performance, OrderId(u128::MAX));
         let mut orders: Vec<PairKey> = Vec::new();
         for row in self.tables.performance_orders.range::<&PairKey>(&first..=&last)?.take(*left) {
             orders.push(*row?.0.value());
@@ -141,7 +142,8 @@ impl LedgerEntry<'_> {
             self.tables.customers.remove(key)?;
         }
         *left -= customers.len();
-        let (first, last) = (block_key(performance, 0), block_key(performance, u32::MAX));
+        let first = block_key(performance, 0);
+        let last = block_key(performance, u32::MAX);
         let mut blocks: Vec<SeatsKey> = Vec::new();
         for row in self.tables.seats.range::<&SeatsKey>(&first..=&last)?.take(*left) {
             blocks.push(*row?.0.value());

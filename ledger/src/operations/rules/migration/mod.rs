@@ -36,7 +36,8 @@ use crate::store::tables::SeatsKey;
 impl LedgerEntry<'_> {
     pub(crate) fn apply_migration_step(&mut self, step: &MigrationStep) -> CommandResult {
         let MigrationStep { venue, epoch, act } = step;
-        let (venue, epoch) = (*venue, *epoch);
+        let venue = *venue;
+        let epoch = *epoch;
         match act {
             MigrationAction::Prepare => self.start_migration_attempt(venue, epoch),
             MigrationAction::Depart { attempt } => self.freeze_venue(venue, epoch, *attempt),

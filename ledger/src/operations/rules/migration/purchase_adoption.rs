@@ -126,7 +126,8 @@ impl LedgerEntry<'_> {
         if !is_whole_purchase(venue, imports, record) {
             return Err(ExchangeRefusal::NotImportable.into());
         }
-        let (mut shared, mut new) = (Vec::new(), Vec::new());
+        let mut shared = Vec::new();
+        let mut new = Vec::new();
         for (index, import) in imports.iter().enumerate() {
             match tables::read_order(&*self.tables.orders, import.order.id)? {
                 Some(stored) => shared.push((stored, &import.order)),
@@ -235,7 +236,8 @@ fn is_earlier_version(stored: &Order, imported: &Order) -> bool {
 
 /// Returns the indices of the tickets that are valid only in `stored`.
 fn canceled_tickets(stored: &Order, imported: &Order) -> Vec<usize> {
-    let (mut tickets, remaining) = (stored.valid_ticket_indices(), imported.valid_ticket_indices());
+    let mut tickets = stored.valid_ticket_indices();
+    let remaining = imported.valid_ticket_indices();
     tickets.retain(|index| !remaining.contains(index));
     tickets
 }

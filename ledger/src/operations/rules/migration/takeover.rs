@@ -344,8 +344,8 @@ impl LedgerEntry<'_> {
     fn orders_changed_after(&self, venue: u32, index: u64) -> Result<Vec<OrderId>, FatalError> {
         let mut orders = Vec::new();
         for performance in self.memory.venue_performances(venue) {
-            let (first, last) =
-                (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
+            let first = order_key(performance, OrderId(0));
+            let last = order_key(performance, OrderId(u128::MAX));
             for row in self.tables.performance_orders.range::<&PairKey>(&first..=&last)? {
                 let id = OrderId(split_pair(row?.0.value()).1);
                 let order = tables::read_order(&*self.tables.orders, id)?

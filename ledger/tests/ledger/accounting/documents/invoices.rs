@@ -99,9 +99,10 @@ fn a_zero_rate_needs_its_exemption_and_a_name_its_street_address() {
         submit(&mut ledger, eu_request(IssueMode::Requested, order, "Acme", "DE1")),
         Err(Refusal::IncompleteInvoice(vec![MissingContent::BillingAddress, MissingContent::TaxExemption]))
     );
-    let (mut request, mut exempt) =
-        (eu_request(IssueMode::Requested, order, ADDRESS, "DE1"), TaxDescription::default());
-    (exempt.rate, exempt.exemption) = (Some(Percent(0)), "Article 132".to_owned());
+    let mut request = eu_request(IssueMode::Requested, order, ADDRESS, "DE1");
+    let mut exempt = TaxDescription::default();
+    exempt.rate = Some(Percent(0));
+    exempt.exemption = "Article 132".to_owned();
     request.settings.taxes.push(exempt);
     submit(&mut ledger, request).unwrap();
     assert_eq!(amounts(&ledger, order), [(Invoice, 2_600, 320)]);

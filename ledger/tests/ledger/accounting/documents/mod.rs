@@ -52,7 +52,8 @@ fn open_ledger_with_fees(fees: Vec<Fee>) -> TestLedger {
 
 /// Orders the seat `first` and the next one.
 fn place_order(ledger: &mut TestLedger, first: u32, payment: PaymentChoice) -> OrderId {
-    let (hold, buyer) = (fixture::hold_seats("ann", &[first, first + 1]), fixture::guest_buyer("ann"));
+    let hold = fixture::hold_seats("ann", &[first, first + 1]);
+    let buyer = fixture::guest_buyer("ann");
     let bought = ledger.apply_command(Command::Buy { hold, buyer, payment });
     let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
     order
@@ -87,7 +88,8 @@ pub(crate) fn document_request(seller: u128, order: OrderId, address: &str) -> D
 }
 
 fn cancel(ledger: &mut TestLedger, order: OrderId, ticket: u8, ground: CancellingParty) {
-    let (tickets, reason) = (vec![order.ticket(ticket)], String::new());
+    let tickets = vec![order.ticket(ticket)];
+    let reason = String::new();
     ledger.apply_command(Command::CancelTickets { order, tickets, ground, reason, by: None }).unwrap();
 }
 
@@ -284,12 +286,15 @@ fn an_erasure_keeps_only_the_recipient_of_an_invoice() {
 #[test]
 fn the_receipt_of_an_even_exchange_names_the_credit() {
     let mut ledger = open_ledger();
-    let (order, hold, by) = (buy(&mut ledger, 0), fixture::hold_seats("swap", &[2, 3]), Some(AccountId(5)));
+    let order = buy(&mut ledger, 0);
+    let hold = fixture::hold_seats("swap", &[2, 3]);
+    let by = Some(AccountId(5));
     let request =
         ExchangeRequest { order, tickets: Vec::new(), hold, pass: None, by, waives_difference: false };
     let held = ledger.apply_command(Command::Exchange(Box::new(request)));
     let Ok(Outcome::Held(held)) = held else { panic!("{held:?}") };
-    let (secret, buyer) = (fixture::secret_for("swap"), fixture::guest_buyer("ann"));
+    let secret = fixture::secret_for("swap");
+    let buyer = fixture::guest_buyer("ann");
     let request = OrderRequest { hold: held.hold, secret, buyer, payment: fixture::sandbox_payment() };
     let ordered = ledger.apply_command(Command::PlaceOrder(request));
     let Ok(Outcome::Ordered { order, .. }) = ordered else { panic!("{ordered:?}") };
@@ -305,7 +310,9 @@ fn the_invoice_of_an_unpaid_transfer_is_credited_once_when_the_order_ends() {
     for order in orders {
         issue(&mut ledger, 1, order, "").unwrap();
     }
-    let (tickets, reason, ground) = (Vec::new(), String::new(), CancellingParty::Buyer);
+    let tickets = Vec::new();
+    let reason = String::new();
+    let ground = CancellingParty::Buyer;
     ledger
         .apply_command(Command::CancelTickets { order: orders[0], tickets, ground, reason, by: None })
         .unwrap();
@@ -330,7 +337,8 @@ fn an_erased_buyers_invoice_is_redacted_even_if_the_order_has_a_new_buyer() {
         erasure: Some(Erasure { scope, invoices_before_ms }),
     };
     ledger.apply_command(erase(ErasureScope::Buyer { changes: 0 }, 0)).unwrap();
-    let (buyer, secret) = (fixture::guest_buyer("bob"), fixture::secret_for("bob"));
+    let buyer = fixture::guest_buyer("bob");
+    let secret = fixture::secret_for("bob");
     let change = BuyerChange { order, buyer, secret, reason: String::new(), by: None };
     ledger.apply_command(Command::ChangeBuyer(change)).unwrap();
     issue(&mut ledger, 2, order, "Bob's Bakery").unwrap();

@@ -44,7 +44,8 @@ pub(crate) struct AbandonedRefunds {
 
 impl ExchangeFunds {
     pub(crate) fn of(chain: &[OrderBooks]) -> Self {
-        let (mut funds, released) = (Self::default(), |line: &LineBooks| line.reversed - line.open.gross());
+        let mut funds = Self::default();
+        let released = |line: &LineBooks| line.reversed - line.open.gross();
         for books @ OrderBooks { order, lines, .. } in chain {
             for (index, line) in lines.iter().enumerate().filter(|(_index, line)| !line.is_sold) {
                 if line.ticket.is_none() {
@@ -55,7 +56,8 @@ impl ExchangeFunds {
             let old = chain.iter().filter(|old| old.order.id == quote.order).flat_map(|old| &old.lines);
             let replaced =
                 old.filter(|line| line.ticket.is_some_and(|ticket| quote.indices().contains(&ticket)));
-            let (released, borrowed) = (replaced.map(released).sum(), books.unexplained());
+            let released = replaced.map(released).sum();
+            let borrowed = books.unexplained();
             funds.exchanges.insert(order.id, Funding { replaced: quote.order, released, borrowed });
         }
         funds

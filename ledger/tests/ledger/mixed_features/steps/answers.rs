@@ -50,7 +50,8 @@ fn a_sequence_that_once_failed_passes() {
 
 /// Returns the number of corrections.
 fn run_sequence(seed: u64) -> usize {
-    let (mut world, mut expected) = (World::new(seed, final_level(seed), true), Expected::new());
+    let mut world = World::new(seed, final_level(seed), true);
+    let mut expected = Expected::new();
     world.seize_allotment();
     Arc::make_mut(world.terms.rules.as_mut().unwrap()).questions.push(Question {
         key: "diet".to_owned(),

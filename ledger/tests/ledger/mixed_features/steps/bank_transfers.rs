@@ -15,7 +15,8 @@ use crate::fixture::{guest_buyer, hold_seats, sandbox_payment};
 
 impl World {
     pub(crate) fn order_by_transfer(&mut self) -> Option<()> {
-        let (seats, name) = (self.pick_seats(false)?, format!("b{}", self.purchases.len()));
+        let seats = self.pick_seats(false)?;
+        let name = format!("b{}", self.purchases.len());
         let hold = HoldRequest { options: self.pick_options(), ..hold_seats(&name, &seats) };
         let payment = PaymentChoice { gateway: BANK_TRANSFER_GATEWAY.to_owned(), ..sandbox_payment() };
         let buy = Command::Buy { hold, buyer: guest_buyer(&name), payment };
@@ -33,7 +34,8 @@ impl World {
             purchase.method == Method::Transfer && purchase.order.is_some() && !purchase.was_booked()
         })?;
         let purchase = &self.purchases[index];
-        let (order, was_awaited) = (purchase.id, purchase.order.as_ref()?.awaits_transfer());
+        let order = purchase.id;
+        let was_awaited = purchase.order.as_ref()?.awaits_transfer();
         let rest = purchase.total() - purchase.transferred_in + purchase.transferred_out;
         match self.rng.u8(..6) {
             0 => {
@@ -62,7 +64,8 @@ impl World {
         self.ledger.now_ms = self.terms.starts_at_ms;
         self.apply(Command::ExpireHolds { limit: 99 });
         for order in awaited {
-            let (index, books) = (self.index_of(order.id), &self.books.orders[&order.id]);
+            let index = self.index_of(order.id);
+            let books = &self.books.orders[&order.id];
             let received = self.purchases[index].transferred_in;
             let is_owed = !books.order.awaits_transfer() && books.balances.owed == received;
             self.check(is_owed, Invariant::BuyerLosesNothing, index);
@@ -71,7 +74,9 @@ impl World {
     }
 
     fn withdraw_transfer(&mut self, order: OrderId) -> Option<()> {
-        let (tickets, ground, reason) = (Vec::new(), CancellingParty::Buyer, String::new());
+        let tickets = Vec::new();
+        let ground = CancellingParty::Buyer;
+        let reason = String::new();
         self.apply(Command::CancelTickets { order, tickets, ground, reason, by: None }).map(drop)
     }
 
@@ -80,7 +85,8 @@ impl World {
         let is_unpaid =
             |purchase: &Purchase| purchase.method == Method::Transfer && purchase.transferred_in == 0;
         let index = self.pick_purchase(is_unpaid)?;
-        let (order, total) = (self.purchases[index].id, self.purchases[index].total());
+        let order = self.purchases[index].id;
+        let total = self.purchases[index].total();
         let is_awaited = self.purchases[index].order.as_ref()?.status == OrderStatus::AwaitingPayment;
         if is_awaited && self.chance(35) {
             return self.withdraw_transfer(order);

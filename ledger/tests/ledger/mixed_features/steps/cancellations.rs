@@ -37,7 +37,8 @@ impl Cancellations {
             });
             (order.id, (tickets.map(|(index, _ticket)| index).collect(), *fees))
         };
-        let (mut extras, mut kept) = (Vec::new(), Vec::new());
+        let mut extras = Vec::new();
+        let mut kept = Vec::new();
         for OrderBooks { order, lines, .. } in chain {
             // A win restores all of an order's charged-back lines or none.
             let mut tickets = lines.iter().filter(|line| line.is_charged_back).filter_map(|line| line.ticket);
@@ -93,7 +94,9 @@ impl World {
         let Some((last, _ticket)) = ended_tickets(&before, &after).into_iter().max() else { return };
         let mut chain = Vec::from_iter(before.into_iter().cloned());
         let mut next_refunds = Vec::from_iter(chain.iter().map(|books| books.order.refunds.len()));
-        let (mut refunds, mut canceled, mut shared) = (Vec::new(), None, 0);
+        let mut refunds = Vec::new();
+        let mut canceled = None;
+        let mut shared = 0;
         for transaction in
             transactions.iter().filter(|transaction| transaction.cause == TransactionCause::Cancellation)
         {

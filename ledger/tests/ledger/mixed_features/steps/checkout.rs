@@ -94,7 +94,9 @@ pub(crate) fn sales_rules(rng: &mut fastrand::Rng, may_offer_three_for_two: bool
         allows_partial_returns: rng.bool(),
     };
     if may_offer_three_for_two && rng.bool() {
-        (group.min_tickets, group.percent, group.cheapest) = (3, Percent::WHOLE, 1);
+        group.min_tickets = 3;
+        group.percent = Percent::WHOLE;
+        group.cheapest = 1;
     }
     let add_on = AddOn {
         key: "park".to_owned(),
@@ -128,7 +130,8 @@ impl World {
     }
 
     pub(crate) fn hold_online(&mut self) -> Option<()> {
-        let (seats, pass) = (self.pick_seats(false)?, self.enter_room());
+        let seats = self.pick_seats(false)?;
+        let pass = self.enter_room();
         self.admit(pass);
         let hold = HoldRequest { options: self.pick_options(), ..self.next_hold(&seats) };
         self.place_hold(Command::Hold(hold).with_pass(Some(pass)), seats)
@@ -150,7 +153,8 @@ impl World {
         let index = self
             .pick_purchase(|purchase| purchase.has_valid_ticket() && is_chain && purchase.replaces.is_some())
             .or_else(|| self.pick_purchase(Purchase::has_valid_ticket))?;
-        let (order, mut seats) = (self.purchases[index].id, self.pick_new_seats()?);
+        let order = self.purchases[index].id;
+        let mut seats = self.pick_new_seats()?;
         let mut tickets: Vec<_> =
             self.purchases[index].valid_tickets().map(|own| order.ticket(own as u8)).collect();
         self.rng.shuffle(&mut tickets);
@@ -159,7 +163,8 @@ impl World {
         let by = (!matches!(self.purchases[index].method, Method::Web | Method::Imported)
             || (!self.is_buyers_only && self.chance(40)))
         .then_some(ORGANIZER);
-        let (waives_difference, pass) = (by.is_some() && self.chance(25), self.enter_room());
+        let waives_difference = by.is_some() && self.chance(25);
+        let pass = self.enter_room();
         self.admit(pass);
         let hold = self.next_hold(&seats);
         let request = ExchangeRequest { order, tickets, hold, pass: Some(pass), by, waives_difference };
@@ -174,7 +179,8 @@ impl World {
     pub(crate) fn issue_comps(&mut self) -> Option<()> {
         let seats = self.pick_seats(false)?;
         let HoldRequest { performance, selection, secret, .. } = self.next_hold(&seats);
-        let (recipient, reason) = (guest_buyer("critic"), "Press".to_owned());
+        let recipient = guest_buyer("critic");
+        let reason = "Press".to_owned();
         let request = CompRequest { performance, selection, secret, recipient, reason, by: ORGANIZER };
         let Outcome::Ordered { order, .. } = self.apply(Command::IssueComps(Box::new(request)))? else {
             panic!("the comps have no order")

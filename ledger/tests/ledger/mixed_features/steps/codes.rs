@@ -33,7 +33,8 @@ pub(crate) const CODE_DISCOUNT: Percent = Percent(333_000);
 
 /// Creates a code with few uses, one with a budget, and an unlimited one.
 pub(crate) fn create_codes(ledger: &mut TestLedger, currency: Currency) {
-    let (event, any) = (default_terms().event, unlimited_code());
+    let event = default_terms().event;
+    let any = unlimited_code();
     for (text, code) in [
         ("FEW", code_with_uses(USES_MAX)),
         ("BUDGET", PromoCode { budget: Some(BUDGET), currency: Some(currency), ..any.clone() }),
@@ -66,7 +67,8 @@ impl World {
             let lines = lines.filter(|line| matches!(line.kind, LineKind::Ticket(_)) && line.name == code);
             lines.map(|line| line.discount).collect()
         };
-        let (uses, spent) = (discounts("FEW").len(), discounts("BUDGET").iter().sum::<i64>());
+        let uses = discounts("FEW").len();
+        let spent = discounts("BUDGET").iter().sum::<i64>();
         if uses > USES_MAX || spent > BUDGET {
             self.report(Invariant::CodeKeepsItsLimit, format!("{uses} uses, and a discount of {spent}"));
         }
@@ -97,7 +99,8 @@ impl World {
         let books = self.books.orders.get_mut(&order).unwrap();
         books.returned_uses.insert(ticket);
         if let Some(replacement) = books.order.replacement() {
-            let (old, origin) = (replacement.order, books.tickets[ticket].origin);
+            let old = replacement.order;
+            let origin = books.tickets[ticket].origin;
             self.return_code_use(old, origin);
         }
     }
@@ -105,7 +108,8 @@ impl World {
     /// Compares the codes' counters with the holds and tickets, from feature level 15 on. Only a recovered order may exceed a
     /// limit, because its buyer has already paid.
     pub(crate) fn check_code_usage(&mut self, intent: Intent) {
-        let (snapshot, mut expected) = (self.ledger.snapshot(), [CodeUsage::default(); 3]);
+        let snapshot = self.ledger.snapshot();
+        let mut expected = [CodeUsage::default(); 3];
         let position = |taken: &CodeUse| CODES.iter().position(|code| *code == taken.code).unwrap();
         let holds = snapshot
             .open_table(TableDefinition::<&[u8; 16], &[u8]>::new(&format!("{NAMESPACE}/ledger_holds")))
@@ -131,8 +135,8 @@ impl World {
                     lines.iter().filter(|line| !books.returned_uses.contains(&line.ticket().unwrap())),
                 )
             });
-            let (usage, discount) =
-                (&mut expected[position(taken)], kept.iter().map(|line| line.discount).sum::<i64>());
+            let usage = &mut expected[position(taken)];
+            let discount = kept.iter().map(|line| line.discount).sum::<i64>();
             if let Some(replacement) = books.order.replacement() {
                 // An exchange takes no further use, and only the growth of the discount.
                 let old = &self.books.orders[&replacement.order].tickets;

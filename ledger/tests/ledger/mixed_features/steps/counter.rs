@@ -104,8 +104,8 @@ impl Counters {
         run(ledger, branch, OfficeCommand::Branch(BranchCommand::Accept(Box::new(grant))));
         let tills = [VENUE_OFFICE.till(1), VENUE_OFFICE.till(2), branch.till(1)];
         let tills = std::array::from_fn(|till| {
-            let (id, increment) =
-                (tills[till], if ledger.level >= levels::ORDER_LINES { CASH_INCREMENTS[till] } else { 1 });
+            let id = tills[till];
+            let increment = if ledger.level >= levels::ORDER_LINES { CASH_INCREMENTS[till] } else { 1 };
             let open = match increment > 1 {
                 true => Operation::OpenWithRounding(currency, OPENING_FLOAT, increment),
                 false => Operation::Open(currency, OPENING_FLOAT),
@@ -135,8 +135,9 @@ impl Counters {
 
 impl World {
     pub(crate) fn sell_at_till(&mut self) -> Option<()> {
-        let (seats, till, method) =
-            (self.pick_seats(false)?, self.rng.usize(..BRANCH_TILL), self.pick_method());
+        let seats = self.pick_seats(false)?;
+        let till = self.rng.usize(..BRANCH_TILL);
+        let method = self.pick_method();
         self.trade(till, method, Some(seats), None, ClerkPermissions::default())
     }
 
@@ -179,14 +180,15 @@ impl World {
 
     /// Replaces tickets of any channel in an exchange, which settles only the difference.
     pub(crate) fn exchange_at_till(&mut self) -> Option<()> {
-        let (index, mut seats) = (self.pick_purchase(Purchase::has_valid_ticket)?, self.pick_new_seats()?);
+        let index = self.pick_purchase(Purchase::has_valid_ticket)?;
+        let mut seats = self.pick_new_seats()?;
         let order = self.purchases[index].id;
         let valid = self.purchases[index].valid_tickets().take(seats.len());
         let tickets: Vec<_> = valid.map(|ticket| order.ticket(ticket as u8)).collect();
         seats.truncate(tickets.len());
         let back = Return { order, tickets: Some(tickets), reason: String::new(), frees_used_seats: false };
-        let (till, method) =
-            (self.rng.usize(..BRANCH_TILL), [Method::Cash, Method::Card, Method::Split][self.rng.usize(..3)]);
+        let till = self.rng.usize(..BRANCH_TILL);
+        let method = [Method::Cash, Method::Card, Method::Split][self.rng.usize(..3)];
         self.ring_up(
             Operation::Exchange,
             till,
@@ -247,7 +249,8 @@ impl World {
 
     /// Reports a part of the branch's log, which may overlap with an earlier report.
     pub(crate) fn report_branch_sales(&mut self) -> Option<()> {
-        let (first, limit) = (self.counters.reported.saturating_sub(self.rng.u32(..2)), self.rng.u32(1..4));
+        let first = self.counters.reported.saturating_sub(self.rng.u32(..2));
+        let limit = self.rng.u32(1..4);
         self.report_sales_log(first, limit)
     }
 
@@ -412,7 +415,8 @@ impl World {
                 panic!("a till has no tender {method:?}")
             }
         };
-        let (id, (returned, back)) = (self.counters.tills[till].id, back.unzip());
+        let id = self.counters.tills[till].id;
+        let (returned, back) = back.unzip();
         let (sale, seats) = sale.unzip();
         let has_code =
             sale.iter().flat_map(|sale| &sale.options).any(|options| !options.promo_code.is_empty());
@@ -548,8 +552,8 @@ impl World {
         let mut tickets: Vec<usize> =
             back.tickets.as_ref()?.iter().filter_map(|id| id.index().map(usize::from)).collect();
         tickets.sort_unstable();
-        let (order, increment) =
-            (&self.books.orders.get(&back.order)?.order, self.counters.tills[till].increment);
+        let order = &self.books.orders.get(&back.order)?.order;
+        let increment = self.counters.tills[till].increment;
         let quote = self.ledger.read(|reader| {
             reader.quote_till_return_at_level(self.ledger.level, VENUE_OFFICE, order, &tickets, increment)
         });

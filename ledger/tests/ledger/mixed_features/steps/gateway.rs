@@ -138,7 +138,8 @@ impl World {
         };
         let item = self.gateway.iter_mut().find(|item| is_in_transit(item))?;
         item.has_timed_out = true;
-        let (order, refund) = (self.purchases[item.purchase].id, item.metadata.key?.0);
+        let order = self.purchases[item.purchase].id;
+        let refund = item.metadata.key?.0;
         self.apply(Command::SettleRefund { order, refund, result: Err(UNCONFIRMED_REFUND.to_owned()) })
             .map(drop)
     }
@@ -194,7 +195,8 @@ impl World {
         let basis = self.dispute_basis(purchase);
         let item = &mut self.gateway[index];
         item.delivered = item.delivered.max(Some(stage));
-        let (order, amount) = (self.purchases[item.purchase].id, item.amount);
+        let order = self.purchases[item.purchase].id;
+        let amount = item.amount;
         let note = |act| Command::NoteAtGateway {
             order,
             intent: format!("pi-{order}"),

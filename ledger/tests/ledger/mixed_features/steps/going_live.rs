@@ -38,7 +38,8 @@ fn interrupted_removal_leaves_no_sale_and_voids_every_ticket() {
         let mut world = run_sequence(seed);
         let ledger = &mut world.ledger;
         ledger.level = ledger.level.max(LEVEL);
-        let (before, (steps, sales)) = (ledger.audit(), plan(ledger));
+        let before = ledger.audit();
+        let (steps, sales) = plan(ledger);
         assert_eq!(sales.orders(), before.orders);
         let orders = ledger.read(|reader| reader.orders_after(OrderId(0), 10_000).unwrap());
         remove(ledger, (seed / 2) as usize % steps.len());

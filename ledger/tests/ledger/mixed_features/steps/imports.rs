@@ -49,8 +49,9 @@ fn random_sequences_with_imports_follow_the_sellers_rules() {
 
 impl World {
     fn import_order(&mut self) -> Option<()> {
-        let (index, mut seats, statuses) =
-            (self.purchases.len(), self.pick_seats(false)?, self.seat_statuses());
+        let index = self.purchases.len();
+        let mut seats = self.pick_seats(false)?;
+        let statuses = self.seat_statuses();
         let exported = self.export(index, &seats);
         let expected = Vec::from_iter(seats.iter().map(|seat| match statuses[*seat as usize] {
             _ if self.is_cancelled => RowVerdict::PerformanceUnavailable,
@@ -74,7 +75,8 @@ impl World {
     fn import_later_export(&mut self) -> Option<()> {
         let index = self.pick_imported()?;
         let purchase = self.purchases[index].clone();
-        let (mut exported, mut expected) = (self.export(index, &purchase.seats), Vec::new());
+        let mut exported = self.export(index, &purchase.seats);
+        let mut expected = Vec::new();
         let exchanged = self.exchanged_tickets(purchase.id);
         for (ticket, row) in exported.tickets.iter_mut().enumerate() {
             row.is_valid = self.chance(70);
@@ -103,7 +105,8 @@ impl World {
     fn undo_import(&mut self) -> Option<()> {
         let index = self.pick_imported()?;
         let purchase = self.purchases[index].clone();
-        let (books, owed) = (&self.books.orders[&purchase.id], self.owed());
+        let books = &self.books.orders[&purchase.id];
+        let owed = self.owed();
         let is_touched = purchase.valid_tickets().count() + purchase.refunded_elsewhere.len()
             < purchase.seats.len()
             || books.reduced > 0
@@ -152,7 +155,9 @@ impl World {
     }
 
     fn import(&mut self, index: usize, exported: ImportedOrder, expected: Vec<RowVerdict>) {
-        let (batch, expected, owed) = (batch(index, vec![exported]), vec![expected], self.owed());
+        let batch = batch(index, vec![exported]);
+        let expected = vec![expected];
+        let owed = self.owed();
         let preview = self.ledger.read(|reader| reader.preview_import(&batch.orders)).unwrap();
         let result = self.submit_as(Intent::Ordinary, Command::ImportOrders(batch));
         let is_right =

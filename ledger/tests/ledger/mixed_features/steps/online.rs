@@ -27,7 +27,8 @@ const HOUR_MS: u64 = 3_600_000;
 impl World {
     /// Buys seats. The hold may expire before the ledger learns of the payment.
     pub(crate) fn buy_online(&mut self) -> Option<()> {
-        let (seats, name) = (self.pick_seats(false)?, format!("b{}", self.purchases.len()));
+        let seats = self.pick_seats(false)?;
+        let name = format!("b{}", self.purchases.len());
         if self.chance(30) {
             self.apply(Command::ExpireHolds { limit: 9 });
         }
@@ -104,7 +105,8 @@ impl World {
 
     pub(crate) fn refund_as_goodwill(&mut self) -> Option<()> {
         let index = self.pick_purchase(|purchase| purchase.order.is_some())?;
-        let (order, amount) = (self.purchases[index].id, self.chance(70).then_some(300));
+        let order = self.purchases[index].id;
+        let amount = self.chance(70).then_some(300);
         let outcome =
             self.apply(Command::RefundOrder { order, amount, reason: String::new(), by: Some(ORGANIZER) })?;
         let Outcome::Refunding { amount, .. } = outcome else { panic!("unexpected outcome {outcome:?}") };
@@ -207,7 +209,8 @@ impl World {
 
     /// Postpones the performance with a short period of full refunds, or cancels it.
     pub(crate) fn change_schedule(&mut self) -> Option<()> {
-        let (performance, now_ms) = (PERFORMANCE, self.ledger.now_ms);
+        let performance = PERFORMANCE;
+        let now_ms = self.ledger.now_ms;
         if self.purchases.len() > 5 && !self.is_cancelled && self.chance(40) {
             self.apply(Command::CancelPerformance { performance, reason: "storm".to_owned() })?;
             self.is_cancelled = true;
@@ -216,7 +219,8 @@ impl World {
             self.send(Message::CancelOrders, 50);
             return Some(());
         }
-        let (mut terms, from_ms) = (self.terms.clone(), self.terms.starts_at_ms);
+        let mut terms = self.terms.clone();
+        let from_ms = self.terms.starts_at_ms;
         terms.starts_at_ms += HOUR_MS;
         let moved = Some(Rescheduling { bought_before_ms: now_ms, whole_until_ms: now_ms + HOUR_MS / 4 });
         terms.occupancy = Some(HallOccupancy {
@@ -233,8 +237,8 @@ impl World {
     /// Cancels one ticket or a whole order. Returns the purchase and the tickets that were valid before.
     fn cancel(&mut self, ground: CancellingParty) -> Option<(usize, Vec<usize>)> {
         let index = self.pick_purchase(Purchase::has_valid_ticket)?;
-        let (order, before): (_, Vec<usize>) =
-            (self.purchases[index].id, self.purchases[index].valid_tickets().collect());
+        let order = self.purchases[index].id;
+        let before: Vec<usize> = self.purchases[index].valid_tickets().collect();
         let ticket = self.pick(self.purchases[index].valid_tickets().collect())?;
         let tickets = if self.chance(50) { vec![order.ticket(ticket as u8)] } else { Vec::new() };
         let by = (ground == CancellingParty::Seller).then_some(ORGANIZER);

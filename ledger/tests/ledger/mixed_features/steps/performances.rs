@@ -43,7 +43,8 @@ impl World {
         terms.starts_at_ms += 7 * 24 * 3_600_000;
         terms.prices[0].amount = 1_500;
         terms.refund.share_basis_points = [10_000, 8_000, 5_000, 0][self.rng.usize(..4)];
-        let (performance, mut clock) = (LATER, UtcOffsets::default());
+        let performance = LATER;
+        let mut clock = UtcOffsets::default();
         clock.0.push((0, UTC_OFFSET_S));
         self.apply(Command::OpenPerformance { performance, terms: terms.clone() }).unwrap();
         self.apply(Command::CountTurnover { performance, clock, limit: 1 }).unwrap();
@@ -73,7 +74,8 @@ impl World {
         if self.later_terms.is_none() || self.chance(60) {
             return self.pick_seats(false);
         }
-        let (statuses, count) = (self.seat_statuses(), self.rng.usize(1..=3));
+        let statuses = self.seat_statuses();
+        let count = self.rng.usize(1..=3);
         let free = (SEAT_COUNT..2 * SEAT_COUNT).filter(|seat| statuses[*seat as usize] == SeatStatus::Free);
         let mut seats = self.rng.choose_multiple(free, count);
         seats.sort_unstable();

@@ -24,8 +24,10 @@ impl World {
     /// Cancels a ticket for a chosen amount, or lowers its price.
     pub(crate) fn choose_refund(&mut self) -> Option<()> {
         let index = self.pick_purchase(Purchase::was_booked)?;
-        let (order, ticket) = (self.purchases[index].id, self.rng.usize(..self.purchases[index].seats.len()));
-        let (amount, cancels) = ([0, 10, 330, 900][self.rng.usize(..4)], self.chance(50));
+        let order = self.purchases[index].id;
+        let ticket = self.rng.usize(..self.purchases[index].seats.len());
+        let amount = [0, 10, 330, 900][self.rng.usize(..4)];
+        let cancels = self.chance(50);
         let reduction = Some(amount).filter(|amount| *amount > 0);
         let preview = self.with_view(order, |view| match cancels {
             true => view.preview_cancellation(
@@ -36,7 +38,8 @@ impl World {
             ),
             false => view.preview_refund(reduction, &[ticket]),
         });
-        let (ticket, owed) = (order.ticket(ticket as u8), self.owed());
+        let ticket = order.ticket(ticket as u8);
+        let owed = self.owed();
         let outcome =
             self.submit(if cancels { cancel(ticket, amount) } else { reduce(ticket, reduction) }).ok()?;
         self.check_quote(preview.unwrap().quote.amount, &outcome, owed);
@@ -76,14 +79,17 @@ impl World {
 
     pub(crate) fn enter_impossible_amount(&mut self) -> Option<()> {
         let index = self.pick_purchase(|purchase| purchase.order.is_some())?;
-        let (order, amount) =
-            (self.purchases[index].id, [i64::MAX, i64::MAX / 20 * 10, i64::MIN, -10][self.rng.usize(..4)]);
+        let order = self.purchases[index].id;
+        let amount = [i64::MAX, i64::MAX / 20 * 10, i64::MIN, -10][self.rng.usize(..4)];
         let state = |world: &Self| {
             (world.ledger.read(|reader| reader.purchase_state(order)).unwrap(), world.all_tasks())
         };
-        let (before, ticket, reason) = (state(self), order.ticket(0), String::new());
-        let (intent, name, act) =
-            (format!("pi-{order}"), "impossible".to_owned(), GatewayRefundState::DisputeLost);
+        let before = state(self);
+        let ticket = order.ticket(0);
+        let reason = String::new();
+        let intent = format!("pi-{order}");
+        let name = "impossible".to_owned();
+        let act = GatewayRefundState::DisputeLost;
         let is_accepted = match self.rng.u8(..8) {
             0 => self.submit(cancel(ticket, amount)).is_ok(),
             1 => self.submit(reduce(ticket, Some(amount))).is_ok(),
@@ -154,6 +160,8 @@ fn cancel(ticket: TicketId, refund: i64) -> Command {
 }
 
 fn reduce(ticket: TicketId, amount: Option<i64>) -> Command {
-    let (order, tickets, by) = (ticket.order(), vec![ticket], Some(ORGANIZER));
+    let order = ticket.order();
+    let tickets = vec![ticket];
+    let by = Some(ORGANIZER);
     Command::Refund(Box::new(RefundCommand::Reduce { order, tickets, amount, reason: String::new(), by }))
 }

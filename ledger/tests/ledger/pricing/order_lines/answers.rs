@@ -30,7 +30,8 @@ fn booked() -> (TestLedger, OrderId) {
     let mut ledger = offer.open(100);
     ledger.level = levels::ANSWER_CORRECTIONS;
     let held = expect_hold(&mut ledger, Command::Hold(offer.hold_request()));
-    let (answers, billing_address) = (pairs(&[("diet", "Fish")]), "1 Main St".to_owned());
+    let answers = pairs(&[("diet", "Fish")]);
+    let billing_address = "1 Main St".to_owned();
     let checkout = Checkout { answers, billing_address, ..Checkout::default() };
     let order = place_order(&mut ledger, held.hold, checkout).unwrap();
     assert_eq!(correct(&mut ledger, order.id, &[("note", "Late")]), Err(Refusal::NotBooked));
@@ -41,7 +42,8 @@ fn booked() -> (TestLedger, OrderId) {
 #[test]
 fn correction_is_validated_like_a_checkout_and_erased_with_the_buyer() {
     let (mut ledger, id) = booked();
-    let (before, long) = (read_order(&ledger, id), "x".repeat(MAX_ANSWER_CHARS + 1));
+    let before = read_order(&ledger, id);
+    let long = "x".repeat(MAX_ANSWER_CHARS + 1);
     for (key, answer) in [("diet", "Meat"), ("diet", " "), ("age", "7"), ("note", long.as_str())] {
         let refusal = PricingRefusal::InvalidAnswer(key.to_owned()).into();
         let valid = if key == "note" { ("diet", "Vegan") } else { ("note", "Late") };

@@ -104,15 +104,16 @@ fn spreading_keeps_the_total_and_the_order_of_the_rules_does_not_matter() {
         let prices: Vec<i64> = (0..dice.usize(1..12)).map(|_| dice.i64(100..9_000) * step).collect();
         let taxed = sale(currency, &prices).tax_added("8.875").fee(FeeScope::Ticket, 30, "2.9").grossed_up();
         let one_rule = taxed.fee(FeeScope::Order, 0, "1.5").group(dice.u16(2..5), "70", 1);
-        let (spread, unspread) =
-            (one_rule.price().unwrap().1, one_rule.price_at(levels::ORDER_LINES).unwrap().1);
+        let spread = one_rule.price().unwrap().1;
+        let unspread = one_rule.price_at(levels::ORDER_LINES).unwrap().1;
         assert_eq!(spread.total(), unspread.total(), "seed {seed}");
 
         let mut several = sale(currency, &prices);
         for _rule in 0..3 {
             several = several.group(dice.u16(2..7), &dice.u8(5..=100).to_string(), dice.u16(..3));
         }
-        let (best, mut totals) = (several.price().unwrap(), Vec::new());
+        let best = several.price().unwrap();
+        let mut totals = Vec::new();
         // Alternating swaps visit all six orders.
         for first in [0, 1, 0, 1, 0, 1] {
             several.rules.group_discounts.swap(first, first + 1);
@@ -199,7 +200,8 @@ fn hold_from_before_the_upgrade_is_ordered_without_lines_unless_the_tax_changed(
 #[test]
 fn checkout_is_checked_and_its_details_are_erased_with_the_buyer() {
     let mut offer = sale("EUR", &[40]);
-    let (key, label) = ("diet".to_owned(), "Diet".to_owned());
+    let key = "diet".to_owned();
+    let label = "Diet".to_owned();
     offer.rules.questions.push(Question {
         key: key.clone(),
         label,
@@ -263,7 +265,8 @@ fn lost_payment_is_recovered_with_its_lines_and_its_refund_reverses_the_extras()
         pricing: lost.pricing.clone(),
         replaces: None,
     };
-    let (gateway, intent) = ("sandbox".to_owned(), "pi".to_owned());
+    let gateway = "sandbox".to_owned();
+    let intent = "pi".to_owned();
     let paid = Money { amount: 2_380 + 119 + 500, currency: lost.currency };
     let recovery = PaymentRecovery {
         order: id,

@@ -97,7 +97,8 @@ impl Sale {
     }
 
     pub(crate) fn group(mut self, min_tickets: u16, percent: &str, cheapest: u16) -> Self {
-        let (name, percent) = ("Group".to_owned(), percent.parse().unwrap());
+        let name = "Group".to_owned();
+        let percent = percent.parse().unwrap();
         self.rules.group_discounts.push(GroupDiscount {
             name,
             min_tickets,
@@ -153,7 +154,8 @@ impl Sale {
     }
 
     pub(crate) fn add_on(mut self, amount: i64, quantity: u16) -> Self {
-        let (key, name) = ("program".to_owned(), "Program".to_owned());
+        let key = "program".to_owned();
+        let name = "Program".to_owned();
         self.options.add_ons.push((key.clone(), quantity));
         self.rules.add_ons.push(AddOn { key, name, amount, tax_rate: None, max_per_order: 1_000 });
         self
@@ -208,7 +210,8 @@ impl Sale {
     pub(crate) fn open(&self, refund_percent: u16) -> TestLedger {
         let mut stage = TestLedger::new();
         stage.level = levels::ORDER_LINES;
-        let (layout, terms) = (fixture::parse_layout(".........."), self.terms(refund_percent));
+        let layout = fixture::parse_layout("..........");
+        let terms = self.terms(refund_percent);
         stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
         stage.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
         stage
@@ -224,7 +227,8 @@ impl Sale {
 
     /// Buys and pays for the tickets.
     pub(crate) fn buy(&self, stage: &mut TestLedger) -> OrderId {
-        let (buyer, payment) = (fixture::guest_buyer("ann"), fixture::sandbox_payment());
+        let buyer = fixture::guest_buyer("ann");
+        let payment = fixture::sandbox_payment();
         let bought = stage.apply_command(Command::Buy { hold: self.hold_request(), buyer, payment }).unwrap();
         let Outcome::Ordered { order, total, .. } = bought else { panic!("{bought:?}") };
         stage.apply_command(fixture::capture_command(order, total.amount)).unwrap();

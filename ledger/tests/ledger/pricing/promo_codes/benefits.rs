@@ -37,7 +37,8 @@ fn decline(ledger: &mut TestLedger, order: OrderId) {
 
 /// Cancels one ticket. Returns the code's uses and spent budget.
 fn cancel(ledger: &mut TestLedger, order: OrderId, ticket: u8, ground: CancellingParty) -> (u32, i64) {
-    let (tickets, reason) = (vec![order.ticket(ticket)], String::new());
+    let tickets = vec![order.ticket(ticket)];
+    let reason = String::new();
     apply(ledger, Command::CancelTickets { order, tickets, ground, reason, by: None }).unwrap();
     (usage(ledger).used, usage(ledger).used_discount)
 }
@@ -66,7 +67,8 @@ fn only_a_benefit_is_a_use() {
         refund: LineRefund::ByPolicy,
         is_online_only: false,
     };
-    let (name, percent) = ("Pair".to_owned(), Percent(500_000));
+    let name = "Pair".to_owned();
+    let percent = Percent(500_000);
     let pair = GroupDiscount { name, min_tickets: 2, percent, cheapest: 0, allows_partial_returns: true };
     let currency = Some(fixture::default_terms().currency);
     let set_price = PromoCode { reduction: Some(Reduction::SetPrice(1_100)), currency, ..single_use() };
@@ -95,7 +97,8 @@ fn every_unlocked_seat_needs_a_use() {
 
     let code = PromoCode { reduction: None, kill_reason: Some("Press".to_owned()), ..single_use() };
     let mut ledger = open(fixture::default_terms(), code);
-    let (seats, reason) = (vec![6, 7], "Press".to_owned());
+    let seats = vec![6, 7];
+    let reason = "Press".to_owned();
     apply(&mut ledger, Command::Kill { performance: PERFORMANCE, seats, reason }).unwrap();
     assert_eq!(hold(&mut ledger, "HALF", adults(&[6, 7])), Err(PromoRefusal::UsedUp(1).into()));
     let held = hold(&mut ledger, "HALF", adults(&[5, 6])).unwrap();
@@ -108,7 +111,8 @@ fn going_live_kills_the_unlocked_seats_again() {
     let code = PromoCode { kill_reason: Some("Press".to_owned()), ..half_off() };
     let mut ledger = open(fixture::default_terms(), code);
     ledger.level = marquee_schema::Level(18);
-    let (seats, reason) = (vec![5, 6, 7], "Press".to_owned());
+    let seats = vec![5, 6, 7];
+    let reason = "Press".to_owned();
     apply(&mut ledger, Command::Kill { performance: PERFORMANCE, seats, reason }).unwrap();
     let statuses = |ledger: &TestLedger| {
         ledger.read(|reader| reader.availability(PERFORMANCE).unwrap().unwrap().statuses)
@@ -134,7 +138,9 @@ fn going_live_finds_an_unlocked_seat_in_a_renumbered_hall() {
     let code = PromoCode { kill_reason: Some("Press".to_owned()), ..half_off() };
     let mut ledger = open(fixture::default_terms(), code);
     ledger.level = marquee_schema::Level(18);
-    let (performance, seats, reason) = (PERFORMANCE, vec![5], "Press".to_owned());
+    let performance = PERFORMANCE;
+    let seats = vec![5];
+    let reason = "Press".to_owned();
     apply(&mut ledger, Command::Kill { performance, seats, reason }).unwrap();
     let order = buy(&mut ledger, &[5]);
     pay(&mut ledger, order);
@@ -185,7 +191,8 @@ fn only_the_sellers_cancellation_returns_a_use() {
         ledger.level = levels::TRANSACTIONS;
         assert_eq!(cancel(&mut ledger, order, 0, CancellingParty::Buyer), (3, 1_500));
         assert_eq!(cancel(&mut ledger, order, 1, CancellingParty::Seller), (2, 1_000));
-        let (performance, reason) = (PERFORMANCE, "Illness".to_owned());
+        let performance = PERFORMANCE;
+        let reason = "Illness".to_owned();
         apply(&mut ledger, Command::CancelPerformance { performance, reason }).unwrap();
         apply(&mut ledger, Command::CancelOrders { performance, limit: 10 }).unwrap();
         assert_eq!(usage(&ledger), CodeUsage { used: 1, used_discount: 500, ..CodeUsage::default() });
@@ -202,7 +209,8 @@ fn use_follows_its_ticket_through_an_exchange() {
     let request =
         ExchangeRequest { order, tickets: Vec::new(), hold, pass: None, by: None, waives_difference: false };
     let Ok(Outcome::Held(held)) = apply(&mut ledger, Command::Exchange(Box::new(request))) else { panic!() };
-    let (secret, buyer) = (fixture::secret_for("ann"), fixture::guest_buyer("ann"));
+    let secret = fixture::secret_for("ann");
+    let buyer = fixture::guest_buyer("ann");
     let request = OrderRequest { hold: held.hold, secret, buyer, payment: fixture::sandbox_payment() };
     let Ok(Outcome::Ordered { order, .. }) = apply(&mut ledger, Command::PlaceOrder(request)) else {
         panic!()

@@ -39,7 +39,8 @@ fn open(terms: Terms, code: PromoCode) -> TestLedger {
 }
 
 fn half_off() -> PromoCode {
-    let (reduction, venue) = (Reduction::Percent(Percent(500_000)), VenueId::from_parts(1, VENUE, 1));
+    let reduction = Reduction::Percent(Percent(500_000));
+    let venue = VenueId::from_parts(1, VENUE, 1);
     PromoCode { reduction: Some(reduction), venue: Some(venue), is_active: true, ..PromoCode::default() }
 }
 
@@ -82,7 +83,8 @@ fn reprice(ledger: &mut TestLedger, hold: HoldId, code: &str) -> Result<Outcome,
 }
 
 fn buy(ledger: &mut TestLedger, seats: &[u32]) -> OrderId {
-    let (hold, buyer) = (request("half", adults(seats)), fixture::guest_buyer("ann"));
+    let hold = request("half", adults(seats));
+    let buyer = fixture::guest_buyer("ann");
     let bought = apply(ledger, Command::Buy { hold, buyer, payment: fixture::sandbox_payment() });
     let Ok(Outcome::Ordered { order, .. }) = bought else { panic!("{bought:?}") };
     order
@@ -109,7 +111,8 @@ fn below_level_15_a_hold_needs_a_use_per_ticket_and_a_cancellation_returns_none(
     let order = buy(&mut ledger, &[2, 3]);
     assert_eq!(reprice(&mut ledger, first.hold, "HALF"), Err(PromoRefusal::UsedUp(1).into()));
     apply(&mut ledger, fixture::capture_command(order, 1_000)).unwrap();
-    let (ground, reason) = (CancellingParty::Seller, String::new());
+    let ground = CancellingParty::Seller;
+    let reason = String::new();
     apply(&mut ledger, Command::CancelTickets { order, tickets: Vec::new(), ground, reason, by: None })
         .unwrap();
     hold(&mut ledger, "HALF", adults(&[4])).unwrap();
@@ -120,7 +123,8 @@ fn below_level_15_a_hold_needs_a_use_per_ticket_and_a_cancellation_returns_none(
 #[test]
 fn budget_period_and_currency_are_enforced() {
     let terms = fixture::default_terms();
-    let (currency, valid_until_ms) = (Some(terms.currency), Some(START_MS + 1_000));
+    let currency = Some(terms.currency);
+    let valid_until_ms = Some(START_MS + 1_000);
     let code = PromoCode { budget: Some(1_200), currency, valid_until_ms, ..half_off() };
     let mut ledger = open(terms.clone(), code.clone());
     let held = hold(&mut ledger, "HALF", adults(&[0, 1])).unwrap();
@@ -158,7 +162,8 @@ fn late_payment_takes_the_uses_again_or_is_refunded_and_a_restored_order_overrun
 
 #[test]
 fn presale_skips_the_waiting_room_and_keeps_its_code() {
-    let (presale_ms, on_sale_from_ms) = (START_MS + 1_000, START_MS + 60_000);
+    let presale_ms = START_MS + 1_000;
+    let on_sale_from_ms = START_MS + 60_000;
     let rules = SalesRules { hidden_concessions: vec![1], ..SalesRules::default() };
     let terms = Terms { on_sale_from_ms, rules: Some(Arc::new(rules)), ..fixture::default_terms() };
     let concessions = vec!["child".to_owned()];
@@ -223,7 +228,8 @@ fn only_a_recorded_bank_transfer_keeps_its_uses() {
     let mut ledger =
         open(Terms { rules, ..fixture::default_terms() }, PromoCode { max_uses: Some(3), ..half_off() });
     let [paid, withdrawn, _unpaid] = [0, 1, 2].map(|seat| {
-        let (hold, buyer) = (request("half", adults(&[seat])), fixture::guest_buyer("ann"));
+        let hold = request("half", adults(&[seat]));
+        let buyer = fixture::guest_buyer("ann");
         let payment =
             PaymentChoice { gateway: BANK_TRANSFER_GATEWAY.to_owned(), ..fixture::sandbox_payment() };
         let bought = apply(&mut ledger, Command::Buy { hold, buyer, payment });
@@ -233,7 +239,9 @@ fn only_a_recorded_bank_transfer_keeps_its_uses() {
     let action = DebtAction::InvoicePaid(None);
     let settlement = DebtSettlement { order: paid, action, reason: String::new(), by: AccountId(9) };
     apply(&mut ledger, Command::SettleDebt(settlement)).unwrap();
-    let (tickets, reason, ground) = (Vec::new(), String::new(), CancellingParty::Buyer);
+    let tickets = Vec::new();
+    let reason = String::new();
+    let ground = CancellingParty::Buyer;
     apply(&mut ledger, Command::CancelTickets { order: withdrawn, tickets, ground, reason, by: None })
         .unwrap();
     assert_eq!(hold(&mut ledger, "HALF", adults(&[3, 4])).unwrap().total.amount, 1_500);

@@ -81,7 +81,8 @@ impl MailCatcher {
         let http = page.local_addr()?;
         let mail = TcpListener::bind("127.0.0.1:0").await?;
         let smtp = mail.local_addr()?;
-        let (caught, stopping) = (Arc::<Inbox>::default(), CancellationToken::new());
+        let caught = Arc::<Inbox>::default();
+        let stopping = CancellationToken::new();
         let tracker = TaskTracker::new();
         tracker.spawn(stopping.clone().run_until_cancelled_owned(smtp::serve(mail, caught.clone())));
         tracker.spawn(stopping.clone().run_until_cancelled_owned(page::serve(page, Arc::clone(&caught))));

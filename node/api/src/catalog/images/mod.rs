@@ -115,7 +115,8 @@ async fn import_image(
     key: IdempotencyKey,
     Json(form): Json<ImageImportForm>,
 ) -> Result<Response, Problem> {
-    let (url, caption) = (form.url.clone(), form.into_metadata()?);
+    let url = form.url.clone();
+    let caption = form.into_metadata()?;
     let master = app.pictures.download(&url).await?;
     Ok(image_created_response(&album.add(&app.pictures.store, key.key(), master, caption).await?))
 }

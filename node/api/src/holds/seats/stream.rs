@@ -95,7 +95,8 @@ pub(crate) async fn stream_seat_changes(
     }));
     let mut keep_alive = tokio::time::interval(KEEP_ALIVE_INTERVAL);
     keep_alive.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let (pacer, stopping) = (Arc::clone(&app.stream_pacer), app.stopping.clone());
+    let pacer = Arc::clone(&app.stream_pacer);
+    let stopping = app.stopping.clone();
     let tier_end = performance
         .current_tier(now_ms)
         .and_then(|(_tier, ends_ms)| Instant::now().checked_add(Duration::from_millis(ends_ms - now_ms)));

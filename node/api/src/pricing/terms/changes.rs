@@ -141,7 +141,8 @@ pub(super) async fn submit(
         None => save_change(context, key, &change).await,
     };
     let report = result.map_err(|problem| nest_pointers(problem, "/terms"))?;
-    let (version, mut body) = (report.version, ReportBody::from(report));
+    let version = report.version;
+    let mut body = ReportBody::from(report);
     body.warnings = WarningBody::list(change.warnings(context, ENGLISH, &TermsLayer::default()));
     if preview.0.is_some() || change.layer.is_none() {
         return Ok(axum::Json(body).into_response());

@@ -95,8 +95,8 @@ fn load(
     permission: Permission,
     id: PerformanceId,
 ) -> Result<(CatalogWriter, Arc<Performance>, TermsRequest), Problem> {
-    let (catalog, unknown) =
-        (context.replica().catalog_cache().read(), || Problem::new(kinds::UNKNOWN_PERFORMANCE));
+    let catalog = context.replica().catalog_cache().read();
+    let unknown = || Problem::new(kinds::UNKNOWN_PERFORMANCE);
     let performance = catalog.performance_or_draft(id).cloned().ok_or_else(unknown)?;
     let grant = context.authorize(permission, Resource::Performance(id))?;
     let request = TermsRequest::for_performance(&catalog, &performance).ok_or_else(unknown)?;

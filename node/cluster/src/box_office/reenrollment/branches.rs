@@ -181,7 +181,8 @@ impl BranchSalesRequest {
         let identity = self.branch_proof.verify(issuer.authority.fingerprint(), &self.token_hash);
         let views = &replica.context().views;
         // This node's view may not have the re-enrollment yet.
-        let (mut changes, deadline) = (views.subscribe(), tokio::time::Instant::now() + JOIN_TIMEOUT / 4);
+        let mut changes = views.subscribe();
+        let deadline = tokio::time::Instant::now() + JOIN_TIMEOUT / 4;
         while !views.current().is_box_office(self.node) {
             if !matches!(tokio::time::timeout_at(deadline, changes.changed()).await, Ok(Ok(()))) {
                 return Err("this node does not know the box office yet; run the command again".to_owned());

@@ -322,7 +322,8 @@ fn has_sales(state: MigrationState) -> bool {
 
 /// Returns the index and hash of the journal's last entry up to `until_ms`, dated `until_ms`.
 fn last_link_until(ledger: &Reader<'_>, until_ms: u64) -> Result<ChainLink, FatalError> {
-    let (mut low, mut high) = (0, ledger.chain_head()?.map_or(0, |head| head.index));
+    let mut low = 0;
+    let mut high = ledger.chain_head()?.map_or(0, |head| head.index);
     while low < high {
         let middle = high - (high - low) / 2;
         match ledger.chain_link_up_to(middle)?.is_none_or(|link| link.now_ms <= until_ms) {

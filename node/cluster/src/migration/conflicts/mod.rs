@@ -488,7 +488,8 @@ mod tests {
 
     #[test]
     fn payment_results_go_to_the_group_that_has_the_order() {
-        let (here, there) = (GroupId(3), GroupId(2));
+        let here = GroupId(3);
+        let there = GroupId(2);
         let base = HandoverPoint { counter: 4, link: ChainLink { index: 9, now_ms: 9, hash: [9; 32] } };
         let seizure = |from| {
             Some(ForcedTakeover { from, by: NodeId(2), epoch: 1, base: Some(base), is_overtaking: false })

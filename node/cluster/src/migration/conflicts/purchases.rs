@@ -167,7 +167,8 @@ impl ConflictResolver<'_> {
     pub(super) fn read_purchase(&self, id: OrderId) -> Result<(Vec<OrderImport>, Vec<Conflict>), Failure> {
         let snapshot = self.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
-        let (mut imports, mut conflicts) = (Vec::new(), Vec::new());
+        let mut imports = Vec::new();
+        let mut conflicts = Vec::new();
         for member in ledger.purchase(id)?.into_iter().flat_map(|purchase| purchase.orders) {
             let (order, layout_version) = order_with_layout(&ledger, member.id)?;
             conflicts.extend(ledger.conflict(order.id)?);

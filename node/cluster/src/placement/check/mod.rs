@@ -186,7 +186,8 @@ pub fn check_placements(groups: &BTreeMap<GroupId, GroupHoldings>) -> Vec<Placem
     let mut problems = Vec::new();
     for placement in directory.placements.values() {
         if groups.get(&placement.group).is_some_and(|assigned| !has_venue(assigned, *placement)) {
-            let (venue, assigned) = (placement.venue, placement.group);
+            let venue = placement.venue;
+            let assigned = placement.group;
             problems.push(PlacementProblem::VenueMissing { venue, assigned });
         }
     }

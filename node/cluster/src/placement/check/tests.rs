@@ -28,7 +28,9 @@ fn cluster(
 #[test]
 fn every_stage_of_a_move_passes_and_mismatched_stages_do_not() {
     let source = SourceProgress { from: 0, attempt: 1, since: 9 };
-    let (before, moving, after) = ((G1, 0, None), (G1, 0, Some(G2)), (G2, 1, None));
+    let before = (G1, 0, None);
+    let moving = (G1, 0, Some(G2));
+    let after = (G2, 1, None);
     let missing = |assigned| PlacementProblem::VenueMissing { venue: VENUE, assigned };
     let misplaced = |assigned, found| PlacementProblem::VenueMisplaced { venue: VENUE, assigned, found };
     for (placement, states, expected) in [

@@ -537,13 +537,14 @@ impl ClusterPlanner<'_> {
             // A solo group's other replicas do not vote, so the quorum warnings do not apply.
             return;
         }
-        let (there, of) =
-            (group.replicas.iter().filter(|node| self.alive.contains(node)).count(), group.replicas.len());
+        let there = group.replicas.iter().filter(|node| self.alive.contains(node)).count();
+        let of = group.replicas.len();
         if there <= of / 2 {
             plan.warnings.push(PlanWarning::NoQuorum { group: id, there, of });
         }
         if replicas.len() < self.replicas_wanted {
-            let (replicas, wanted) = (replicas.len(), self.replicas_wanted);
+            let replicas = replicas.len();
+            let wanted = self.replicas_wanted;
             plan.warnings.push(PlanWarning::TooFew { group: id, replicas, wanted });
         }
         if replicas.len().is_multiple_of(2) {

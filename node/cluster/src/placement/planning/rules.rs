@@ -22,7 +22,8 @@ impl ClusterPlanner<'_> {
     ) -> (Plan, Vec<(GroupId, RuleViolation)>) {
         let rules = self.view.placement_rules().with_rule(region, rule);
         let mut view = self.view.with_change(&Change::Rules(Arc::new(rules)));
-        let (mut plan, mut unmet) = (Plan::default(), Vec::new());
+        let mut plan = Plan::default();
+        let mut unmet = Vec::new();
         let is_alive = |node: NodeId| self.alive.contains(&node);
         let groups = self.view.groups().values();
         for group in groups.filter(|group| self.view.region_of_group(group.id) == Some(region)) {

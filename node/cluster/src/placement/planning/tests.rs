@@ -89,7 +89,8 @@ fn replicas_converge_to_a_rule_without_losing_a_copy() {
 #[test]
 fn rule_that_cannot_be_met_is_reported() {
     let view = build_view(&["eu", "eu", "us"], &[&[1, 2, 3], &[2]]);
-    let (homes, alive) = (BTreeMap::new(), BTreeSet::from([1, 2, 3].map(NodeId)));
+    let homes = BTreeMap::new();
+    let alive = BTreeSet::from([1, 2, 3].map(NodeId));
     let planner = ClusterPlanner { view: &view, homes: &homes, alive: &alive, replicas_wanted: 3 };
     assert_eq!(
         planner.set_placement_rule("eu", Some(PlacementRule::Local)).1,
@@ -107,7 +108,8 @@ fn local_rule_keeps_replicas_and_venues_in_the_region() {
     let view = build_view(&["eu", "eu", "us"], &[&[1], &[2], &[3]]);
     let view = with_rule(&view, "eu", PlacementRule::Local)
         .with_change(&Change::Placement(Placement::initial(7, GroupId(1))));
-    let (homes, alive) = (BTreeMap::new(), BTreeSet::from([1, 2, 3].map(NodeId)));
+    let homes = BTreeMap::new();
+    let alive = BTreeSet::from([1, 2, 3].map(NodeId));
     let planner = ClusterPlanner { view: &view, homes: &homes, alive: &alive, replicas_wanted: 3 };
     assert!(planner.move_venue(7, GroupId(2)).is_ok());
     assert!(matches!(planner.move_venue(7, GroupId(3)), Err(PlanError::LeavesRegion { .. })));
@@ -240,7 +242,8 @@ fn venue_move_checks_venue_and_groups() {
         let placement = Placement { moving_to, ..Placement::initial(venue, GroupId(1)) };
         view = view.with_change(&Change::Placement(placement));
     }
-    let (from, by) = (GroupId(2), NodeId(1));
+    let from = GroupId(2);
+    let by = NodeId(1);
     let seizure = ForcedTakeover { from, by, epoch: 1, base: None, is_overtaking: false };
     let taken = Placement { epoch: 1, seizure: Some(seizure), ..Placement::initial(10, GroupId(1)) };
     view = view.with_change(&Change::Placement(taken));

@@ -84,7 +84,9 @@ impl ReadQuery for ObserveGroupQuery {
 
 /// Returns the group's venues whose waiting room is in use.
 pub(crate) fn busy_venues(replica: &Replica, state: &Snapshot) -> Result<BTreeSet<u32>, Failure> {
-    let (ledger, rooms, now_ms) = (state.ledger()?, &replica.context().rooms, replica.now_ms());
+    let ledger = state.ledger()?;
+    let rooms = &replica.context().rooms;
+    let now_ms = replica.now_ms();
     let mut venues = rooms.venues_with_unscheduled_room(replica.id());
     for room in ledger.waiting_rooms()? {
         let sale = read_sale(&ledger, &room.performances, now_ms)?;
@@ -103,7 +105,8 @@ fn is_room_active(sale: Sale, has_queue: bool, now_ms: u64) -> bool {
 
 async fn run_rounds(peers: &dyn PeerLiveness, replica: &Replica, worker: &Worker) {
     let context = replica.context();
-    let (mut nodes, mut sampled_at) = (BTreeMap::new(), Instant::now());
+    let mut nodes = BTreeMap::new();
+    let mut sampled_at = Instant::now();
     loop {
         nodes = sample_liveness(peers, replica, &nodes, sampled_at.elapsed());
         sampled_at = Instant::now();
@@ -164,7 +167,8 @@ async fn run_round(
     };
     // Query only the groups that a plan depends on, so that a stable cluster sends no requests.
     let mut plan = planner.plan();
-    let (mut queried, mut needed) = (BTreeSet::new(), plan.unobserved_groups());
+    let mut queried = BTreeSet::new();
+    let mut needed = plan.unobserved_groups();
     while !needed.is_empty() {
         let requests: Vec<_> = needed.iter().map(|group| observe_group(replica, *group)).collect();
         let observations = join_all(requests).await;
@@ -180,7 +184,8 @@ async fn run_round(
             break;
         }
         state.record(step.clone(), replica.now_ms());
-        let (name, value) = (RECORD_NAME.to_owned(), state.encode());
+        let name = RECORD_NAME.to_owned();
+        let value = state.encode();
         let command = match directory_change(&view, &step) {
             Some((command, unchanged)) => {
                 let command = Box::new(command);

@@ -180,7 +180,8 @@ mod tests {
             state.record(Step::Readmit { node: NodeId(2) }, at_ms);
         }
         let mut record = NamedRecord::default();
-        (record.version, record.value) = (1, state.encode());
+        record.version = 1;
+        record.value = state.encode();
         let decisions = RepairState::decode(&record).unwrap().decisions;
         assert_eq!((decisions.len(), decisions[0].at_ms), (200, 50));
     }

@@ -306,7 +306,8 @@ impl LeaderClient {
 
     /// Picks the next node to try: the hinted leader unless it just failed, otherwise the replicas in turn.
     fn next_target(&self, trip: &mut RetryState) -> Option<NodeId> {
-        let (view, group) = (self.views.current(), trip.group);
+        let view = self.views.current();
+        let group = trip.group;
         // A confined box office must neither see nor answer another group's requests.
         let is_eligible = |node: &NodeId| view.may_hold_replica(*node, group);
         let hint = self.leader_of(group).map(|(home, _term)| home).filter(is_eligible);
@@ -363,7 +364,8 @@ impl LeaderClient {
         });
         let mut probe = std::pin::pin!(tokio::time::sleep(PROBE_AFTER));
         let mut guess = std::pin::pin!(tokio::time::sleep(GUESSED_LEADER_TIMEOUT));
-        let (mut is_probed, mut is_guessed) = (false, false);
+        let mut is_probed = false;
+        let mut is_guessed = false;
         loop {
             tokio::select! {
                 biased;
@@ -402,7 +404,8 @@ impl LeaderClient {
             if *replica == self.node || *replica == except {
                 continue;
             }
-            let (transport, replica) = (Arc::clone(transport), *replica);
+            let transport = Arc::clone(transport);
+            let replica = *replica;
             let hints = Arc::clone(&self.hints);
             tokio::spawn(async move {
                 let deadline = Instant::now() + PROBE_TIMEOUT;

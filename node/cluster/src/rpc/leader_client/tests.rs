@@ -89,7 +89,8 @@ fn test_cluster(does: [MockBehavior; 3]) -> TestCluster {
     let replicas = vec![NodeId(1), NodeId(2), NodeId(3)];
     let group = GroupRecord { id: GROUP, kind: GroupKind::Shared, preferred: NodeId(1), replicas };
     views.apply_changes(&[Change::Group(Arc::new(group))]);
-    let (mut posts, mut nodes) = (BTreeMap::new(), Vec::new());
+    let mut posts = BTreeMap::new();
+    let mut nodes = Vec::new();
     for (node, does) in (1..).map(NodeId).zip(does) {
         let switch = Dispatcher::new();
         let post = Arc::new(MockNode {
@@ -111,7 +112,8 @@ fn test_cluster(does: [MockBehavior; 3]) -> TestCluster {
 impl TestCluster {
     /// Sends a request. Returns the node that answered and the elapsed milliseconds.
     async fn send(&self, again: bool) -> Result<(u64, u128), RpcError> {
-        let (begun, request) = (Instant::now(), RpcRequest::Query(Query::GROUP_STATUS));
+        let begun = Instant::now();
+        let request = RpcRequest::Query(Query::GROUP_STATUS);
         let response = self.home_client.send(GROUP, &request, begun + Duration::from_secs(5), again).await?;
         let Reply::Answer(by) = response.reply else { panic!("{:?}", response.reply) };
         Ok((u64::from_le_bytes(by.as_ref().try_into().unwrap()), begun.elapsed().as_millis()))
@@ -203,7 +205,8 @@ async fn search_deadline_ends_the_search_for_a_leader_but_not_the_wait_for_its_r
         [(MockBehavior::AnswersSlowly, (None, 3)), (leaderless, (Some(RpcError::NobodyHome(GROUP)), 2))]
     {
         let cluster = test_cluster([leaderless, second_node, leaderless]);
-        let (start, request) = (Instant::now(), RpcRequest::Query(Query::GROUP_STATUS));
+        let start = Instant::now();
+        let request = RpcRequest::Query(Query::GROUP_STATUS);
         let [search, reply] = [2, 60].map(|seconds| start + Duration::from_secs(seconds));
         let result = cluster.home_client.send_with_deadlines(GROUP, &request, search, reply, false).await;
         assert_eq!((result.err(), start.elapsed().as_secs()), expected);

@@ -111,7 +111,8 @@ impl Controller {
     }
 
     fn adjust_rate(&mut self, status: &RoomStatus, pressure: Pressure, now_ms: u64) {
-        let (limited, gateway_rate) = (self.limited_rate(status), pressure.gateway_per_second as f64);
+        let limited = self.limited_rate(status);
+        let gateway_rate = pressure.gateway_per_second as f64;
         if pressure.is_overloaded {
             self.rate = limited * RATE_DECREASE_FACTOR;
         }
@@ -134,7 +135,8 @@ impl Controller {
             let step = ((DRAW_END - threshold) as f64 * admitted / count) as u64;
             return if admitted < count { threshold.saturating_add(step).min(DRAW_END) } else { DRAW_END };
         }
-        let (weight, is_exact) = (status.weight(), status.waiting == status.places.len() as u64);
+        let weight = status.weight();
+        let is_exact = status.waiting == status.places.len() as u64;
         if is_exact {
             self.paid = 0.0;
         }

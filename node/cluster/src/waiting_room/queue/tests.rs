@@ -50,7 +50,8 @@ impl TestRoom {
 
     /// Lets the owners join, one millisecond apart.
     fn join(&mut self, owners: std::ops::Range<u128>) -> Vec<Token> {
-        let (status, mut tokens) = (self.status(), Vec::new());
+        let status = self.status();
+        let mut tokens = Vec::new();
         for owner in owners {
             self.now_ms += 1;
             let token = self.key.join(&status, &self.sample, PERFORMANCE, CustomerKey(owner), self.now_ms);

@@ -491,7 +491,8 @@ fn lay_out_row(
             (false, true) => SeatKind::Companion,
             (false, false) => SeatKind::Standard,
         };
-        let (number, category) = (seat.number.clone(), category.unwrap_or(0));
+        let number = seat.number.clone();
+        let category = category.unwrap_or(0);
         seats.push(PlacedSeat {
             number,
             x: seat.x,
@@ -518,7 +519,8 @@ impl Canvas {
         pointer: &str,
         faults: &mut FieldFaults,
     ) -> Option<Self> {
-        let (mut low, mut high) = ([f64::INFINITY; 2], [f64::NEG_INFINITY; 2]);
+        let mut low = [f64::INFINITY; 2];
+        let mut high = [f64::NEG_INFINITY; 2];
         for point in sheet.points(form) {
             for axis in [0, 1] {
                 low[axis] = low[axis].min(point[axis]);
@@ -588,7 +590,8 @@ fn check_color(pointer: &str, color: &str, faults: &mut FieldFaults) {
 }
 
 fn check_outline(pointer: &str, outline: &[[f64; 2]], faults: &mut FieldFaults) {
-    let (least, most) = (*OUTLINE_POINTS_RANGE.start(), *OUTLINE_POINTS_RANGE.end());
+    let least = *OUTLINE_POINTS_RANGE.start();
+    let most = *OUTLINE_POINTS_RANGE.end();
     if !OUTLINE_POINTS_RANGE.contains(&outline.len()) {
         faults.add(pointer, format!("must have {least} to {most} points"));
     }

@@ -129,7 +129,8 @@ fn curved_row_is_equidistant_from_its_focus() {
     ));
     // A quarter circle is 31.4 long at radius 20, and 33.3 long at radius 21.2.
     assert_eq!(map.rows.iter().map(|row| row.seats).collect::<Vec<_>>(), [31, 33]);
-    let (first, last) = (0, 30);
+    let first = 0;
+    let last = 30;
     let middle = 15;
     // The audience faces down, so its left is on the drawing's right, and the row curves toward the focus
     // below.
@@ -137,7 +138,8 @@ fn curved_row_is_equidistant_from_its_focus() {
     assert!(map.seats.y[first] > map.seats.y[middle] && map.seats.y[last] > map.seats.y[middle]);
     let focus = (f64::from(map.seats.x[middle]), f64::from(map.seats.y[middle]) + 2_000.0);
     for seat in first..=last {
-        let (x, y) = (f64::from(map.seats.x[seat]) - focus.0, f64::from(map.seats.y[seat]) - focus.1);
+        let x = f64::from(map.seats.x[seat]) - focus.0;
+        let y = f64::from(map.seats.y[seat]) - focus.1;
         assert!((x.hypot(y) - 2_000.0).abs() < 1.5, "seat {seat}");
     }
 }

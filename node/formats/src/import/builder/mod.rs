@@ -438,7 +438,8 @@ impl<'k> ImportBuilder<'k> {
         }
         let event = &mut self.checked.events[event];
         if !event.is_told {
-            (event.facts, event.is_told) = (facts, true);
+            event.facts = facts;
+            event.is_told = true;
         }
     }
 
@@ -456,7 +457,8 @@ impl<'k> ImportBuilder<'k> {
     /// Looks up a non-cancelled performance by event, hall and start time.
     #[must_use]
     pub(crate) fn performance_at(&self, event: usize, hall: usize, starts_at: &str) -> Option<PerformanceId> {
-        let (event, known) = (self.checked.events[event].known?, self.checked.halls[hall].known?);
+        let event = self.checked.events[event].known?;
+        let known = self.checked.halls[hall].known?;
         let at_ms = datetime::parse_instant_ms(starts_at, self.time_zone(hall)).ok()?;
         let catalog = self.reader.replica.catalog().read();
         let mut then =

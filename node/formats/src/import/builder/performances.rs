@@ -37,7 +37,8 @@ impl ImportBuilder<'_> {
             let fault = FieldFault { pointer: String::new(), detail: self.too_many_performances() };
             return if std::mem::replace(&mut self.is_cut, true) { Ok(()) } else { Err(vec![fault]) };
         }
-        let (zone, mut faults) = (self.time_zone(parsed.hall).clone(), FieldFaults::default());
+        let zone = self.time_zone(parsed.hall).clone();
+        let mut faults = FieldFaults::default();
         parsed.starts_at = datetime::normalize_date_time(&parsed.starts_at, None);
         let at_ms = faults.ok_or_record("/starts_at", datetime::parse_instant_ms(&parsed.starts_at, &zone));
         if at_ms.is_some() && !parsed.starts_at.contains(':') {
@@ -62,7 +63,8 @@ impl ImportBuilder<'_> {
         });
         let on_sale_from_ms = faults.ok_or_record("/on_sale_from", on_sale_from.transpose()).flatten();
         // An invalid start does not hide the errors in the terms.
-        let (has_start, at_ms) = (at_ms.is_some(), at_ms.unwrap_or(self.reader.now_ms));
+        let has_start = at_ms.is_some();
+        let at_ms = at_ms.unwrap_or(self.reader.now_ms);
         let stored = self.find_stored(&parsed, at_ms, &mut faults);
         let stored = stored.as_deref();
         self.check_terms(&parsed, &patch, stored, at_ms, &mut faults);
@@ -160,7 +162,8 @@ impl ImportBuilder<'_> {
         faults: &mut FieldFaults,
     ) -> Option<Arc<Performance>> {
         let catalog = self.reader.replica.catalog().read();
-        let (event, hall) = (self.checked.events[parsed.event].known, self.checked.halls[parsed.hall].known);
+        let event = self.checked.events[parsed.event].known;
+        let hall = self.checked.halls[parsed.hall].known;
         let by_key = |key: &str| {
             catalog.id_by_external_key(self.reader.owner, EntityKind::Performance, key).map(PerformanceId)
         };
@@ -203,11 +206,13 @@ impl ImportBuilder<'_> {
         let request = stored.and_then(|stored| TermsRequest::for_performance(catalog, stored));
         let request = request.unwrap_or_else(|| {
             let hall = &self.checked.halls[parsed.hall];
-            let (venue, seller) = (&self.checked.venues[hall.venue], self.seller(catalog, parsed.event));
+            let venue = &self.checked.venues[hall.venue];
+            let seller = self.seller(catalog, parsed.event);
             let mut request =
                 TermsRequest::unsaved(seller, hall.map.categories.clone(), venue.zone.clone(), at_ms);
-            (request.event, request.venue, request.hall) =
-                (self.checked.events[parsed.event].known, venue.known, hall.known);
+            request.event = self.checked.events[parsed.event].known;
+            request.venue = venue.known;
+            request.hall = hall.known;
             request.country = Some(venue.facts.country.clone());
             request
         });
@@ -239,7 +244,8 @@ impl ImportBuilder<'_> {
             self.add_note_once("the specified prices apply only to new performances");
         }
         for (field, _source) in patched.resolved.iter().flat_map(|resolved| resolved.skipped()) {
-            let (name, currency) = (field.name(), patched.offer.currency);
+            let name = field.name();
+            let currency = patched.offer.currency;
             self.add_note_once(&format!(
                 "performances in {currency} do not inherit {name} in another currency"
             ));

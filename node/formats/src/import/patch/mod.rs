@@ -82,7 +82,8 @@ impl TermsPatch {
     pub(crate) fn from_form(form: &TermsForm, price_scope: PriceScope) -> Self {
         let mut patch =
             Self { price_scope, shares_hall: form.shares_hall.then_some(true), ..Self::default() };
-        let (terms, millis) = (&mut patch.terms, |minutes: u32| u64::from(minutes) * 60_000);
+        let terms = &mut patch.terms;
+        let millis = |minutes: u32| u64::from(minutes) * 60_000;
         if price_scope == PriceScope::WholeTable && !form.concessions.is_empty() {
             terms.concessions = Some(form.concessions.clone());
         }
@@ -134,14 +135,15 @@ impl TermsPatch {
 
     pub(crate) fn set_accessibility(&mut self, words: Option<Vec<String>>) {
         let Some(accessibility) = words else { return };
-        let (form, mut faults) =
-            (TermsForm { accessibility, ..TermsForm::default() }, FieldFaults::default());
+        let form = TermsForm { accessibility, ..TermsForm::default() };
+        let mut faults = FieldFaults::default();
         self.accessibility = Some(form.parse_accessibility(&mut faults));
         self.add_faults(faults);
     }
 
     pub(crate) fn set_formats(&mut self, formats: Option<Vec<String>>) {
-        let (form, mut faults) = (TermsForm { formats, ..TermsForm::default() }, FieldFaults::default());
+        let form = TermsForm { formats, ..TermsForm::default() };
+        let mut faults = FieldFaults::default();
         self.formats = form.parse_formats(&mut faults).or_else(|| self.formats.take());
         self.add_faults(faults);
     }
@@ -210,7 +212,8 @@ impl TermsPatch {
             }
         }
         let stated = self.stated_terms(&resolver.resolve(&request).terms, target)?;
-        let (resolved, mut faults) = (resolver.resolve(&request.with_values(stated)), FieldFaults::default());
+        let resolved = resolver.resolve(&request.with_values(stated));
+        let mut faults = FieldFaults::default();
         if resolved.terms.prices.is_empty() && self.terms.prices.is_empty() {
             faults.add(
                 "/prices",
@@ -255,7 +258,8 @@ impl TermsPatch {
         request: TermsRequest,
         schedule: Schedule,
     ) -> Result<PatchedPerformance, Vec<FieldFault>> {
-        let (sale, mut terms) = (&*stored.sale, target.catalog.current_terms(stored));
+        let sale = &*stored.sale;
+        let mut terms = target.catalog.current_terms(stored);
         let stated = self.stated_terms(&terms, target)?;
         terms.overlay(&stated);
         terms.prices.retain(|price| price.amount.is_some());

@@ -36,7 +36,8 @@ impl TermsPatch {
     ) -> Result<PartialTerms, Vec<FieldFault>> {
         let mut stated = self.terms.clone();
         if target.stored.is_some() && self.price_scope == PriceScope::NewPerformances {
-            (stated.currency, stated.prices) = (None, Vec::new());
+            stated.currency = None;
+            stated.prices = Vec::new();
         }
         if stated.prices.is_empty() {
             return Ok(stated);
@@ -65,7 +66,8 @@ impl TermsPatch {
         categories: &[PriceCategory],
         known: &[String],
     ) -> Result<Vec<TermsPrice>, Vec<FieldFault>> {
-        let (mut prices, mut faults) = (Vec::<TermsPrice>::new(), FieldFaults::default());
+        let mut prices = Vec::<TermsPrice>::new();
+        let mut faults = FieldFaults::default();
         for (nth, price) in self.terms.prices.iter().enumerate() {
             if prices.len() > PRICES_MAX {
                 break;

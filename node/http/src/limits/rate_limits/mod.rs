@@ -385,7 +385,8 @@ mod tests {
         let headers = |lines: &[&'static str]| -> HeaderMap {
             lines.iter().map(|line| (X_FORWARDED_FOR, HeaderValue::from_static(line))).collect()
         };
-        let (proxy, client) = (address("10.0.0.1"), address("203.0.113.9"));
+        let proxy = address("10.0.0.1");
+        let client = address("203.0.113.9");
         assert_eq!(limits.client_ip(client, &headers(&["1.2.3.4"])), client);
         for lines in [
             &["1.2.3.4, 203.0.113.9"][..],
@@ -440,7 +441,8 @@ mod tests {
             ..marquee_config::Limits::default()
         };
         let limits = RateLimiter::new(&settings, &[]);
-        let (here, there) = ("127.0.0.1".parse().unwrap(), "192.0.2.1".parse().unwrap());
+        let here = "127.0.0.1".parse().unwrap();
+        let there = "192.0.2.1".parse().unwrap();
         assert!((0..3).all(|_again| matches!(limits.count_request(here, Allowance::Visitors, 1), Ok(None))));
         assert!(matches!(limits.count_request(there, Allowance::Visitors, 1), Ok(Some(_))));
         assert_eq!(limits.count_request(there, Allowance::Visitors, 1).unwrap_err().code(), "rate-limited");

@@ -199,8 +199,8 @@ mod tests {
             (SharedLimit::Account, limits.per_account),
             (SharedLimit::SignIn, limits.sign_in),
         ] {
-            let (passed, allowed) =
-                (passed_in_five_minutes(limit), (rate.burst + 5 * rate.per_minute) as usize);
+            let passed = passed_in_five_minutes(limit);
+            let allowed = (rate.burst + 5 * rate.per_minute) as usize;
             assert!(
                 (allowed * 9 / 10..=allowed * 12 / 10).contains(&passed),
                 "{limit:?}: {passed} of {allowed}"
@@ -210,7 +210,8 @@ mod tests {
 
     #[test]
     fn report_is_bounded_keeps_heavy_clients_and_rests_while_idle() {
-        let (mut sender, mut receiver) = (TestNode::start(0), TestNode::start(0));
+        let mut sender = TestNode::start(0);
+        let mut receiver = TestNode::start(0);
         receiver.receive(&sender.report());
         for client in 0..2_000 {
             sender.send(SharedLimit::Address, client, if client == 77 { 150 } else { 1 }, Duration::ZERO);
@@ -224,7 +225,8 @@ mod tests {
 
     #[test]
     fn use_is_charged_once_despite_replays_restarts_and_refunds() {
-        let (mut sender, mut receiver) = (TestNode::start(0), TestNode::start(0));
+        let mut sender = TestNode::start(0);
+        let mut receiver = TestNode::start(0);
         let empty = sender.report();
         sender.send(SharedLimit::SignIn, 1, 3, Duration::ZERO);
         let first = sender.report();

@@ -269,8 +269,8 @@ mod tests {
 
     #[test]
     fn known_messages_are_translated_and_others_pass_through() {
-        let (english, german) =
-            (Texts::for_language(Language::English), Texts::for_language(Language::German));
+        let english = Texts::for_language(Language::English);
+        let german = Texts::for_language(Language::German);
         let gap = "there is no 2027-03-14T02:30:00 in America/New_York: the clocks go forward by 60 minutes \
                    then; choose another time";
         let told_in = |texts| translate_error(texts, gap);

@@ -136,7 +136,9 @@ fn organization_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<A
 
 /// A guest may not open the balances of its host's whole venue, so it gets an item for each performance.
 async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
-    let (app, grant, localizer) = (&organizer.app, &organizer.grant, &organizer.localizer);
+    let app = &organizer.app;
+    let grant = &organizer.grant;
+    let localizer = &organizer.localizer;
     if !grant.has(Permission::ViewOrders) {
         return Vec::new();
     }
@@ -153,7 +155,8 @@ async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
             items.push(AttentionItem::incomplete(organizer));
             continue;
         };
-        let (mut name, mut href) = (details.venue.facts.name.clone(), balances_path(details.venue.id));
+        let mut name = details.venue.facts.name.clone();
+        let mut href = balances_path(details.venue.id);
         if details.venue.stamp.owner != grant.organization.owner() {
             let start = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
             name = format!("{name} ({}, {})", details.event.facts.title, start.text);
@@ -169,14 +172,17 @@ async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
 }
 
 async fn dispute_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
-    let (replica, grant, localizer) = (&organizer.app.replica, &organizer.grant, &organizer.localizer);
+    let replica = &organizer.app.replica;
+    let grant = &organizer.grant;
+    let localizer = &organizer.localizer;
     if !grant.has(Permission::ViewOrders) {
         return Vec::new();
     }
     let selection =
         OrganizerScope::Of(grant.organization.owner()).selection_for(grant, &replica.catalog_cache().read());
     let (groups, gaps) = replica.query_index(&selection, OpenDisputesQuery).await;
-    let (catalog, mut items) = (replica.catalog_cache().read(), Vec::new());
+    let catalog = replica.catalog_cache().read();
+    let mut items = Vec::new();
     for venue in catalog.seller_venues(grant.organization) {
         if let Some(disputes) =
             groups.iter().flatten().find(|disputes| disputes.venue == venue.id.partition())
@@ -197,7 +203,8 @@ async fn dispute_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
 }
 
 async fn invoice_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
-    let (replica, grant) = (&organizer.app.replica, &organizer.grant);
+    let replica = &organizer.app.replica;
+    let grant = &organizer.grant;
     if !grant.has(Permission::ViewOrders) {
         return Vec::new();
     }
@@ -233,7 +240,8 @@ async fn question_item(organizer: &OrganizerContext) -> Option<AttentionItem> {
         after: None,
         limit: 1,
     };
-    let (replica, claims) = (&organizer.app.replica, organizer.caller.claims()?);
+    let replica = &organizer.app.replica;
+    let claims = organizer.caller.claims()?;
     let open = list_for_agent(replica, claims, query).await.ok()?;
     if open.conversations.is_empty() {
         return (open.silent > 0).then(|| AttentionItem::incomplete(organizer));
@@ -242,7 +250,8 @@ async fn question_item(organizer: &OrganizerContext) -> Option<AttentionItem> {
 }
 
 async fn webhook_item(organizer: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
-    let (app, owner) = (&organizer.app, organizer.grant.organization.owner());
+    let app = &organizer.app;
+    let owner = organizer.grant.organization.owner();
     let replica = &app.replica;
     if !frame.may_open("/organizer/webhooks")
         || allowed_destinations(app.settings().cluster.webhooks.receivers).is_none()

@@ -110,7 +110,9 @@ pub(crate) async fn show_results(
     Query(mut params): Query<OrderListParams>,
 ) -> Result<Response, Problem> {
     let query = SearchQuery { q: params.q.take().unwrap_or_default() };
-    let (words, mut groups, mut gaps) = (query.text(), Vec::new(), Gaps::default());
+    let words = query.text();
+    let mut groups = Vec::new();
+    let mut gaps = Gaps::default();
     if let Ok(Some(order)) = order_list::resolve_order_number(&organizer, &words).await {
         return Ok(redirect_to(&organizer.order_path(order)));
     }

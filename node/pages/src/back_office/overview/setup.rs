@@ -57,15 +57,18 @@ pub(super) fn is_complete(organizer: &OrganizerContext) -> bool {
 
 /// Returns whether the organization's paid tickets are off sale until it connects a payout account.
 pub(crate) fn needs_payouts(organizer: &OrganizerContext) -> bool {
-    let (app, id) = (&organizer.app, organizer.grant.organization);
+    let app = &organizer.app;
+    let id = organizer.grant.organization;
     app.selling.needs_connected_account(id)
         && app.replica.catalog_cache().read().allows(Capability::ConnectPayouts, Resource::Organization(id))
 }
 
 /// Explains everything that restricts the organization as a whole.
 pub(super) fn restrictions(organizer: &OrganizerContext) -> Vec<ProblemText> {
-    let (app, id) = (&organizer.app, organizer.grant.organization);
-    let (needs_payouts, catalog) = (needs_payouts(organizer), app.replica.catalog_cache().read());
+    let app = &organizer.app;
+    let id = organizer.grant.organization;
+    let needs_payouts = needs_payouts(organizer);
+    let catalog = app.replica.catalog_cache().read();
     let mut names: Vec<_> = [Capability::Sell, Capability::Refund, Capability::Export]
         .into_iter()
         .filter_map(|capability| catalog.restriction(capability, Resource::Organization(id)))

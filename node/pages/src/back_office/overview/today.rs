@@ -70,7 +70,8 @@ fn local_day(organizer: &OrganizerContext, venue: VenueId, at_ms: u64) -> Day {
 
 /// Returns a page of the published performances that take place today, and the first one of the next page.
 fn select_performances(organizer: &OrganizerContext, skip: usize) -> Vec<Arc<Performance>> {
-    let (catalog, now_ms) = (organizer.app.replica.catalog_cache().read(), organizer.localizer.now_ms());
+    let catalog = organizer.app.replica.catalog_cache().read();
+    let now_ms = organizer.localizer.now_ms();
     let window = now_ms.saturating_sub(LONGEST_DAY_MS)..now_ms + LONGEST_DAY_MS;
     let candidates: Vec<_> = if organizer.is_operator() {
         catalog.schedule(window).collect()
@@ -78,7 +79,8 @@ fn select_performances(organizer: &OrganizerContext, skip: usize) -> Vec<Arc<Per
         catalog.organization_schedule(organizer.grant.organization, window).collect()
     };
     let today = candidates.into_iter().filter(|performance| {
-        let (venue, starts_ms) = (performance.venue, performance.schedule.starts_at_ms);
+        let venue = performance.venue;
+        let starts_ms = performance.schedule.starts_at_ms;
         let zone = catalog.time_zone(venue);
         let owner = catalog.event(performance.event).map(|event| event.stamp.owner);
         performance.status == PerformanceStatus::Scheduled
@@ -134,7 +136,8 @@ async fn count_admitted(organizer: &OrganizerContext, ids: &[PerformanceId]) -> 
     for (group, performances) in &groups {
         queries.push(if_prompt(replica.context().query(*group, AdmissionsQuery(performances.clone()))));
     }
-    let (answers, mut admitted) = (join_all(queries).await, BTreeMap::new());
+    let answers = join_all(queries).await;
+    let mut admitted = BTreeMap::new();
     for (performances, counts) in groups.into_values().zip(answers) {
         admitted.extend(performances.into_iter().zip(counts.unwrap_or_default()));
     }
@@ -179,7 +182,9 @@ pub(super) async fn sum_recent_sales(
         queries.push(organizer.app.selling.sales_report(selection, query));
     }
     let reports = join_all(queries).await;
-    let (mut today, mut week, mut has_uncounted) = (BTreeMap::new(), BTreeMap::new(), false);
+    let mut today = BTreeMap::new();
+    let mut week = BTreeMap::new();
+    let mut has_uncounted = false;
     for ((day, _selection), (analysis, report_gaps)) in selections.iter().zip(reports) {
         gaps.merge(report_gaps);
         has_uncounted |= analysis.total.uncounted > 0;

@@ -245,9 +245,11 @@ mod tests {
     const TABLE: Spreadsheet = Spreadsheet { name: "sample", columns: &["name", "count", "amount", "at"] };
 
     async fn export(format: Format) -> Vec<u8> {
-        let (dollar, yen) = ("USD".parse().unwrap(), "JPY".parse().unwrap());
+        let dollar = "USD".parse().unwrap();
+        let yen = "JPY".parse().unwrap();
         // 2024-01-01T11:00:00Z.
-        let (at_ms, zone) = (1_704_106_800_000, TimeZone::get("Europe/Berlin").unwrap());
+        let at_ms = 1_704_106_800_000;
+        let zone = TimeZone::get("Europe/Berlin").unwrap();
         let rows = vec![
             vec![
                 Cell::text("=1,\"<a>\""),
@@ -271,13 +273,15 @@ mod tests {
             archive[at..at + bytes].iter().rev().fold(0, |sum, byte| sum * 256 + usize::from(*byte))
         };
         let end = archive.len() - 22;
-        let (mut at, mut files) = (number(end + 16, 4), Vec::new());
+        let mut at = number(end + 16, 4);
+        let mut files = Vec::new();
         assert_eq!(at + number(end + 12, 4), end);
         for _file in 0..number(end + 10, 2) {
             let name = &archive[at + 46..][..number(at + 28, 2)];
             let local = number(at + 42, 4);
             assert_eq!(&archive[local..local + 4], b"PK\x03\x04");
-            let (data, mut text) = (&archive[local + 30 + name.len()..][..number(at + 20, 4)], String::new());
+            let data = &archive[local + 30 + name.len()..][..number(at + 20, 4)];
+            let mut text = String::new();
             flate2::read::DeflateDecoder::new(data).read_to_string(&mut text).unwrap();
             let mut checksum = flate2::Crc::new();
             checksum.update(text.as_bytes());

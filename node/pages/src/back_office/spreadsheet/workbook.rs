@@ -104,7 +104,8 @@ impl WorkbookWriter {
 
     /// Appends rows and returns the next bytes of the file, which may be none.
     pub(super) fn write_rows(&mut self, rows: &[Row]) -> io::Result<Vec<u8>> {
-        let (mut sheet, mut xml) = (self.take_sheet()?, String::new());
+        let mut sheet = self.take_sheet()?;
+        let mut xml = String::new();
         for row in rows {
             if self.rows == ROWS_MAX || sheet.size + xml.len() >= SHEET_BYTES_MAX {
                 self.append(&mut sheet, &mem::take(&mut xml))?;
@@ -125,7 +126,8 @@ impl WorkbookWriter {
         let sheet = self.take_sheet()?;
         self.close_sheet(sheet)?;
         self.write_sheet_lists()?;
-        let (size, offset) = (zip_number(self.directory.len())?, zip_number(self.position())?);
+        let size = zip_number(self.directory.len())?;
+        let offset = zip_number(self.position())?;
         let parts = self.parts.to_le_bytes();
         let end: [&[u8]; 8] =
             [&self.pending, &self.directory, b"PK\x05\x06\0\0\0\0", &parts, &parts, &size, &offset, &[0; 2]];
@@ -163,9 +165,12 @@ impl WorkbookWriter {
     }
 
     fn write_sheet_lists(&mut self) -> io::Result<()> {
-        let (mut sheets, mut types, mut targets) = (String::new(), String::new(), Vec::new());
+        let mut sheets = String::new();
+        let mut types = String::new();
+        let mut targets = Vec::new();
         for number in 1..=self.sheets {
-            let (name, path) = (self.sheet_name, format!("worksheets/sheet{number}.xml"));
+            let name = self.sheet_name;
+            let path = format!("worksheets/sheet{number}.xml");
             let name = if number == 1 { name.to_owned() } else { format!("{name}-{number}") };
             sheets.push_str(&format!(r#"<sheet name="{name}" sheetId="{number}" r:id="rId{number}"/>"#));
             types.push_str(&format!(r#"<Override PartName="/xl/{path}" ContentType="{SHEET_TYPE}"/>"#));
@@ -218,7 +223,8 @@ impl WorkbookWriter {
         let sums = [part.checksum.sum().to_le_bytes(), compressed_size, zip_number(part.size)?].concat();
         let end: [&[u8]; 3] = [&rest, b"PK\x07\x08", &sums];
         self.pending.extend(end.concat());
-        let (name, offset) = (part.name.as_bytes(), zip_number(part.header_offset)?);
+        let name = part.name.as_bytes();
+        let offset = zip_number(part.header_offset)?;
         let name_length = (name.len() as u16).to_le_bytes();
         let entry: [&[u8]; 7] =
             [b"PK\x01\x02\x14\0", &ZIP_ENTRY_FIELDS, &sums, &name_length, &[0; 12], &offset, name];
@@ -294,7 +300,8 @@ fn serial_time(at_ms: u64, zone: &TimeZone) -> f64 {
 
 /// Escapes text for XML. A character that XML forbids becomes `_xHHHH_`, so a literal `_x` is escaped too.
 fn escape_text(text: &str) -> String {
-    let (mut escaped, mut units) = (String::with_capacity(text.len()), 0);
+    let mut escaped = String::with_capacity(text.len());
+    let mut units = 0;
     for (at, letter) in text.char_indices() {
         units += letter.len_utf16();
         if units > TEXT_UNITS_MAX {

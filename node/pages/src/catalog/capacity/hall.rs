@@ -98,7 +98,8 @@ impl HallForm {
         capacity: Option<u32>,
         applies: bool,
     ) -> Result<String, Problem> {
-        let (context, localizer) = (organizer.context(), &organizer.localizer);
+        let context = organizer.context();
+        let localizer = &organizer.localizer;
         let edit = |area: &StandingArea| {
             AreaEdit::new(Some(area.key.clone()), capacity.or(Some(area.capacity)), None)
         };

@@ -23,7 +23,8 @@ pub(super) struct TextSpan {
 /// Parses `**bold text**` and links in a description. Other Markdown stays literal, because `M*A*S*H` is a
 /// title.
 pub(super) fn parse_description(description: &str) -> Vec<TextSpan> {
-    let (mut passages, mut done) = (Vec::new(), 0);
+    let mut passages = Vec::new();
+    let mut done = 0;
     for (mark, range) in Parser::new(description).into_offset_iter() {
         let typed = &description[range.clone()];
         let marked = if let Mark::Start(Tag::Link { dest_url, .. }) = &mark {

@@ -202,7 +202,8 @@ pub(crate) async fn build_event_page(
         .filter(|event| shop.includes(event))
         .ok_or_else(|| Problem::not_found("event"))?;
     frame.address = page_context.event_url(event);
-    let (poster, backdrop) = (ImageView::poster(event), ImageView::backdrop(event));
+    let poster = ImageView::poster(event);
+    let backdrop = ImageView::backdrop(event);
     let mut showtimes = Showtimes::new(&page_context.app, &catalog, texts, id, dates, now_ms);
     if event.is_draft() {
         showtimes.keep_on_other_days("key", page_context.preview_key().to_owned());

@@ -222,8 +222,8 @@ impl Showtimes {
         let place = |venue| catalog.venue(venue).map(|venue| format_venue_and_city(&venue.facts));
         let mut days: BTreeMap<Date, DayShowtimes> = BTreeMap::new();
         for performance in &dates.shown {
-            let (venue, showing) =
-                (performance.venue, ShowtimeButton::new(app, catalog, texts, performance, now_ms));
+            let venue = performance.venue;
+            let showing = ShowtimeButton::new(app, catalog, texts, performance, now_ms);
             let day = listed_day(catalog, performance, now_ms);
             let is_linked = dates.linked_day == Some(day);
             let stages = &mut days
@@ -317,7 +317,8 @@ impl ShowtimeButton {
         performance: &Performance,
         now_ms: u64,
     ) -> Self {
-        let (schedule, zone) = (&performance.schedule, catalog.time_zone(performance.venue));
+        let schedule = &performance.schedule;
+        let zone = catalog.time_zone(performance.venue);
         let when = texts.format_time(schedule.starts_at_ms, &zone, now_ms);
         let day = format_program_day(texts, schedule.starts_at_ms.max(now_ms), &zone, now_ms);
         let availability = app.replica.public_availability(performance, now_ms);

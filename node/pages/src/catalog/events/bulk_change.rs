@@ -131,9 +131,12 @@ impl Change {
         organizer: &OrganizerContext,
         details: &PerformanceDetails,
     ) -> Result<Plan, NotChanged> {
-        let (localizer, app, performance) = (&organizer.localizer, &organizer.app, &details.performance);
+        let localizer = &organizer.localizer;
+        let app = &organizer.app;
+        let performance = &details.performance;
         check_upcoming(localizer, details)?;
-        let (mut seats, mut revenue) = (String::new(), RevenueTotals::default());
+        let mut seats = String::new();
+        let mut revenue = RevenueTotals::default();
         let lines = match self {
             Self::List(change) => change.describe(organizer, details)?,
             Self::Terms(terms) => {
@@ -193,7 +196,8 @@ impl Change {
         reviewed: &Reviewed,
         key: Option<RequestKey>,
     ) -> Result<(), NotChanged> {
-        let (localizer, current) = (&organizer.localizer, details.performance.stamp.version);
+        let localizer = &organizer.localizer;
+        let current = details.performance.stamp.version;
         let changed = || NotChanged::Skipped(localizer.t("bulk-skip-changed"));
         if current < reviewed.version {
             // This node's catalog lags behind the preview. An offer built from it would undo a later edit.
@@ -204,7 +208,8 @@ impl Change {
         if current == reviewed.version {
             check_upcoming(localizer, details)?;
         }
-        let (performance, version) = (reviewed.id, Some(reviewed.version));
+        let performance = reviewed.id;
+        let version = Some(reviewed.version);
         let mut extension = None;
         let action = match self {
             Self::List(change) => {
@@ -277,8 +282,8 @@ pub(super) fn describe_refunds(
     currency: Option<Currency>,
 ) -> String {
     let amount = format_amounts(localizer, revenue, currency, |sums| sums.at_stake);
-    let (orders, tickets) =
-        (localizer.format_number(revenue.booked), localizer.format_number(revenue.tickets));
+    let orders = localizer.format_number(revenue.booked);
+    let tickets = localizer.format_number(revenue.tickets);
     localizer
         .texts()
         .with_all("bulk-refunds", &[("orders", orders), ("tickets", tickets), ("amount", amount)])
@@ -327,7 +332,8 @@ fn changed_offer(
 
 /// Returns the offer that leaves a performance as it is. `TermsForm` would round durations and percentages.
 pub(super) fn current_offer(details: &PerformanceDetails) -> PerformanceOffer {
-    let (performance, categories) = (&details.performance, price_categories(details));
+    let performance = &details.performance;
+    let categories = price_categories(details);
     let sale = &performance.sale;
     let prices = sale.prices.iter().filter_map(|price| {
         Some(OfferedPrice {
@@ -389,7 +395,8 @@ impl KillCopy {
         organizer: &OrganizerContext,
         performance: &Performance,
     ) -> Result<(&[SeatIndex], SeatKills), NotChanged> {
-        let (localizer, app) = (&organizer.localizer, &organizer.app);
+        let localizer = &organizer.localizer;
+        let app = &organizer.app;
         let Some(Some(wanted)) = self.seats.get(&(performance.hall, performance.seat_map_version)) else {
             return Err(NotChanged::Skipped(localizer.t("bulk-skip-hall")));
         };

@@ -86,7 +86,8 @@ impl Selection {
         if ids.is_empty() || ids.len() > PERFORMANCES_MAX {
             return None;
         }
-        let (mut editable, mut unavailable) = (Vec::new(), Vec::new());
+        let mut editable = Vec::new();
+        let mut unavailable = Vec::new();
         for id in ids {
             match organizer.load_performance(id) {
                 Ok(details) if details.event.id == event => editable.push(details),
@@ -253,7 +254,8 @@ impl OutcomeRow {
 
 impl BulkEditPage {
     fn new(organizer: &OrganizerContext, event: &Event, fields: &FormValues) -> Self {
-        let (localizer, kind) = (&organizer.localizer, ChangeKind::from_fields(fields));
+        let localizer = &organizer.localizer;
+        let kind = ChangeKind::from_fields(fields);
         let event_href = format!("/organizer/events/{}", event.id);
         Self {
             frame: organizer.layout(NavItem::Organize),
@@ -329,7 +331,9 @@ impl BulkEditPage {
         let localizer = &organizer.localizer;
         let plans = change.plan_all(organizer, &selection.editable).await?;
         let mut form = self.repeat_fields(localizer, fields);
-        let (mut count, mut revenue, mut currency) = (0_u64, RevenueTotals::default(), None);
+        let mut count = 0_u64;
+        let mut revenue = RevenueTotals::default();
+        let mut currency = None;
         let mut actions = Vec::new();
         for (details, plan) in selection.editable.iter().zip(plans) {
             self.rows.push(match plan {

@@ -143,7 +143,8 @@ fn parse_rules(organizer: &OrganizerContext, form: &mut FormState) -> Result<Opt
 }
 
 fn parse_reason(form: &mut FormState) -> String {
-    let (reason, mut faults) = (strip_invisible(&form.fields.get("reason")), FieldFaults::default());
+    let reason = strip_invisible(&form.fields.get("reason"));
+    let mut faults = FieldFaults::default();
     if reason.trim().is_empty() {
         faults.add("/reason", "must not be empty");
     }
@@ -157,7 +158,8 @@ async fn parse_kills(
     selected: &[PerformanceDetails],
     form: &mut FormState,
 ) -> Result<Option<KillCopy>, Problem> {
-    let (app, reason) = (&organizer.app, parse_reason(form));
+    let app = &organizer.app;
+    let reason = parse_reason(form);
     let Ok(id) = form.fields.get("source").parse::<PerformanceId>() else {
         form.faulty.add("source", "must not be empty");
         return Ok(None);

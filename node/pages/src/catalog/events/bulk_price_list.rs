@@ -44,7 +44,8 @@ impl ListChange {
         } else {
             request = request.without_overrides();
         }
-        let (resolved, mut faults) = (organizer.writer.resolve_terms(&request), FieldFaults::default());
+        let resolved = organizer.writer.resolve_terms(&request);
+        let mut faults = FieldFaults::default();
         let Some(offer) = resolved.to_offer(details.performance.schedule, &mut faults) else {
             let faults = faults.finish().err().unwrap_or_default();
             let reasons: Vec<_> =
@@ -60,8 +61,10 @@ impl ListChange {
         organizer: &OrganizerContext,
         details: &PerformanceDetails,
     ) -> Result<Vec<String>, NotChanged> {
-        let (localizer, (request, current)) = (&organizer.localizer, stored_terms(organizer, details)?);
-        let (before, after) = (organizer.writer.resolve_terms(&request), self.resolve(organizer, details)?.1);
+        let localizer = &organizer.localizer;
+        let (request, current) = stored_terms(organizer, details)?;
+        let before = organizer.writer.resolve_terms(&request);
+        let after = self.resolve(organizer, details)?.1;
         if before.extension() == after.extension() && !after.differs_from(&current) {
             return Ok(Vec::new());
         }

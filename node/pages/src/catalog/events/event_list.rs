@@ -59,12 +59,14 @@ pub(crate) async fn list_events(
 ) -> Result<Response, Problem> {
     let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
     let (events, has_more) = find_events(&organizer, &query, skip, PAGE_SIZE);
-    let (localizer, selling) = (&organizer.localizer, &organizer.app.selling);
+    let localizer = &organizer.localizer;
+    let selling = &organizer.app.selling;
     let ids: Vec<PerformanceId> = events.iter().filter_map(|own| Some(own.next.as_ref()?.id)).collect();
     let mut counts = selling.fetch_seat_counts(&ids).await?.into_iter();
     let reported = events.iter().filter(|own| own.shows_sales).map(|own| own.event.id).collect();
     let (revenues, gaps) = selling.event_revenues(reported).await;
-    let (mut revenues, mut rows) = (revenues.into_iter(), Vec::new());
+    let mut revenues = revenues.into_iter();
+    let mut rows = Vec::new();
     for overview in events {
         let totals = if overview.shows_sales { revenues.next().flatten() } else { None };
         let next = overview.next.as_deref();
@@ -97,7 +99,9 @@ pub(crate) fn find_events(
     skip: usize,
     limit: usize,
 ) -> (Vec<EventOverview>, bool) {
-    let (localizer, grant, filter) = (&organizer.localizer, &organizer.grant, query.filter());
+    let localizer = &organizer.localizer;
+    let grant = &organizer.grant;
+    let filter = query.filter();
     let now_ms = localizer.now_ms();
     let catalog = organizer.app.replica.catalog_cache().read();
     let candidates: Box<dyn Iterator<Item = &Arc<Event>>> = match filter.longest_word() {

@@ -196,7 +196,8 @@ pub(super) fn stream_all_rows(
     frame: PageLayout,
     performances: Vec<Arc<Performance>>,
 ) -> Result<Response, Problem> {
-    let (app, localizer) = (page_context.app.clone(), Localizer::new(page_context));
+    let app = page_context.app.clone();
+    let localizer = Localizer::new(page_context);
     let batches = streaming::stream_batches(performances, ROWS_PER_PAGE).and_then(move |batch| {
         let app = app.clone();
         async move { build_rows(&app, &localizer, &batch).await }

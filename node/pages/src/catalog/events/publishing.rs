@@ -76,7 +76,8 @@ pub(super) struct PublicationPanel {
 
 impl PublicationPanel {
     pub(crate) fn new(organizer: &OrganizerContext, event: &Event) -> Self {
-        let (page_context, catalog) = (&organizer.page_context, organizer.app.replica.catalog_cache().read());
+        let page_context = &organizer.page_context;
+        let catalog = organizer.app.replica.catalog_cache().read();
         Self {
             id: event.id,
             draft: preview_path(event).map(|path| {
@@ -108,7 +109,8 @@ pub(crate) async fn submit_publishing_action(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let mut form_state = FormState::from_submission(&posted);
-    let (context, key) = (organizer.context(), posted.idempotency_key());
+    let context = organizer.context();
+    let key = posted.idempotency_key();
     let result = match parse_action(&form_state.fields) {
         Ok(action) => change_publication(&context, key, organizer.grant.organization, action).await,
         Err((field, detail)) => Err(Problem::invalid(&format!("/{field}"), &detail)),
@@ -147,9 +149,11 @@ fn parse_action(fields: &FormValues) -> Result<PublicationAction, (&'static str,
 }
 
 fn build_page(organizer: &OrganizerContext, form_state: &FormState) -> PublishingPage {
-    let (localizer, frame) = (&organizer.localizer, organizer.layout(NavItem::Organize));
+    let localizer = &organizer.localizer;
+    let frame = organizer.layout(NavItem::Organize);
     let catalog = organizer.app.replica.catalog_cache().read();
-    let (chosen, is_all_chosen) = (selected_events(&form_state.fields), form_state.fields.contains("all"));
+    let chosen = selected_events(&form_state.fields);
+    let is_all_chosen = form_state.fields.contains("all");
     let mut drafts: Vec<_> =
         catalog.drafts().filter(|draft| organizer.can_access(draft.stamp.owner)).collect();
     drafts.sort_by_key(|draft| (!chosen.contains(&draft.id), draft.publish_at_ms()));

@@ -75,8 +75,8 @@ struct StandingForm {
 
 /// Shows the form, with a notice if the organization may not publish.
 pub(crate) async fn show_form(organizer: OrganizerContext) -> Result<Response, Problem> {
-    let (known, mut state) =
-        (known_places(&organizer), FormState::from_fields(performance_input::blank_fields()));
+    let known = known_places(&organizer);
+    let mut state = FormState::from_fields(performance_input::blank_fields());
     state.fields.push("kind", event_form::default_kind(&organizer).word());
     state.fields.push(VENUE_KIND, VenueKind::Other.word());
     state.fields.push("place", known.first().map_or_else(|| NEW_VENUE.to_owned(), KnownPlace::id));
@@ -107,7 +107,8 @@ pub(crate) async fn submit_form(
 
 /// Lists the standing halls first.
 fn known_places(organizer: &OrganizerContext) -> Vec<KnownPlace> {
-    let (replica, mut places) = (organizer.writer.replica(), Vec::new());
+    let replica = organizer.writer.replica();
+    let mut places = Vec::new();
     let venues: Vec<(Arc<Venue>, Vec<Arc<Hall>>)> = {
         let catalog = replica.catalog_cache().read();
         organizer
@@ -150,7 +151,8 @@ impl StandingForm {
         known: Vec<KnownPlace>,
         state: &mut FormState,
     ) -> Result<Self, Problem> {
-        let (localizer, id) = (&organizer.localizer, state.fields.get("place"));
+        let localizer = &organizer.localizer;
+        let id = state.fields.get("place");
         state.problem = organizer.writer.require(Capability::Publish).err().map(Problem::from);
         // A venue may have got its standing hall since the form was loaded.
         let chosen = known.iter().find(|place| place.id() == id || place.venue.id.to_string() == id);
@@ -194,7 +196,8 @@ impl StandingForm {
 
     /// Returns `None` after recording errors or unconfirmed warnings.
     fn to_event(&self, organizer: &OrganizerContext, state: &mut FormState) -> Option<Box<StandingEvent>> {
-        let (localizer, terms) = (&organizer.localizer, &self.terms);
+        let localizer = &organizer.localizer;
+        let terms = &self.terms;
         let details = event_form::parse_event_form(localizer, state);
         let capacity = if state.fields.get("capacity").is_empty() {
             self.usual_capacity.or(Some(0))
@@ -215,7 +218,8 @@ impl StandingForm {
     }
 
     fn build_page(&self, organizer: &OrganizerContext, state: &FormState) -> StandingEventPage {
-        let (localizer, terms) = (&organizer.localizer, &self.terms);
+        let localizer = &organizer.localizer;
+        let terms = &self.terms;
         let mut event_fields = all_fields(event_form::field_groups(localizer, false));
         let mut venue_fields = all_fields(venue_pages::visible_groups(localizer, false, &state.fields));
         let mut about = take_fields(&mut event_fields, &["title", "kind"]);

@@ -28,7 +28,8 @@ pub(crate) async fn serve_atom_feed(
     Query(filter): Query<EventListQuery>,
 ) -> Result<Response, Problem> {
     let wanted = filter.to_event_filter(&app, None)?;
-    let (now_ms, name) = (app.now_ms(), shop_name(&app, &shop));
+    let now_ms = app.now_ms();
+    let name = shop_name(&app, &shop);
     let catalog = app.replica.catalog_cache().read();
     let found = catalog.newest_events_of(shop.seller(), &wanted, now_ms, ENTRIES_MAX);
     let updated_ms = found.iter().map(|listed| listed.event.stamp.updated_ms).max().unwrap_or(0);

@@ -113,7 +113,8 @@ fn tag_and_size(
         versions.extend(stamp.updated_ms.to_le_bytes());
     };
     add_version(event.id.0, &event.stamp);
-    let (mut venues, mut location_bytes) = (BTreeSet::new(), 0_usize);
+    let mut venues = BTreeSet::new();
+    let mut location_bytes = 0_usize;
     for performance in performances {
         add_version(performance.id.0, &performance.stamp);
         if venues.insert(performance.venue)

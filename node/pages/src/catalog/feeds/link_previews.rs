@@ -90,7 +90,8 @@ fn build_event_card(catalog: &CatalogIndex, event: &Event, now_ms: u64) -> Card 
         Texts::for_language(Language::English).format_time(performance.schedule.starts_at_ms, &zone, 0)
     };
     let dates = first.zip(last).map(|(first, last)| {
-        let (first, last) = (date(first), date(last));
+        let first = date(first);
+        let last = date(last);
         let year = last.iso.get(..4).unwrap_or_default();
         match first.iso.get(..10) == last.iso.get(..10) {
             true => format!("{} {}, {year}, {}", first.month, first.day, first.time),

@@ -53,14 +53,16 @@ pub(crate) async fn serve_sitemap_part(
     let part = part.strip_suffix(".xml").unwrap_or(&part);
     let part: usize = part.parse().map_err(|_no_number| nothing())?;
     let events: Vec<Arc<Event>> = {
-        let (now_ms, catalog) = (app.now_ms(), app.replica.catalog_cache().read());
+        let now_ms = app.now_ms();
+        let catalog = app.replica.catalog_cache().read();
         let events = catalog.current_listed_events_of(shop.seller(), now_ms);
         events.skip(part.saturating_mul(EVENTS_PER_PART)).take(EVENTS_PER_PART).cloned().collect()
     };
     if events.is_empty() && part > 0 {
         return Err(nothing());
     }
-    let (root, mut pages) = (format!("{}/", front.0), BTreeSet::<String>::new());
+    let root = format!("{}/", front.0);
+    let mut pages = BTreeSet::<String>::new();
     if part == 0 {
         pages.extend([root.clone(), format!("{root}help")]);
     }
@@ -76,8 +78,8 @@ pub(crate) async fn serve_sitemap_part(
     let write = move |events: Vec<Arc<Event>>| {
         let mut piece = String::new();
         for event in events {
-            let (url, updated) =
-                (event_url(&app.replica, &front.0, &event), format_timestamp(event.stamp.updated_ms));
+            let url = event_url(&app.replica, &front.0, &event);
+            let updated = format_timestamp(event.stamp.updated_ms);
             if url.starts_with(&root) {
                 _ = write!(piece, "<url><loc>{url}</loc><lastmod>{updated}</lastmod></url>");
             }

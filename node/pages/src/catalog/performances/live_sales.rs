@@ -177,7 +177,8 @@ fn build_page(
     let performance = &details.performance;
     let event = &details.event;
     let counts = SeatStatusCounts::from_performance(&seats.performance);
-    let (hall, venue) = (distinct_hall_name(details), format_venue(details));
+    let hall = distinct_hall_name(details);
+    let venue = format_venue(details);
     let schedule = performance.schedule;
     let when = localizer.format_time(schedule.starts_at_ms, &details.zone);
     let from = localizer.format_time(schedule.on_sale_from_ms, &details.zone);
@@ -273,7 +274,8 @@ impl RefundProgressView {
             (None, _) => localizer.t("org-counting"),
             (Some(_), true) => localizer.t("org-cancelled-all-refunded"),
             (Some(_), false) => {
-                let (left, unpaid) = (localizer.format_number(left), localizer.format_number(unpaid));
+                let left = localizer.format_number(left);
+                let unpaid = localizer.format_number(unpaid);
                 localizer.with2("org-cancelled-progress", "orders", &left, "refunds", &unpaid)
             }
         };

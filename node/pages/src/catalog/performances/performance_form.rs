@@ -133,7 +133,8 @@ pub(crate) async fn update_performance(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let details = organizer.load_performance(id)?;
-    let (performance, mut state) = (&details.performance, FormState::from_submission(&posted));
+    let performance = &details.performance;
+    let mut state = FormState::from_submission(&posted);
     let stored = stored_form(&organizer, &details)?.1.fields;
     if has_orders(&organizer, id)? {
         for name in ["starts_at", "doors_at"] {
@@ -184,7 +185,8 @@ impl Update {
         key: Option<RequestKey>,
     ) -> Result<(), Problem> {
         let Self { version, offer, extension, capacity } = self;
-        let (context, performance) = (organizer.context(), &details.performance);
+        let context = organizer.context();
+        let performance = &details.performance;
         let edits = Vec::from_iter(capacity.map(|capacity| AreaEdit::new(None, Some(capacity), None)));
         if !edits.is_empty() {
             CapacityPlan::check(&context, &[Arc::clone(performance)], edits.clone()).await?;
@@ -222,7 +224,9 @@ pub(crate) fn parse_schedule(
     current: Option<Schedule>,
     state: &mut FormState,
 ) -> Option<Schedule> {
-    let (fields, now_ms, mut faults) = (&state.fields, organizer.localizer.now_ms(), FieldFaults::default());
+    let fields = &state.fields;
+    let now_ms = organizer.localizer.now_ms();
+    let mut faults = FieldFaults::default();
     let times = TimesForm {
         starts_at: fields.get("starts_at"),
         doors_at: fields.get_non_empty("doors_at"),
@@ -314,7 +318,8 @@ fn existing_request(
     details: &PerformanceDetails,
     version: Option<u32>,
 ) -> Result<(SelectedHall, TermsRequest), Problem> {
-    let (performance, catalog) = (&details.performance, organizer.app.replica.catalog_cache().read());
+    let performance = &details.performance;
+    let catalog = organizer.app.replica.catalog_cache().read();
     let hall =
         SelectedHall::load(organizer, performance.hall, version.or(Some(performance.seat_map_version)));
     let (hall, request) = hall
@@ -328,7 +333,8 @@ fn stored_form(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
 ) -> Result<(Box<EnteredTerms>, FormState), Problem> {
-    let (performance, schedule) = (&details.performance, details.performance.schedule);
+    let performance = &details.performance;
+    let schedule = details.performance.schedule;
     let (hall, request) = existing_request(organizer, details, None)?;
     let mut fields = performance_input::stored_fields(organizer, &request);
     let times = [
@@ -380,11 +386,13 @@ fn build_edit_page(
     terms: &EnteredTerms,
     state: &FormState,
 ) -> Result<PerformanceFormPage, Problem> {
-    let (localizer, performance) = (&organizer.localizer, &details.performance);
+    let localizer = &organizer.localizer;
+    let performance = &details.performance;
     let here = format!("/organizer/performances/{}", performance.id);
     let is_ordered = has_orders(organizer, performance.id)?;
     let zone_hint = time_zone_hint(localizer, &details.zone);
-    let (mut fields, mut sale) = (Vec::new(), sale_group(localizer).with_hint(zone_hint.clone()));
+    let mut fields = Vec::new();
+    let mut sale = sale_group(localizer).with_hint(zone_hint.clone());
     // With orders, the start and doors change only by rescheduling, which shows the effect on ticket holders.
     if is_ordered {
         sale.fields.retain(|field| field.name != "doors_at");
@@ -396,7 +404,8 @@ fn build_edit_page(
         fields.push(Field::number("capacity", localizer.t("org-capacity")).required());
     }
     fields.extend(terms.formats_field(localizer, details.event.facts.kind));
-    let (current, latest) = (performance.seat_map_version, details.hall.latest_map_version());
+    let current = performance.seat_map_version;
+    let latest = details.hall.latest_map_version();
     if latest > current {
         let option = |version: u32, key: &str| {
             FieldOption::new(version.to_string(), localizer.with(key, "version", &version.to_string()))

@@ -118,7 +118,8 @@ pub(crate) async fn preview_or_create_series(
 ) -> Result<Response, Problem> {
     let event = organizer.load_event(id)?;
     let hall = SelectedHall::from_form(&organizer, &posted.form)?;
-    let (mut state, country) = (FormState::from_submission(&posted), &hall.venue.facts.country);
+    let mut state = FormState::from_submission(&posted);
+    let country = &hall.venue.facts.country;
     organizer.localizer.normalize_time_fields(country, &mut state.fields);
     let schedules = parse_schedules(&organizer, &hall, &mut state);
     let window = parse_window(&mut state);
@@ -244,7 +245,8 @@ fn parse_schedules(
         }
         minutes.min(START_OFFSET_MINUTES_MAX) * MINUTE_MS
     };
-    let (doors_ms, ends_ms) = (offset_ms("doors_before"), offset_ms("sale_ends_before"));
+    let doors_ms = offset_ms("doors_before");
+    let ends_ms = offset_ms("sale_ends_before");
     let mut faults = FieldFaults::default();
     let starts = match fields.parse_number::<u32>("every_minutes", errors) {
         Some(minutes) => {
@@ -293,10 +295,15 @@ fn resolve_series(
     state: &mut FormState,
 ) -> Option<Series> {
     terms.to_offer(&terms.editor.resolved, &mut state.faulty)?;
-    let (localizer, app) = (&organizer.localizer, &organizer.app);
-    let (catalog, settings) = (app.replica.catalog_cache().read(), app.settings());
-    let (resolver, mut request) = (Resolver::new(&catalog, &settings.cluster.selling), terms.request.clone());
-    let (mut series, mut variants, mut warnings) = (Series::default(), BTreeMap::new(), Vec::new());
+    let localizer = &organizer.localizer;
+    let app = &organizer.app;
+    let catalog = app.replica.catalog_cache().read();
+    let settings = app.settings();
+    let resolver = Resolver::new(&catalog, &settings.cluster.selling);
+    let mut request = terms.request.clone();
+    let mut series = Series::default();
+    let mut variants = BTreeMap::new();
+    let mut warnings = Vec::new();
     for schedule in schedules {
         request.starts_at_ms = schedule.starts_at_ms;
         // The start affects the terms only through the price list.

@@ -187,7 +187,8 @@ async fn build_preview(
         organizer.app.selling.rescheduling_impact(id).await?;
     let scans = EarlierScans::load(organizer, id, organizer.app.replica.now_ms() + 1).await?;
     let at = |at_ms: u64| localizer.format_time(at_ms, &details.zone);
-    let (from_ms, lasts_ms) = (schedule.starts_at_ms, details.event.facts.length_ms());
+    let from_ms = schedule.starts_at_ms;
+    let lasts_ms = details.event.facts.length_ms();
     let hall_is_taken = {
         let catalog = organizer.app.replica.catalog_cache().read();
         catalog.find_hall_conflict(&details.hall, Some(performance.id), from_ms, from_ms + lasts_ms).is_some()

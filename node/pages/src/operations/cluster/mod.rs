@@ -77,7 +77,8 @@ struct FindingView {
 
 /// Shows the cluster status. Requires the operator role.
 pub(crate) async fn show_cluster_status(page_context: PageContext) -> Result<Response, Problem> {
-    let (context, texts) = (page_context.context(), page_context.texts());
+    let context = page_context.context();
+    let texts = page_context.texts();
     let (cluster, mut repair) =
         join(read_status(&context, LISTED_VENUES_MAX), ok_within_timeout(read_repair(&context, texts))).await;
     let cluster = cluster?;

@@ -56,7 +56,8 @@ pub(crate) async fn submit_answers(
 ) -> Result<Response, Problem> {
     let (stored, details) = organizer.load_order(id)?;
     let mut state = FormState::from_submission(&posted);
-    let (context, reason) = (organizer.context(), state.fields.get("reason"));
+    let context = organizer.context();
+    let reason = state.fields.get("reason");
     let result = match validate_answers(changed_answers(&stored.order, &state.fields)) {
         Ok(answers) => {
             after_sales::correct_answers(&context, posted.idempotency_key(), id, answers, &reason).await
@@ -90,7 +91,8 @@ fn build_page(
     details: &PerformanceDetails,
     state: &FormState,
 ) -> AnswersPage {
-    let (localizer, back) = (&organizer.localizer, organizer.order_path(order.id));
+    let localizer = &organizer.localizer;
+    let back = organizer.order_path(order.id);
     let start = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     let mut trail = organizer.order_breadcrumbs(details, &start);
     trail.push(Breadcrumb::new(back.clone(), localizer.t("org-order")));
@@ -111,7 +113,8 @@ fn build_page(
 
 /// The `stored` answer can always stay, even if it is missing or no longer one of the choices.
 fn answer_field(question: &Question, stored: &str) -> Field {
-    let (name, label) = (field_name(&question.key), question.label.clone());
+    let name = field_name(&question.key);
+    let label = question.label.clone();
     let is_required = question.is_required && !stored.is_empty();
     let field = if question.choices.is_empty() {
         Field::with_kind(if stored.contains('\n') { "textarea" } else { "text" }, &name, label)

@@ -96,8 +96,10 @@ pub(crate) async fn submit_buyer_change(
     }
     let mut form = FormState::from_submission(&posted);
     let mut edit = BuyerEdit::default();
-    (edit.name, edit.email) = (Some(form.fields.get("name")), Some(form.fields.get("email")));
-    (edit.leaves_account, edit.reason) = (form.fields.contains("leaves"), form.fields.get("reason"));
+    edit.name = Some(form.fields.get("name"));
+    edit.email = Some(form.fields.get("email"));
+    edit.leaves_account = form.fields.contains("leaves");
+    edit.reason = form.fields.get("reason");
     let read = edit.validate(&stored.order);
     let Some((buyer, _reason)) = form.record_result(read, first_pointer_segment)? else {
         return organizer.show_rejected_form(&form, &build_page(&organizer, &stored, &details, &form, None));
@@ -166,7 +168,9 @@ fn build_page(
     form: &FormState,
     review: Option<BuyerChangeReview>,
 ) -> ChangeBuyerPage {
-    let (order, localizer, fields) = (&stored.order, &organizer.localizer, &form.fields);
+    let order = &stored.order;
+    let localizer = &organizer.localizer;
+    let fields = &form.fields;
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     let back = organizer.order_path(order.id);
     let mut trail = organizer.order_breadcrumbs(details, &when);

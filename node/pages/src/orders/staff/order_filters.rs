@@ -62,7 +62,8 @@ impl OrderFilterForm {
         title: Option<&str>,
         query: &str,
     ) -> Self {
-        let (catalog, mut form) = (organizer.app.replica.catalog_cache().read(), Self::default());
+        let catalog = organizer.app.replica.catalog_cache().read();
+        let mut form = Self::default();
         let selected = non_empty_param(event_id)
             .and_then(|id| catalog.event_or_draft(id.parse::<EventId>().ok()?))
             .filter(|event| organizer.can_access(event.stamp.owner));
@@ -144,7 +145,9 @@ fn named_values(params: &OrderListParams) -> impl Iterator<Item = (&str, &str)> 
 
 /// Returns the events with this title, or else those whose title contains all its words, newest first.
 fn matching_events<'c>(catalog: &'c CatalogIndex, grant: &Grant, title: &str) -> Vec<&'c Event> {
-    let (typed, mut exact, mut partial) = (fold(title), Vec::new(), Vec::new());
+    let typed = fold(title);
+    let mut exact = Vec::new();
+    let mut partial = Vec::new();
     for event in catalog.events_in(grant.event_scope(), None).rev() {
         let folded = fold(&event.facts.title);
         if folded == typed {

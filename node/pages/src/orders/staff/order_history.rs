@@ -267,9 +267,10 @@ impl<'o> OrderHistory<'o> {
     /// that a remark or refund describes.
     fn posting_entry(&self, posting: &Posting, refund: Option<&Refund>) -> Option<HistoryEntry> {
         let order = self.order;
-        let (gateway, sales) = (sum(posting, PostingAccount::Gateway), sum(posting, PostingAccount::Sales));
-        let (owed, chargebacks) =
-            (sum(posting, PostingAccount::Owed), sum(posting, PostingAccount::Chargebacks));
+        let gateway = sum(posting, PostingAccount::Gateway);
+        let sales = sum(posting, PostingAccount::Sales);
+        let owed = sum(posting, PostingAccount::Owed);
+        let chargebacks = sum(posting, PostingAccount::Chargebacks);
         let credited = -sum(posting, PostingAccount::Receivable);
         let refund_details = refund.map(|refund| self.refund_details(refund));
         let by_gateway = vec![self.actor((!order.is_paid_at_counter()).then_some(&Actor::Gateway), None)];

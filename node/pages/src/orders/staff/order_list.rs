@@ -101,9 +101,11 @@ pub(crate) async fn list_orders(
     if let Ok(Some(order)) = resolve_order_number(&organizer, &words).await {
         return Ok(redirect_to(&organizer.order_path(order)));
     }
-    let (localizer, cursor) = (&organizer.localizer, pagination.decode_cursor()?);
+    let localizer = &organizer.localizer;
+    let cursor = pagination.decode_cursor()?;
     let form = OrderFilterForm::new(&organizer, &mut params, title.as_deref());
-    let (trail, here) = (vec![Breadcrumb::dashboard(localizer)], "/organizer/orders".to_owned());
+    let trail = vec![Breadcrumb::dashboard(localizer)];
+    let here = "/organizer/orders".to_owned();
     let mut page = OrdersPage {
         query: encode_params(&params),
         form,

@@ -207,8 +207,10 @@ pub(crate) async fn submit_settlement(
     let mut form_state = FormState::from_submission(&posted);
     if let Some(action) = parse_form(order, chosen, &mut form_state) {
         // Do not check the balance first, so that a repeated submission gets the original response.
-        let (key, reason) = (posted.idempotency_key(), form_state.fields.get("reason"));
-        let (context, value_date) = (organizer.context(), form_state.fields.get_non_empty("value_date"));
+        let key = posted.idempotency_key();
+        let reason = form_state.fields.get("reason");
+        let context = organizer.context();
+        let value_date = form_state.fields.get_non_empty("value_date");
         let done = if let DebtAction::InvoicePaid(amount) = action {
             balances::record_payment(&context, key, id, amount, value_date.as_deref(), &reason).await
         } else {

@@ -40,7 +40,8 @@ pub(super) async fn show(
     text: &str,
     venue: &str,
 ) -> Result<Response, Problem> {
-    let (code, choices) = (load(organizer, event, text, venue).await?, EventChoices::new(organizer, event));
+    let code = load(organizer, event, text, venue).await?;
+    let choices = EventChoices::new(organizer, event);
     let form_state = FormState::from_fields(current_fields(&code, &choices));
     organizer.render(&build_page(organizer, event, &code, &choices, &form_state)?)
 }
@@ -54,7 +55,8 @@ pub(super) async fn submit(
     let code =
         load(organizer, event, &form_state.fields.get("code"), &form_state.fields.get("venue")).await?;
     let choices = EventChoices::new(organizer, event);
-    let (form, current) = (parse_form(&mut form_state), current_fields(&code, &choices));
+    let form = parse_form(&mut form_state);
+    let current = current_fields(&code, &choices);
     if form_state.faulty.is_empty() {
         let is_changed =
             |name: &str| form_state.fields.contains(name) && form_state.fields.get(name) != current.get(name);
@@ -66,7 +68,9 @@ pub(super) async fn submit(
             presale_from: is_changed("presale_from").then_some(form.presale_from),
             ..PromoCodePatch::default()
         };
-        (patch.currency, patch.venue_id, patch.fees) = (form.currency, form.venue_id, form.fees);
+        patch.currency = form.currency;
+        patch.venue_id = form.venue_id;
+        patch.fees = form.fees;
         let context = organizer.context();
         let saved =
             promo_management::edit_code(&context, event, (code.code.as_str(), code.venue), patch).await;
@@ -83,7 +87,8 @@ async fn load(
     text: &str,
     venue: &str,
 ) -> Result<PromoCode, Problem> {
-    let (context, venue) = (organizer.context(), venue.parse().ok());
+    let context = organizer.context();
+    let venue = venue.parse().ok();
     promo_management::find_code(&context, event, (text, venue)).await
 }
 
@@ -119,7 +124,9 @@ fn build_page(
     choices: &EventChoices,
     form_state: &FormState,
 ) -> Result<EditPage, Problem> {
-    let (localizer, list, editable) = (&organizer.localizer, page_path(event), current_fields(code, choices));
+    let localizer = &organizer.localizer;
+    let list = page_path(event);
+    let editable = current_fields(code, choices);
     let mut groups = form_groups(organizer, choices);
     for group in &mut groups {
         group.fields.retain(|field| editable.contains(&field.name));

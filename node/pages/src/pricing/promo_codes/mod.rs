@@ -162,7 +162,8 @@ pub(crate) async fn submit_codes(
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let (context, here) = (organizer.context(), page_path(id));
+    let context = organizer.context();
+    let here = page_path(id);
     let change = match posted.form.get("action").as_str() {
         "" => None,
         "edit" => return Box::pin(edit::submit(&organizer, id, FormState::from_submission(&posted))).await,
@@ -172,7 +173,8 @@ pub(crate) async fn submit_codes(
         _unknown => return Err(Problem::new(kinds::INVALID_BODY)),
     };
     if let Some(change) = change {
-        let (code, venue) = (posted.form.get("code"), posted.form.get("venue_id").parse::<VenueId>().ok());
+        let code = posted.form.get("code");
+        let venue = posted.form.get("venue_id").parse::<VenueId>().ok();
         promo_management::change_code(&context, id, (code.as_str(), venue), change).await?;
         return Ok(redirect_to(&here));
     }
@@ -202,7 +204,8 @@ pub(crate) async fn export_codes(
         return Err(Problem::new(kinds::NOT_HOME));
     }
     let event = organizer.load_event(id)?;
-    let (choices, link) = (EventChoices::new(&organizer, id), organizer.event_url(&event));
+    let choices = EventChoices::new(&organizer, id);
+    let link = organizer.event_url(&event);
     let batches = stream_batches(list.codes, ROW_BATCH_SIZE).map_ok(move |codes| -> Vec<Row> {
         codes.iter().map(|(code, usage)| export_row(&choices, &link, code, *usage)).collect()
     });
@@ -220,10 +223,13 @@ async fn build_page(
     form_state: &FormState,
 ) -> Result<CodesPage, Problem> {
     let event = organizer.load_event(id)?;
-    let (search, limit) = (normalize_promo_code(&query.q), query.skip.saturating_add(CODES_PER_PAGE + 1));
+    let search = normalize_promo_code(&query.q);
+    let limit = query.skip.saturating_add(CODES_PER_PAGE + 1);
     let list =
         promo_management::list_code_page(&organizer.context(), id, &query.from, &search, limit).await?;
-    let (localizer, here, choices) = (&organizer.localizer, page_path(id), EventChoices::new(organizer, id));
+    let localizer = &organizer.localizer;
+    let here = page_path(id);
+    let choices = EventChoices::new(organizer, id);
     let has_codes = !(list.codes.is_empty() && search.is_empty() && query.from.is_empty());
     let mut link_targets = vec![FieldOption::new("", localizer.t("promo-link-event"))];
     for (performance, starts_at_ms, venue) in choices.upcoming.iter().take(LINK_TARGETS_MAX) {
@@ -312,7 +318,8 @@ impl CodeRow {
         code: &PromoCode,
         usage: CodeUsage,
     ) -> Self {
-        let (localizer, (venue, zone)) = (&organizer.localizer, choices.venue(code.venue));
+        let localizer = &organizer.localizer;
+        let (venue, zone) = choices.venue(code.venue);
         let money = |amount: i64| {
             code.currency.map(|currency| localizer.format_money(amount, currency)).unwrap_or_default()
         };
@@ -480,7 +487,8 @@ fn field_for_pointer(pointer: &str) -> String {
 /// Converts the fields to the API's form, and records those that cannot be read.
 fn parse_form(form_state: &mut FormState) -> PromoCodeForm {
     let FormState { fields, faulty, .. } = form_state;
-    let (kind, value) = (fields.get("discount"), fields.get(DISCOUNT_VALUE));
+    let kind = fields.get("discount");
+    let value = fields.get(DISCOUNT_VALUE);
     if DISCOUNT_KINDS.contains(&kind.as_str()) {
         if value.is_empty() {
             faulty.add(DISCOUNT_VALUE, "must not be empty");
@@ -506,7 +514,9 @@ fn parse_form(form_state: &mut FormState) -> PromoCodeForm {
             .map_err(|error| faulty.add(field_for_pointer(name), error.to_string()))
             .ok()
     };
-    let (amount_off, set_price, budget) = (amount("amount_off"), amount("set_price"), amount("budget"));
+    let amount_off = amount("amount_off");
+    let set_price = amount("set_price");
+    let budget = amount("budget");
     let percent = fields.get_non_empty("percent_off");
     PromoCodeForm {
         code: fields.get_non_empty("code"),

@@ -110,7 +110,8 @@ impl FieldNames {
     /// Maps a JSON pointer, without its leading slash, to a field name.
     pub(super) fn for_pointer(&self, pointer: &str) -> String {
         let mut segments = pointer.split('/');
-        let (first, second) = (segments.next().unwrap_or_default(), segments.next().unwrap_or_default());
+        let first = segments.next().unwrap_or_default();
+        let second = segments.next().unwrap_or_default();
         let nth = |names: &[String]| names.get(second.parse::<usize>().ok()?).cloned();
         match first {
             "prices" => nth(&self.prices).unwrap_or_else(|| first.to_owned()),
@@ -158,7 +159,8 @@ impl TermsEditor {
     }
 
     pub(super) fn to_fields(&self) -> FormValues {
-        let (terms, own_fields) = (self.displayed_terms(), self.own.fields());
+        let terms = self.displayed_terms();
+        let own_fields = self.own.fields();
         let mut fields = rules_form::rules_to_fields(&terms, self.currency(), &self.zone);
         for field in SECTIONS.iter().map(|section| section.field) {
             fields.push(format!("shown-{}", field.name()), digest_rule(&terms, field));
@@ -208,7 +210,8 @@ impl TermsEditor {
         submitted: &PartialTerms,
         has_currency: bool,
     ) -> BTreeSet<TermsField> {
-        let (displayed, own_fields) = (self.displayed_terms(), self.own.fields());
+        let displayed = self.displayed_terms();
+        let own_fields = self.own.fields();
         let mut inherited = BTreeSet::new();
         for field in SECTIONS.iter().map(|section| section.field) {
             let (is_checked, digest) = match fields.get_non_empty(&format!("shown-{}", field.name())) {
@@ -245,7 +248,8 @@ impl TermsEditor {
 
     /// Builds the collapsed groups for everything except ticket types and prices.
     pub(super) fn rule_groups(&self, fields: &FormValues) -> Vec<FieldGroup> {
-        let (localizer, mut groups) = (&self.localizer, Vec::from(self.policy_groups()));
+        let localizer = &self.localizer;
+        let mut groups = Vec::from(self.policy_groups());
         for section in SECTIONS.iter().filter(|section| self.has_tax || section.field != TermsField::Tax) {
             let source = self.source_note(&[section.field]);
             for (row, mut group) in section.field_groups(localizer, fields).into_iter().enumerate() {

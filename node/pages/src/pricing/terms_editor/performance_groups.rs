@@ -160,7 +160,8 @@ impl EnteredTerms {
             Some(currency) => localizer.with("form-currency", "currency", &currency.to_string()),
             None => localizer.t("form-currency-local"),
         };
-        let (resolved, mut sentences) = (&self.editor.resolved, vec![currency]);
+        let resolved = &self.editor.resolved;
+        let mut sentences = vec![currency];
         if !self.editor.inherited.terms.prices.is_empty() {
             sentences.push(localizer.t("form-inherit-hint"));
         }

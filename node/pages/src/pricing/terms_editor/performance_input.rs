@@ -152,8 +152,8 @@ impl EnteredTerms {
         organizer: &OrganizerContext,
         state: &mut FormState,
     ) -> Option<PerformanceOffer> {
-        let (localizer, offer) =
-            (&organizer.localizer, self.to_offer(&self.editor.resolved, &mut state.faulty)?);
+        let localizer = &organizer.localizer;
+        let offer = self.to_offer(&self.editor.resolved, &mut state.faulty)?;
         let mut warnings =
             new_warnings(localizer, &self.editor.resolved.terms, &self.editor.inherited.terms, self.schedule);
         if let Some(event) = self.request.event {
@@ -191,7 +191,8 @@ pub(crate) fn stored_fields(
     organizer: &OrganizerContext,
     request: &TermsRequest,
 ) -> FormValues {
-    let (resolved, own) = (organizer.writer.resolve_terms(request), &request.inheritance.overrides);
+    let resolved = organizer.writer.resolve_terms(request);
+    let own = &request.inheritance.overrides;
     let columns = resolved.terms.concession_keys();
     let mut fields = FormValues::default();
     policies::set_fields(own, NameScheme::ByPosition, &mut fields);
@@ -327,9 +328,11 @@ fn refresh_ticket_types(
     columns: &[String],
     inherited: &PartialTerms,
 ) -> BTreeMap<String, bool> {
-    let (checked, displayed) = (fields.get_all("needs_code"), split_keys(&fields.get(INHERITED_CODES)));
+    let checked = fields.get_all("needs_code");
+    let displayed = split_keys(&fields.get(INHERITED_CODES));
     fields.remove_matching(|name| ["needs_code", INHERITED_TYPES, INHERITED_CODES].contains(&name));
-    let (mut changed, mut hidden) = (BTreeMap::new(), Vec::new());
+    let mut changed = BTreeMap::new();
+    let mut hidden = Vec::new();
     for (column, key) in columns.iter().enumerate() {
         // The default ticket type is always public.
         let is_checked = column > 0 && checked.contains(key);

@@ -120,7 +120,8 @@ pub(crate) fn describe_changes(
     let mut lines = Vec::new();
     for ((policy, old), new) in POLICIES.iter().zip(field_values(before)).zip(field_values(after)) {
         if old != new {
-            let (old, new) = (describe_value(localizer, &old), describe_value(localizer, &new));
+            let old = describe_value(localizer, &old);
+            let new = describe_value(localizer, &new);
             lines.push(format!("{}: {old} → {new}", localizer.t(policy.2)));
         }
     }
@@ -157,7 +158,8 @@ impl TermsEditor {
         form: &mut PartialTermsForm,
         errors: &mut FieldErrors,
     ) -> PartialTerms {
-        let (mut edited, mut unchanged) = (FormValues::default(), Vec::new());
+        let mut edited = FormValues::default();
+        let mut unchanged = Vec::new();
         for ((field, name, ..), stored) in POLICIES.into_iter().zip(field_values(&self.own)) {
             if fields.contains(name) && fields.get(name) != stored {
                 edited.push(name, fields.get(name));

@@ -60,7 +60,8 @@ impl TermsEditor {
     }
 
     pub(super) fn push_price_fields(&self, fields: &mut FormValues) {
-        let (keys, displayed) = (self.ticket_types(), self.displayed_terms());
+        let keys = self.ticket_types();
+        let displayed = self.displayed_terms();
         for (row, key) in keys.iter().enumerate() {
             fields.push(format!("type-{row}"), key.as_str());
             if displayed.is_hidden(key) {
@@ -159,7 +160,8 @@ impl TermsEditor {
         let mut stored = FormValues::default();
         self.push_price_fields(&mut stored);
         let fields = if fields.contains("type-0") { fields } else { &stored };
-        let (known, hidden_columns) = (self.ticket_types(), fields.get_all("needs_code"));
+        let known = self.ticket_types();
+        let hidden_columns = fields.get_all("needs_code");
         let columns = self.columns(fields);
         let rows = self.rows();
         let table = PriceTable { currency: Some(currency), ..self.table(&rows, &columns) };
@@ -323,19 +325,21 @@ impl TermsEditor {
 
     /// Lists a performance's tickets and add-ons with their configured and online prices, and the per-order fees.
     pub(super) fn describe_prices(&self) -> Vec<String> {
-        let (localizer, terms, rules) = (&self.localizer, &self.resolved.terms, self.open_rules());
+        let localizer = &self.localizer;
+        let terms = &self.resolved.terms;
+        let rules = self.open_rules();
         let Some(list) = self.price_list(&rules) else { return Vec::new() };
         let money = |amount: i64| localizer.format_money(amount, list.currency);
-        let (now_ms, mut later_rules, mut lines) = (localizer.now_ms(), rules.clone(), Vec::new());
+        let now_ms = localizer.now_ms();
+        let mut later_rules = rules.clone();
+        let mut lines = Vec::new();
         let tier = list.tier_at(now_ms);
         later_rules.tiers.retain(|other| Some(other) != tier);
         let later_list = PriceList { rules: &later_rules, ..list };
         for price in &terms.prices {
             let Some(amount) = price.amount else { continue };
-            let (name, paid) = (
-                ticket_name(localizer, &self.categories, price),
-                list.ticket_price(amount, now_ms, SaleKind::Online),
-            );
+            let name = ticket_name(localizer, &self.categories, price);
+            let paid = list.ticket_price(amount, now_ms, SaleKind::Online);
             let mut line = format!("{name} {} → {}", money(amount), money(paid));
             if let Some(tier) = tier {
                 let can_sell_out = tier.ends == TierEnd::NEVER || terms.limits.tier(&tier.name).is_some();
@@ -369,7 +373,8 @@ impl TermsEditor {
     /// Lists the sold, held and remaining units of each limited tier and add-on.
     pub(super) fn describe_stock(&self) -> Vec<String> {
         let Some(stock) = &self.stock else { return Vec::new() };
-        let (rules, limits) = (self.resolved.terms.sales_rules(None), &self.resolved.terms.limits);
+        let rules = self.resolved.terms.sales_rules(None);
+        let limits = &self.resolved.terms.limits;
         let tiers =
             rules.tiers.iter().map(|tier| (&tier.name, stock.tier(&tier.name), limits.tier(&tier.name)));
         let add_ons = rules

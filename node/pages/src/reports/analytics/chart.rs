@@ -51,7 +51,8 @@ impl SalesChart {
         span: Option<(Day, Day)>,
         currency: Currency,
     ) -> Option<Self> {
-        let (first, last) = (*days.first_key_value()?.0, *days.last_key_value()?.0);
+        let first = *days.first_key_value()?.0;
+        let last = *days.last_key_value()?.0;
         let (first, last) = span.map_or((first, last), |(from, until)| (first.min(from), last.max(until)));
         let span = last - first + 1;
         let (step, title) = match span {

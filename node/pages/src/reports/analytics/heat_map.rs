@@ -124,7 +124,8 @@ fn sample_performances(
     event: EventId,
     is_wanted: &dyn Fn(&Performance) -> bool,
 ) -> Vec<Arc<Performance>> {
-    let (catalog, now_ms) = (organizer.app.replica.catalog_cache().read(), organizer.localizer.now_ms());
+    let catalog = organizer.app.replica.catalog_cache().read();
+    let now_ms = organizer.localizer.now_ms();
     let has_data = |performance: &Performance| {
         performance.status == PerformanceStatus::Scheduled
             && performance.schedule.on_sale_from_ms <= now_ms
@@ -212,7 +213,8 @@ fn section_occupancy(
     sold: &SeatSalesCounts,
     capacities: &[u64],
 ) -> Vec<SectionOccupancy> {
-    let (map, performances) = (&map.map, u64::from(sold.performances));
+    let map = &map.map;
+    let performances = u64::from(sold.performances);
     let mut sums: BTreeMap<u16, (u64, u64)> = BTreeMap::new();
     let mut seats = sold.seats.iter();
     for row in &map.rows {

@@ -307,7 +307,8 @@ impl ReportRequest {
         let usual = if matches!(subject, ReportScope::All) { DEFAULT_PERIOD_DAYS } else { 0 };
         let zone = last.as_ref().map_or(TimeZone::UTC, |last| catalog().time_zone(last.venue));
         let today = current_day(organizer.localizer.now_ms(), &zone);
-        let (mut days, mut fault) = (None, None);
+        let mut days = None;
+        let mut fault = None;
         let period = match (parse_date_field("from", query), parse_date_field("to", query)) {
             (Ok(None), Ok(None)) => {
                 let known = PRESET_PERIOD_DAYS.into_iter().find(|days| days.to_string() == query.days);
@@ -408,10 +409,8 @@ struct ReportHeader {
 
 impl ReportHeader {
     fn new(localizer: &Localizer, subject: &ReportScope) -> Self {
-        let (organizer, all) = (
-            Breadcrumb::dashboard(localizer),
-            Breadcrumb::new("/organizer/analytics", localizer.t("sales-title")),
-        );
+        let organizer = Breadcrumb::dashboard(localizer);
+        let all = Breadcrumb::new("/organizer/analytics", localizer.t("sales-title"));
         match subject {
             ReportScope::All => {
                 let title = localizer.t("sales-title");
@@ -444,7 +443,8 @@ impl PeriodTotals {
         let mut all = DaySales::default();
         let days = analysis.total.sales.get(&currency).into_iter().flat_map(|sales| sales.days.values());
         add_daily_sales(&mut all, days);
-        let (holds, bought) = (analysis.total.holds, analysis.total.holds_bought);
+        let holds = analysis.total.holds;
+        let bought = analysis.total.holds_bought;
         let views = (analysis.total.views > 0).then(|| {
             let words = localizer.with2(
                 "sales-views-words",

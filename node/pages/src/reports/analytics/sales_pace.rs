@@ -115,7 +115,8 @@ impl PaceChart {
     /// Builds the chart. The first curve belongs to the reported performance, and the rest to earlier ones.
     fn new(organizer: &OrganizerContext, curves: &[SalesCurve]) -> Self {
         let localizer = &organizer.localizer;
-        let (own, earlier) = (&curves[0], &curves[1..]);
+        let own = &curves[0];
+        let earlier = &curves[1..];
         let mean = |before: usize| mean_tickets_sold(earlier, before);
         // Start the chart at the first sale.
         let is_sold = |before: &usize| curves.iter().any(|curve| curve.counts[*before] > 0);
@@ -126,10 +127,8 @@ impl PaceChart {
         let top = round_up_axis_max(most);
         let points = |count: &dyn Fn(usize) -> Option<i64>| {
             let point = |before: usize| {
-                let (x, y) = (
-                    (first - before) * CHART_WIDTH / first.max(1),
-                    CHART_HEIGHT - count(before)? * CHART_HEIGHT / top,
-                );
+                let x = (first - before) * CHART_WIDTH / first.max(1);
+                let y = CHART_HEIGHT - count(before)? * CHART_HEIGHT / top;
                 Some(format!("{x},{y}"))
             };
             (0..=first).rev().filter_map(point).collect::<Vec<_>>().join(" ")
@@ -143,7 +142,8 @@ impl PaceChart {
             earlier: mean(before).map(tell),
         });
         // The earlier performances have all reached this day.
-        let (now, then) = (tell(own.counts[own.left]), tell(mean(own.left).unwrap_or(0)));
+        let now = tell(own.counts[own.left]);
+        let then = tell(mean(own.left).unwrap_or(0));
         Self {
             own: points(&|before| own.tickets_sold_by(before)),
             earlier: points(&mean),

@@ -105,13 +105,15 @@ async fn connect_webhook_has_its_own_secret_and_names_its_account() {
     };
     let connect = |key: &str| stripe(key).with_connect_webhook_secret(Secret::new(WEBHOOK_SECRET));
     let deliver = |stripe: &Stripe, event: &Value| {
-        let (body, now) = (event.to_string(), Timestamp::now());
+        let body = event.to_string();
+        let now = Timestamp::now();
         stripe.webhook_delivery(&sign_webhook(&body, now), body.as_bytes(), now)
     };
     let mut event: Value =
         serde_json::from_str(include_str!("../shapes/event_intent_succeeded.json")).unwrap();
     assert_eq!(deliver(&connect("sk_test_1"), &event).unwrap().events, []);
-    (event["account"], event["livemode"]) = (json!("acct_1"), json!(false));
+    event["account"] = json!("acct_1");
+    event["livemode"] = json!(false);
     assert!(matches!(deliver(&stripe("sk_test_1"), &event), Err(WebhookError::Forged)));
     assert_eq!(deliver(&connect("sk_test_1"), &event).unwrap().events[0].0.as_deref(), Some("acct_1"));
     assert_eq!(deliver(&connect("sk_live_1"), &event).unwrap().events, []);
@@ -149,7 +151,8 @@ async fn a_probe_blames_the_account_only_for_its_own_faults() {
 
 #[tokio::test]
 async fn only_an_account_at_risk_is_probed_before_its_first_rejection() {
-    let (mexico, portugal) = (r#"{"id": "x_1", "country": "MX"}"#, r#"{"id": "x_1", "country": "PT"}"#);
+    let mexico = r#"{"id": "x_1", "country": "MX"}"#;
+    let portugal = r#"{"id": "x_1", "country": "PT"}"#;
     for (response, fee, calls) in [(mexico, 1, 3), (portugal, 1, 1), (mexico, 0, 0)] {
         let (mock, requests) = recording(200, response).await;
         seller(&mock.stripe, fee).probe_charge(charge_request("ord_1", "pm_1").amount, false).await.unwrap();

@@ -97,7 +97,8 @@ impl Coverage {
 
     /// Returns the span to restore a group from, or `None` if the restore omits the group.
     pub(super) fn select(&self, group: GroupId, point: &RestorePoint) -> Result<Option<&Span>, ArchiveError> {
-        let (spans, wanted_ms) = (self.spans(group), point.until_ms.unwrap_or(u64::MAX));
+        let spans = self.spans(group);
+        let wanted_ms = point.until_ms.unwrap_or(u64::MAX);
         let found = spans.iter().rfind(|span| span.from_ms <= wanted_ms);
         if let (None, Some(first), false) = (found, spans.first(), point.accept_loss) {
             let why = format!("The archive of {group} starts at {}", format_start(first.from_ms));
@@ -190,13 +191,14 @@ impl NearestTimes {
 }
 
 fn describe_gap(group: GroupId, from_ms: u64, until_ms: u64) -> String {
-    let (from, until) = (format_timestamp(from_ms), format_start(until_ms));
+    let from = format_timestamp(from_ms);
+    let until = format_start(until_ms);
     format!("The archive of {group} has a gap from {from} to {until}")
 }
 
 fn uncovered(why: &str, nearest: NearestTimes) -> ArchiveError {
-    let (nearest, advice) =
-        (nearest.describe(), "Choose another time, or restore the rest with --accept-loss");
+    let nearest = nearest.describe();
+    let advice = "Choose another time, or restore the rest with --accept-loss";
     ArchiveError::Unavailable(format!("a group is not archived at that time. {why}. {nearest}. {advice}"))
 }
 

@@ -61,8 +61,8 @@ impl ArchiveStore {
         }
         for name in self.subdirectories(REVOCATIONS).await? {
             let Some(group) = parse_group(&name) else { continue };
-            let (directory, after) =
-                (format!("{REVOCATIONS}/{name}"), format!("{:020}", restored.time_ms(group)));
+            let directory = format!("{REVOCATIONS}/{name}");
+            let after = format!("{:020}", restored.time_ms(group));
             for (_name, listed) in self.read_objects::<Revocations>(&directory, &after).await? {
                 list.revocations.items.extend(listed.items);
                 list.revocations.requests.extend(listed.requests);

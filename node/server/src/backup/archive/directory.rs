@@ -35,7 +35,8 @@ pub(super) fn read(path: &Path, bytes_max: usize) -> io::Result<Option<Vec<u8>>>
 
 /// Returns the names of the files and of the subdirectories in `directory`, in arbitrary order.
 pub(super) fn children(directory: &Path) -> io::Result<(Vec<String>, Vec<String>)> {
-    let (mut files, mut directories) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut directories = Vec::new();
     for entry in ignore_not_found(fs::read_dir(directory))?.into_iter().flatten() {
         let entry = entry?;
         let names = if entry.file_type()?.is_dir() { &mut directories } else { &mut files };

@@ -55,7 +55,8 @@ impl TestArchive {
             let packed = zstd::bulk::compress(&plain.unwrap(), 1).unwrap();
             let length = u32::try_from(packed.len()).unwrap().to_le_bytes();
             let record = Bytes::from([&length[..], &packed[..]].concat());
-            let (snapshot, segment) = (SnapshotId { at_ms, index }, Segment { first: index, last: index });
+            let snapshot = SnapshotId { at_ms, index };
+            let segment = Segment { first: index, last: index };
             self.store.put(chain.segment_name(segment), Vec::<u8>::new()).await.unwrap();
             self.store.put(chain.part_name(snapshot, 0), vec![record]).await.unwrap();
             self.store.put(chain.snapshot_name(snapshot), 1_u64).await.unwrap();

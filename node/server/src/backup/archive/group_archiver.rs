@@ -59,10 +59,12 @@ impl GroupArchiver {
     }
 
     async fn archive_log(&self) {
-        let (lag, mut failures) = (self.context.app.archive.track(), FailureLog::default());
+        let lag = self.context.app.archive.track();
+        let mut failures = FailureLog::default();
         let mut cursor = None;
         loop {
-            let (next_round, is_last) = (Instant::now() + ROUND_INTERVAL, self.context.stop.is_cancelled());
+            let next_round = Instant::now() + ROUND_INTERVAL;
+            let is_last = self.context.stop.is_cancelled();
             lag.fall_behind();
             match self.archive_new_entries(&mut cursor, is_last).await {
                 Ok(()) => lag.catch_up(),
@@ -104,7 +106,8 @@ impl GroupArchiver {
     /// Uploads the entries that the replica has applied.
     async fn upload_entries(&self, slot: &mut Option<Cursor>) -> Result<(), ArchiveError> {
         let Some(cursor) = slot else { return Ok(()) };
-        let (store, applied) = (&self.context.store, self.replica.group().metrics().applied_index);
+        let store = &self.context.store;
+        let applied = self.replica.group().metrics().applied_index;
         while cursor.index < applied {
             let Some(entries) = self.read_entries(cursor.index + 1, OBJECT_BYTES).await? else {
                 // The next round starts another chain.
@@ -122,7 +125,8 @@ impl GroupArchiver {
     }
 
     async fn list_decisions(&self, entries: Vec<CommittedEntry>) -> Result<(), ArchiveError> {
-        let (replica, hash_key) = (self.replica.clone(), self.context.store.erasure_hash_key());
+        let replica = self.replica.clone();
+        let hash_key = self.context.store.erasure_hash_key();
         let search = tokio::task::spawn_blocking(move || -> Result<_, ArchiveError> {
             let state = replica.snapshot().map_err(ArchiveError::from_source)?;
             let office = replica.context().views.current().offices().get(&NodeId(replica.id().0)).cloned();
@@ -135,7 +139,8 @@ impl GroupArchiver {
 
     /// Continues the newest chain if this replica's log has its last entry, and starts another otherwise.
     async fn resume(&self) -> Result<Cursor, ArchiveError> {
-        let (store, history) = (&self.context.store, self.context.history.as_str());
+        let store = &self.context.store;
+        let history = self.context.history.as_str();
         let Some((chain, mark)) = Chain::list(store, history, self.replica.id()).await?.pop() else {
             self.confirm_current().await?;
             return Ok(self.start_chain(None));
@@ -156,8 +161,8 @@ impl GroupArchiver {
         }
         // An idle group's last entry expires from the log and from the archive. The chain cannot be recognized
         // without it, but the next one follows without a gap.
-        let (index, metrics) =
-            (last_segment.map_or(mark.index, |last| last.last), self.replica.group().metrics());
+        let index = last_segment.map_or(mark.index, |last| last.last);
+        let metrics = self.replica.group().metrics();
         let has_expired = last_segment.is_none() || metrics.first_index > index;
         if has_expired && metrics.first_index <= index + 1 && index <= metrics.applied_index {
             let chain = Chain::after(Some(&chain), history, self.replica.id());
@@ -203,7 +208,8 @@ impl GroupArchiver {
     }
 
     fn start_chain(&self, previous: Option<&Chain>) -> Cursor {
-        let (group, metrics) = (self.replica.id(), self.replica.group().metrics());
+        let group = self.replica.id();
+        let metrics = self.replica.group().metrics();
         let index =
             metrics.applied_index.saturating_sub(INITIAL_ENTRIES).max(metrics.first_index.saturating_sub(1));
         if previous.is_some() {
@@ -226,7 +232,8 @@ impl GroupArchiver {
 
     /// Takes a snapshot for each new chain and at the configured interval, and applies the retention.
     async fn archive_snapshots(&self) {
-        let (lag, mut failures) = (self.context.app.archive.track(), FailureLog::default());
+        let lag = self.context.app.archive.track();
+        let mut failures = FailureLog::default();
         let mut chains = self.chain.subscribe();
         loop {
             let chain = chains.borrow_and_update().clone();
@@ -250,7 +257,8 @@ impl GroupArchiver {
 
     /// Returns the time until the next snapshot is due.
     async fn snapshot_and_expire(&self, chain: &Chain, lag: &ArchiveLag) -> Result<Duration, ArchiveError> {
-        let (context, store) = (&self.context, &self.context.store);
+        let context = &self.context;
+        let store = &self.context.store;
         let interval = context.app.settings().cluster.archive.snapshot_interval;
         let age =
             chain.snapshots(store).await?.pop().map(|newest| self.replica.now_ms().abs_diff(newest.at_ms));
@@ -271,16 +279,19 @@ impl GroupArchiver {
     }
 
     async fn upload_snapshot(&self, chain: &Chain) -> Result<(), ArchiveError> {
-        let (store, group) = (&self.context.store, self.replica.id());
+        let store = &self.context.store;
+        let group = self.replica.id();
         let unreadable = || ArchiveError::from_source("the replica cannot be read");
         let copy = GroupCopy::open_local(self.replica.clone(), 0).await.ok_or_else(unreadable)?;
         let snapshot = SnapshotId { at_ms: self.replica.now_ms(), index: copy.info.index };
         let (finish, finished) = oneshot::channel();
         let records = spawn_copy_thread(move |out| copy.copy_to(group, out).map(|()| _ = finish.send(())));
         let mut records = records.map_err(ArchiveError::from_source)?;
-        let (mut parts, mut is_done) = (0_u64, false);
+        let mut parts = 0_u64;
+        let mut is_done = false;
         while !is_done {
-            let (mut part, mut bytes) = (Vec::<Bytes>::new(), 0);
+            let mut part = Vec::<Bytes>::new();
+            let mut bytes = 0;
             while bytes < OBJECT_BYTES && !is_done {
                 let record = records.recv().await;
                 is_done = record.is_none();

@@ -84,7 +84,9 @@ pub(crate) fn is_archived_here(app: &App, replica: &Replica) -> bool {
     if !net.transport.is_confined(leader) {
         return false;
     }
-    let (own, live, members) = (net.belonging.node(), net.live_peers(), replica.group().members());
+    let own = net.belonging.node();
+    let live = net.live_peers();
+    let members = replica.group().members();
     let is_candidate = |node: &NodeId| *node == own || (*node != leader && live.contains(node));
     let lowest = members.voters.union(&members.learners).copied().filter(is_candidate).min();
     live.contains(&leader) && lowest == Some(own)
@@ -118,7 +120,8 @@ impl ArchiveContext {
 
     /// Waits until the store is reachable, and holds nothing of another cluster or under another key.
     async fn wait_for_access(&self) {
-        let (lag, mut failures) = (self.app.archive.track(), FailureLog::default());
+        let lag = self.app.archive.track();
+        let mut failures = FailureLog::default();
         lag.fall_behind();
         while let Err(error) = self.check_access().await {
             failures.report("this node's data", &error);
@@ -182,8 +185,11 @@ impl ArchiveContext {
     }
 
     async fn archive_header_and_images(&self) {
-        let (lag, mut failures) = (self.app.archive.track(), FailureLog::default());
-        let (mut header_at, mut images, mut scans) = (None, None, ImageScans::default());
+        let lag = self.app.archive.track();
+        let mut failures = FailureLog::default();
+        let mut header_at = None;
+        let mut images = None;
+        let mut scans = ImageScans::default();
         loop {
             lag.fall_behind();
             let header = self.archive_header(&mut header_at).await;
@@ -244,7 +250,8 @@ impl ArchiveContext {
             if archived.contains(&file.name) || file.name.parse::<ImageHash>().is_err() {
                 continue;
             }
-            let (images, name) = (Arc::clone(&self.app.pictures.store), file.name.clone());
+            let images = Arc::clone(&self.app.pictures.store);
+            let name = file.name.clone();
             let master = tokio::task::spawn_blocking(move || images.masters().read(&name)).await;
             match master.map_err(ArchiveError::from_source)? {
                 Ok(Some(master)) => {

@@ -196,13 +196,15 @@ impl RestoreSource for ArchiveSource {
         for master in self.download::<Bytes>(names.iter().map(|name| format!("{images}/{name}")).collect()) {
             target.write_image(&master?)?;
         }
-        let (state, mut found) = (target.restoration.snapshot()?, GroupAudits::new());
+        let state = target.restoration.snapshot()?;
+        let mut found = GroupAudits::new();
         for group in loaded {
             let report = audit::audit(&state, &group.table_prefix(), &mut |_progress| {})?;
             found.insert(group, GroupAudit::new(0, report));
         }
         let members: BTreeSet<NodeId> = replicas.values().flatten().copied().collect();
-        let (members, groups) = (Vec::from_iter(members), replicas.into_keys().collect());
+        let members = Vec::from_iter(members);
+        let groups = replicas.into_keys().collect();
         Ok(LoadedGroups {
             preamble: BackupPreamble { node, members, groups, ..header.clone() },
             found,
@@ -219,7 +221,8 @@ impl RestoreSource for ArchiveSource {
         restored: &BackupPreamble,
         target: &RestoreTarget<'_>,
     ) -> Result<Option<FinalGroups>, RestoreBackupError> {
-        let (mut loaded, complete) = (Vec::new(), self.chosen.coverage.complete_groups(self.point.until_ms));
+        let mut loaded = Vec::new();
+        let complete = self.chosen.coverage.complete_groups(self.point.until_ms);
         if self.point.until_ms.is_none() {
             return Ok(Some(FinalGroups { loaded, complete }));
         }
@@ -236,7 +239,8 @@ impl RestoreSource for ArchiveSource {
 
 impl RestorableHistory {
     fn describe(&self) -> String {
-        let (from, until) = (format_start(self.coverage.from_ms), format_timestamp(self.coverage.until_ms));
+        let from = format_start(self.coverage.from_ms);
+        let until = format_timestamp(self.coverage.until_ms);
         format!("history {} from {from} to {until}", self.history.id)
     }
 }
@@ -303,7 +307,9 @@ mod tests {
 
     #[tokio::test]
     async fn time_just_after_the_last_mark_is_left_to_the_log_and_others_name_the_nearest_times() {
-        let (archive, first, second) = (TestArchive::new(), "1".repeat(16), "2".repeat(16));
+        let archive = TestArchive::new();
+        let first = "1".repeat(16);
+        let second = "2".repeat(16);
         for (history, from_ms, until_ms) in [(&first, 10_000, 20_000), (&second, 50_000, 59_000)] {
             archive.add_header(history, until_ms).await;
             archive.add_chain(&format!("{history}/g1/1"), until_ms, &[(from_ms, 0)]).await;

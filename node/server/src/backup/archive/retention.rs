@@ -115,7 +115,8 @@ mod tests {
 
     #[tokio::test]
     async fn group_keeps_its_newest_snapshot_from_before_the_cutoff_and_everything_after_it() {
-        let (archive, kept) = (TestArchive::new(), Chain("h/g1/2".to_owned()));
+        let archive = TestArchive::new();
+        let kept = Chain("h/g1/2".to_owned());
         archive.add_chain("h/g1/1", 15, &[(10, 0)]).await;
         archive.add_chain(&kept.0, 50, &[(20, 0), (30, 0), (40, 0)]).await;
         let store = &archive.store;

@@ -79,7 +79,8 @@ impl ArchiveStore {
         name: String,
         value: T,
     ) -> Result<(), ArchiveError> {
-        let (own_name, key) = (name.clone(), Arc::clone(&self.key));
+        let own_name = name.clone();
+        let key = Arc::clone(&self.key);
         let encoded = tokio::task::spawn_blocking(move || encode(&own_name, &value, &key)).await;
         let encoded = encoded.map_err(ArchiveError::from_source)?.map_err(ArchiveError::from_source)?;
         match &self.location {
@@ -124,7 +125,8 @@ impl ArchiveStore {
                 names = on_disk(root.join(directory), directory::descendants).await?
             }
             Location::Bucket(bucket) => {
-                let (prefix, start) = (Path::from(directory), format!("{directory}/"));
+                let prefix = Path::from(directory);
+                let start = format!("{directory}/");
                 let mut objects = match after {
                     "" => bucket.list(Some(&prefix)),
                     _ => bucket.list_with_offset(Some(&prefix), &Path::from(format!("{start}{after}"))),

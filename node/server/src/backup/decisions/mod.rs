@@ -97,7 +97,8 @@ impl RestoredPositions {
             let machine = new_machine(group);
             let offset = machine.clock_offset_ms();
             let at_ms = restoration.open_group(group, machine)?.now_ms();
-            let (state, namespace) = (restoration.snapshot()?, group.table_prefix());
+            let state = restoration.snapshot()?;
+            let namespace = group.table_prefix();
             let ledger = Reader::open(&state, &namespace)?.chain_link_up_to(u64::MAX)?;
             let parts = command_log::head(&state, &parts_journal_name(&namespace))?;
             let index = ledger.into_iter().chain(parts).map(|link| link.index).max().unwrap_or(0);
@@ -140,7 +141,8 @@ pub(super) fn repeat_decisions(
     check_exclusions(excluded, &erasures, &revocations)?;
 
     let state = restoration.snapshot()?;
-    let (mut plan, mut results) = (Plan::new(&state, &groups, &erasures)?, Vec::new());
+    let mut plan = Plan::new(&state, &groups, &erasures)?;
+    let mut results = Vec::new();
     for revocation in &revocations {
         let is_excluded = excluded.contains(&revocation.id());
         let status = if is_excluded { Some(Status::Excluded) } else { plan.add(&revocation.subject)? };

@@ -54,7 +54,8 @@ impl<'s> Plan<'s> {
         groups: &'s [GroupId],
         erasures: &[(GroupId, Erasure)],
     ) -> Result<Self, FatalError> {
-        let (namespace, mut teams) = (DIRECTORY_GROUP.table_prefix(), BTreeMap::new());
+        let namespace = DIRECTORY_GROUP.table_prefix();
+        let mut teams = BTreeMap::new();
         for record in organizations::Snapshot::new(state, &namespace).all()? {
             let team: Team =
                 record.members.iter().map(|member| (member.account, member.membership.clone())).collect();

@@ -76,11 +76,13 @@ impl DecisionReport {
         let mut listed = BTreeMap::new();
         let mut add =
             |id: String, at_ms: u64, actors: BTreeSet<AccountId>, status: Status, description: String| {
-                let (at, status) = (format_timestamp(at_ms), status.name());
+                let at = format_timestamp(at_ms);
+                let status = status.name();
                 listed.insert((at_ms, id.clone()), ListedDecision { id, at, actors, status, description });
             };
         for (group, erasure) in erasures {
-            let (at_ms, (action, target)) = (real_time(*group, erasure.at_ms()), erasure.describe());
+            let at_ms = real_time(*group, erasure.at_ms());
+            let (action, target) = erasure.describe();
             let description = format!("{action} {target}").trim_end().to_owned();
             add(stable_id(erasure), at_ms, audited_actors(at_ms, &target), Status::InForce, description);
         }

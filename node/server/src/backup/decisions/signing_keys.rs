@@ -42,7 +42,9 @@ pub(super) fn retire(
         files.iter().map(|file| (file.0, active(file.0, file.1))).collect();
     keys.extend(records.iter().map(|key| (key.number, *key)));
 
-    let (mut commands, mut retired, mut can_sign) = (Vec::new(), Vec::new(), false);
+    let mut commands = Vec::new();
+    let mut retired = Vec::new();
+    let mut can_sign = false;
     for (&number, key) in &keys {
         // Only an activated key gets a numbered file, so this one may have signed tickets.
         if key.is_pending() && has_file(key) {
@@ -63,7 +65,8 @@ pub(super) fn retire(
     // scanners would not know that key.
     if !can_sign || keys.len() > records.len() {
         let secret = SecretKey::new(random_bytes());
-        let (number, public_key) = (keys.keys().next_back().map_or(1, |last| last + 1), ring.stage(&secret)?);
+        let number = keys.keys().next_back().map_or(1, |last| last + 1);
+        let public_key = ring.stage(&secret)?;
         commands.push(Command::AddSigningKey { kind, public_key, existing: files, delay_ms: 0 });
         if can_sign {
             retired.push(number);

@@ -65,7 +65,8 @@ impl Challenges {
     /// node, so that one of the orders succeeds.
     fn find(&self, domain: &str) -> Option<Digest> {
         let gossiped = self.gossip.as_ref().and_then(|gossip| {
-            let (nodes, key) = (Arc::clone(&gossip.watch_values().borrow()), gossip_key(domain));
+            let nodes = Arc::clone(&gossip.watch_values().borrow());
+            let key = gossip_key(domain);
             let now = Timestamp::now().as_second();
             nodes.values().find_map(|values| self.decode(domain, values.get(&key)?, now))
         });
@@ -173,7 +174,8 @@ mod tests {
     #[tokio::test]
     async fn challenges_are_withdrawn_when_the_order_ends() {
         let challenges = Challenges::new(Arc::default(), None, &[1; 32]);
-        let (mut pending, mut concurrent) = (challenges.begin(), challenges.begin());
+        let mut pending = challenges.begin();
+        let mut concurrent = challenges.begin();
         pending.publish("a.example", [7; 32]).await;
         assert_eq!((challenges.find("a.example"), challenges.find("b.example")), (Some([7; 32]), None));
         concurrent.publish("b.example", [8; 32]).await;

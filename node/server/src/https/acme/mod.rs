@@ -138,7 +138,8 @@ pub(super) fn start(app: &App, settings: &Acme, challenges: &Arc<Challenges>, ta
                 }
             }
         }
-        let (worker, client) = (context.workers.register(None, worker_name), Arc::clone(&client));
+        let worker = context.workers.register(None, worker_name);
+        let client = Arc::clone(&client);
         let renewing =
             Box::pin(
                 async move { worker.run(|| Renewer::load(&client, slot.clone()).run(Some(&worker))).await },

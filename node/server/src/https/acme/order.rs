@@ -131,7 +131,8 @@ fn read_account(files: &SecretFiles, file: &Path) -> Result<Option<AccountCreden
 }
 
 async fn create_account(client: &AcmeClient, retry_after: &RetryAfter) -> Result<Account, OrderError> {
-    let (settings, path) = (&client.settings, client.account_file());
+    let settings = &client.settings;
+    let path = client.account_file();
     let mailto = settings.email.as_ref().map(|email| format!("mailto:{email}"));
     let contact = mailto.as_deref();
     let request = NewAccount {
@@ -199,7 +200,8 @@ impl HttpClient for AcmeHttpClient {
         &self,
         request: Request<BodyWrapper<Bytes>>,
     ) -> Pin<Box<dyn Future<Output = Result<BytesResponse, instant_acme::Error>> + Send>> {
-        let (response, retry_after) = (self.0.request(request), self.1.clone());
+        let response = self.0.request(request);
+        let retry_after = self.1.clone();
         Box::pin(async move {
             match response.await {
                 Ok(response) => {

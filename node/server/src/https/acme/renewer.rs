@@ -108,7 +108,8 @@ impl<'a> Renewer<'a> {
         let is_incomplete = self.status.rank.covered_names < self.names.len();
         let is_due = !self.names.is_empty() && (is_deleted || is_incomplete || self.is_expiring());
         if !is_due {
-            (self.status.failures, self.status.retry_at) = (0, 0);
+            self.status.failures = 0;
+            self.status.retry_at = 0;
             if let Some(worker) = worker {
                 worker.record_success();
             }
@@ -196,7 +197,8 @@ impl<'a> Renewer<'a> {
             stored.strip_prefix(id.as_str()).and_then(|time| time.trim().parse().ok()).unwrap_or(0);
         self.status = Status { id, retry_at, ..Status::default() };
         self.paused_until = 0;
-        (self.names, self.names_changed_at) = (names, Instant::now());
+        self.names = names;
+        self.names_changed_at = Instant::now();
         // A name may have moved between the slots, and earlier versions had one certificate for all names.
         if let Some(slot) = other_slot
             && let Ok(pem) = self.client.files.read(&self.client.file(&slot))
@@ -223,7 +225,8 @@ impl<'a> Renewer<'a> {
     async fn renew(&mut self, peers: &[Peer], worker: Option<&Worker>) {
         self.status.is_ordering = true;
         self.publish_status();
-        let (mut names, retry_after) = (self.names.clone(), RetryAfter::default());
+        let mut names = self.names.clone();
+        let retry_after = RetryAfter::default();
         let result = self.order(&names, &retry_after).await;
         // A new name that fails its validation must not let the certificate of the other names expire.
         names.retain(|name| self.certificate.as_ref().is_some_and(|certificate| certificate.covers(name)));

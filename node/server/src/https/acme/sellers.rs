@@ -19,7 +19,8 @@ use super::{AcmeClient, Slot};
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) async fn run(client: &AcmeClient) {
-    let (mut served, mut renewers) = (BTreeMap::<String, ServedHost<'_>>::new(), FuturesUnordered::new());
+    let mut served = BTreeMap::<String, ServedHost<'_>>::new();
+    let mut renewers = FuturesUnordered::new();
     loop {
         let hosts = hosts_to_serve(&client.app);
         for host in &hosts {

@@ -77,7 +77,8 @@ pub(crate) async fn run_health_monitor(app: App) {
     let start = || async {
         let mut monitor = HealthMonitor::default();
         while app.stopping.run_until_cancelled(sleep(ROUND_INTERVAL)).await.is_some() {
-            let (app, now) = (app.clone(), Instant::now());
+            let app = app.clone();
+            let now = Instant::now();
             let round = tokio::task::spawn_blocking(rows_read::inherit(move || {
                 (monitor.run_round(&app, now), monitor)
             }));
@@ -231,16 +232,19 @@ impl HealthMonitor {
 
 impl GroupSurvey {
     fn refresh(&mut self, replica: &Replica, sends_email: bool, now: Instant) -> Result<(), Failure> {
-        let (state, now_ms) = (replica.snapshot()?, replica.now_ms());
+        let state = replica.snapshot()?;
+        let now_ms = replica.now_ms();
         if !sends_email || state.messages().pending_count()? == 0 {
             self.delayed_emails.clear();
         } else if self.emails_due_at.is_none_or(|at| at <= now) {
-            let (mut delayed, mut due_at) = (Vec::new(), now);
+            let mut delayed = Vec::new();
+            let mut due_at = now;
             state.messages().for_each_pending_email(&mut |message| {
                 delayed.extend(is_delayed(message, now_ms).then_some(message.written_ms()));
                 due_at += PAUSE_PER_EMAIL;
             })?;
-            (self.delayed_emails, self.emails_due_at) = (delayed, Some(due_at));
+            self.delayed_emails = delayed;
+            self.emails_due_at = Some(due_at);
         }
         self.orders.refresh(replica, &state)?;
         self.at = Some(now);

@@ -11,7 +11,8 @@ use marquee_state::directory::DIRECTORY_GROUP;
 
 pub(super) fn report_obstacles(app: &App, led: &[Replica]) -> Result<(), Failure> {
     let context = app.replica.context();
-    let (mut paused, mut blocked) = (Vec::new(), Vec::new());
+    let mut paused = Vec::new();
+    let mut blocked = Vec::new();
     if context.settings().cluster.repair.enabled
         && let Some(directory) = led.iter().find(|replica| replica.id() == DIRECTORY_GROUP)
     {

@@ -83,7 +83,9 @@ impl Layout {
     ) -> Result<Vec<SummaryFile>, Problem> {
         let mut files = Vec::new();
         while let Some(first) = entries.first() {
-            let (mut text, mut rows, mut count) = (format!("{}\r\n", self.header), 1, 0);
+            let mut text = format!("{}\r\n", self.header);
+            let mut rows = 1;
+            let mut count = 0;
             for entry in entries {
                 rows += entry.lines.len();
                 if rows > self.rows_max {

@@ -67,11 +67,13 @@ fn header(first: &Entry, client: DatevClient, now_ms: u64) -> String {
         account_length,
         ..
     } = client;
-    let (day, currency) = (first.day, first.currency);
+    let day = first.day;
+    let currency = first.currency;
     let start_year = day.year() - i16::from(i64::from(day.month()) < i64::from(start_month));
     let now = Timestamp::from_millisecond(now_ms as i64).unwrap_or(Timestamp::MAX);
-    let (created, month, last_day) =
-        (now.strftime("%Y%m%d%H%M%S"), day.strftime("%Y%m"), day.days_in_month());
+    let created = now.strftime("%Y%m%d%H%M%S");
+    let month = day.strftime("%Y%m");
+    let last_day = day.days_in_month();
     format!(
         "\"EXTF\";700;21;\"Buchungsstapel\";13;{created}000;;\"RE\";\"Marquee\";\"\";{consultant_number};{client_number};\
          {start_year}{start_month:02}01;{account_length};{month}01;{month}{last_day};\"Ticketverkauf {month}\";\"\";1;0;0;\

@@ -63,7 +63,8 @@ impl Figures {
         &self,
         mapping: &AccountMapping,
     ) -> Result<(Vec<Entry>, BTreeSet<LineKey>), Problem> {
-        let (mut entries, mut unmapped) = (Vec::new(), BTreeSet::new());
+        let mut entries = Vec::new();
+        let mut unmapped = BTreeSet::new();
         for ((currency, day, kind), mut amounts) in self.amounts() {
             // The journal's sums saturate.
             if amounts.values().sum::<i128>() != 0 {

@@ -129,7 +129,8 @@ impl DailySummary {
         if self.program.is_some() && self.unmapped.is_empty() {
             return Ok(self.files);
         }
-        let (mut missing, mut unmapped) = (Vec::<String>::new(), Vec::<Value>::new());
+        let mut missing = Vec::<String>::new();
+        let mut unmapped = Vec::<Value>::new();
         missing.extend(self.program.is_none().then(|| "the program".to_owned()));
         for (account, rate) in self.unmapped {
             missing.push(if rate == TaxClass::None {
@@ -196,7 +197,8 @@ impl SummaryFile {
         content_type: &'static str,
         content: Vec<u8>,
     ) -> Self {
-        let (first, last) = (&entries[0], &entries[entries.len() - 1]);
+        let first = &entries[0];
+        let last = &entries[entries.len() - 1];
         let name = format!("{prefix}_{}_{}_{}_{}.csv", first.currency, first.day, last.day, index + 1);
         Self { name, currency: first.currency, content_type, content }
     }

@@ -19,12 +19,14 @@ const SALES: &[(Account, TaxClass, i64)] = &[
 
 /// Returns the same lines in each currency for each of `count` days, from June 30, 2026.
 fn figures(lines: &[(Account, TaxClass, i64)], currencies: &[&str], count: i32) -> Figures {
-    let (from, mut sums) = ("2026-06-30".parse::<Date>().unwrap(), BookSums::default());
+    let from = "2026-06-30".parse::<Date>().unwrap();
+    let mut sums = BookSums::default();
     for day in (0..count).map(|offset| from.saturating_add(offset.days())) {
         for currency in currencies {
             for &(account, rate, amount) in lines {
                 let sides = sums.days.entry((day, currency.parse().unwrap(), account, rate)).or_default();
-                (sides.debit, sides.credit) = (amount.max(0), (-amount).max(0));
+                sides.debit = amount.max(0);
+                sides.credit = (-amount).max(0);
             }
         }
     }

@@ -84,7 +84,8 @@ impl ReadQuery for JournalQuery {
     }
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<JournalPage, Failure> {
-        let (mut entries, limit) = (Vec::new(), self.1.min(PAGE_SIZE_MAX));
+        let mut entries = Vec::new();
+        let limit = self.1.min(PAGE_SIZE_MAX);
         let next = self.0.scan(replica, state, |number, entry| {
             entries.push((number, entry));
             if entries.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }

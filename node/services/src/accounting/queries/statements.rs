@@ -98,7 +98,8 @@ impl ReadQuery for StatementsQuery {
         let Self { venue, organization, selection } = self;
         let mut page = match selection {
             StatementSelection::Reference(seller, reference) => {
-                let (ledger, mut page) = (state.ledger()?, StatementsPage::default());
+                let ledger = state.ledger()?;
+                let mut page = StatementsPage::default();
                 for host in [None, Some(organization)] {
                     page.entries.extend(ledger.statement_entry(venue, seller, host, &reference)?);
                 }
@@ -108,7 +109,8 @@ impl ReadQuery for StatementsQuery {
                 read_period(state, venue, organization, &time, u128::from_be_bytes(first))?
             }
             StatementSelection::Latest(mut time, count) => {
-                let (index, earlier) = (state.sales_index()?, time.start..time.end.saturating_sub(1));
+                let index = state.sales_index()?;
+                let earlier = time.start..time.end.saturating_sub(1);
                 if index.covers(&[venue])? && !earlier.is_empty() {
                     let scope = Scope::new(venue, organization);
                     time.start = index.start_of_latest_statements(scope, &earlier, count)?;
@@ -129,7 +131,9 @@ fn read_period(
     time: &Range<u64>,
     first: u128,
 ) -> Result<StatementsPage, Failure> {
-    let (ledger, index, mut rows) = (state.ledger()?, state.sales_index()?, Vec::new());
+    let ledger = state.ledger()?;
+    let index = state.sales_index()?;
+    let mut rows = Vec::new();
     if index.covers(&[venue])? {
         let mut keys = index.statement_keys(Scope::new(venue, organization), time)?;
         keys.sort_unstable();

@@ -59,7 +59,8 @@ pub struct AllotmentsResponse {
 /// releases compute.
 #[must_use]
 pub fn grant_fingerprint(terms: &Terms, codes: &[PromoCode]) -> [u8; 8] {
-    let (mut hasher, mut print) = (blake3::Hasher::new(), [0; 8]);
+    let mut hasher = blake3::Hasher::new();
+    let mut print = [0; 8];
     hasher.update(&record::encode(terms));
     for code in codes {
         hasher.update(&record::encode(code));
@@ -89,7 +90,8 @@ impl ReadQuery for AllotmentsQuery {
     }
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<AllotmentsResponse, Failure> {
-        let (ledger, venue) = (state.ledger()?, self.branch.venue());
+        let ledger = state.ledger()?;
+        let venue = self.branch.venue();
         let epoch = ledger.migration_state(venue)?.epoch;
         let accepted: BTreeMap<_, _> = self.accepted.into_iter().collect();
         let branch = ledger.branches(venue)?.into_iter().find(|(id, _branch)| *id == self.branch);
@@ -145,7 +147,8 @@ impl ReadQuery for OfficeMembersQuery {
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let (ledger, mut members) = (state.ledger()?, Vec::new());
+        let ledger = state.ledger()?;
+        let mut members = Vec::new();
         for member in ledger.members(self.0)? {
             let creator = ledger.member_creator(self.0, member.number)?;
             members.push((member, creator));

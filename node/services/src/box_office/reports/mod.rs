@@ -241,7 +241,8 @@ impl OfficeReport {
 fn last_receipt_before(end_ms: u64, lookup: ReceiptLookup<'_>) -> Result<u64, FatalError> {
     let later = |last: u64| lookup(last).map(|found| found.filter(|(_number, at_ms)| *at_ms >= end_ms));
     let Some((newest, _at_ms)) = later(u64::MAX)? else { return Ok(u64::MAX) };
-    let (mut low, mut high) = (0_u64, newest);
+    let mut low = 0_u64;
+    let mut high = newest;
     while low < high {
         let middle = low.midpoint(high);
         match later(middle)? {

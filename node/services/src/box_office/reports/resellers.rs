@@ -59,7 +59,8 @@ impl OfficeReport {
                 )?;
             }
         }
-        let (selection, mut cursor) = (JournalSelection::Time(period.clone()), has_branches.then_some(0));
+        let selection = JournalSelection::Time(period.clone());
+        let mut cursor = has_branches.then_some(0);
         while let Some(after) = cursor {
             let mut transactions = Vec::new();
             cursor = ledger.scan_journal_rows(venue, &selection, after, |_number, row| {

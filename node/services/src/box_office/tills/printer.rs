@@ -141,7 +141,8 @@ mod tests {
         let address = listener.local_addr().unwrap();
         tokio::spawn(async move {
             let (mut stream, _client) = listener.accept().await.unwrap();
-            let (mut responses, mut received) = (responses.into_iter(), Vec::new());
+            let mut responses = responses.into_iter();
+            let mut received = Vec::new();
             while let Ok(byte) = stream.read_u8().await {
                 received.push(byte);
                 if received.ends_with(STATUS_REQUEST) {

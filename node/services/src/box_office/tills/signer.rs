@@ -34,7 +34,8 @@ pub async fn sign(program: &Path, receipt: &[u8]) -> io::Result<String> {
         if let Some(output) = child.stdout.take() {
             output.take(2 * SIGNATURE_BYTES_MAX as u64).read_to_string(&mut said).await?;
         }
-        let (status, said) = (child.wait().await?, said.trim());
+        let status = child.wait().await?;
+        let said = said.trim();
         if status.success()
             && (1..=SIGNATURE_BYTES_MAX).contains(&said.len())
             && !said.contains(char::is_control)

@@ -169,8 +169,8 @@ impl AlbumSnapshot {
     /// Reads the catalog copy, waiting briefly for the feed to deliver at least `version`.
     async fn await_version(writer: &CatalogWriter, of: ImageOwner, version: u64) -> Option<Self> {
         let context = writer.replica().context();
-        let (mut changes, deadline) =
-            (context.spread.changes(), tokio::time::Instant::now() + CATALOG_SYNC_TIMEOUT);
+        let mut changes = context.spread.changes();
+        let deadline = tokio::time::Instant::now() + CATALOG_SYNC_TIMEOUT;
         loop {
             let copied = Self::read(writer, of).filter(|copied| copied.version >= version);
             if copied.is_some() || context.home_client.is_standalone() {

@@ -66,12 +66,14 @@ impl RenditionCache {
     }
 
     async fn load(&self, name: String, hash: ImageHash, width: u32, encoding: Encoding) -> Option<Bytes> {
-        let (store, cached) = (Arc::clone(&self.store), name.clone());
+        let store = Arc::clone(&self.store);
+        let cached = name.clone();
         if let Some(file) = run_blocking(&self.reads, move || store.cache().read(&cached)).await? {
             return Some(file.into());
         }
         let _held = acquire_permit(&self.masters).await;
-        let (store, master) = (Arc::clone(&self.store), self.store.load_master(hash).await?);
+        let store = Arc::clone(&self.store);
+        let master = self.store.load_master(hash).await?;
         let render = move || {
             let file = marquee_images::render(&master, width, encoding);
             let file = file

@@ -82,7 +82,8 @@ impl Planner {
         version: u64,
         slot: Slot,
     ) -> Result<bool, Problem> {
-        let (writer, starts_at_ms) = (self.writer()?, self.clock.instant_ms(slot.day, slot.minute));
+        let writer = self.writer()?;
+        let starts_at_ms = self.clock.instant_ms(slot.day, slot.minute);
         let is_in_slot =
             |known: &Performance| known.hall == slot.hall && known.schedule.starts_at_ms == starts_at_ms;
         let Some(before) = self.performance(id) else {
@@ -149,7 +150,8 @@ impl Planner {
     }
 
     async fn inventory(&self, id: PerformanceId) -> Result<Option<Inventory>, Problem> {
-        let (venue, query) = (Partition::Venue(id.partition()), InventoryQuery::new(vec![id]));
+        let venue = Partition::Venue(id.partition());
+        let query = InventoryQuery::new(vec![id]);
         Ok(self.context.replica().query_nearest(venue, query).await?.pop().flatten())
     }
 
@@ -184,7 +186,8 @@ impl Planner {
         reviewed: &str,
         events: BTreeSet<EventId>,
     ) -> Result<(), Problem> {
-        let (writer, on_sale_from_ms) = (self.writer()?, self.context.now_ms());
+        let writer = self.writer()?;
+        let on_sale_from_ms = self.context.now_ms();
         let planned = self.unpublished(first);
         if !planned.is_empty() && fingerprint(&planned) != reviewed {
             return Err(outdated());
@@ -232,7 +235,8 @@ impl Planner {
         {
             return Err(Problem::invalid("/hall", "cannot change while tickets are held or reserved"));
         }
-        let (proposal, schedule) = (self.propose_copy(before, slot)?, self.shifted(before.schedule, slot));
+        let proposal = self.propose_copy(before, slot)?;
+        let schedule = self.shifted(before.schedule, slot);
         self.check_replacement(before, &proposal)?;
         self.create(key, &[proposal]).await?;
         let replacement =
@@ -255,7 +259,8 @@ impl Planner {
         let Some(offer) = &proposal.offer else {
             return Err(Problem::invalid("/hall", proposal.obstacle.as_deref().unwrap_or(HALL_IN_USE)));
         };
-        let (old_hall, new_hall) = (self.hall(before.hall)?, self.hall(proposal.slot.hall)?);
+        let old_hall = self.hall(before.hall)?;
+        let new_hall = self.hall(proposal.slot.hall)?;
         for category in new_hall.categories(new_hall.latest_map_version()) {
             let is_new =
                 old_hall.categories(before.seat_map_version).iter().all(|old| old.key != category.key);

@@ -168,7 +168,8 @@ impl Planner {
         performance: PerformanceId,
         seats: Option<Vec<SeatIndex>>,
     ) -> Result<SeatKills, Problem> {
-        let (replica, query) = (self.context.replica(), SeatKillsQuery { performance, seats });
+        let replica = self.context.replica();
+        let query = SeatKillsQuery { performance, seats };
         Ok(Box::pin(replica.context().query_performances(replica.id(), performance, &query)).await?)
     }
 

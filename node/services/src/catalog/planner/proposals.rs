@@ -56,7 +56,8 @@ impl Planner {
         let ends_before_ms = self.context.settings().cluster.selling.sale_ends_before.as_millis() as u64;
         let mut proposals = Vec::new();
         for &slot in slots {
-            let (hall, starts_at_ms) = (self.hall(slot.hall)?, self.clock.instant_ms(slot.day, slot.minute));
+            let hall = self.hall(slot.hall)?;
+            let starts_at_ms = self.clock.instant_ms(slot.day, slot.minute);
             let request = TermsRequest::new(&self.catalog(), event, hall.id, starts_at_ms);
             let mut request = request.ok_or_else(unknown_event)?.or_last_performance().with_list(list);
             request.formats.clone_from(formats);
@@ -135,7 +136,8 @@ impl Planner {
     }
 
     pub(super) fn propose_copy(&self, original: &Performance, slot: Slot) -> Result<Proposal, Problem> {
-        let (catalog, hall) = (self.catalog(), self.hall(slot.hall)?);
+        let catalog = self.catalog();
+        let hall = self.hall(slot.hall)?;
         let schedule = self.shifted(original.schedule, slot);
         let request = TermsRequest::for_performance(&catalog, original).ok_or_else(unknown_event)?;
         self.check(
@@ -168,7 +170,8 @@ impl Planner {
         schedule: Schedule,
         moved: Option<PerformanceId>,
     ) -> Option<&'static str> {
-        let (catalog, from_ms) = (self.catalog(), schedule.starts_at_ms);
+        let catalog = self.catalog();
+        let from_ms = schedule.starts_at_ms;
         if from_ms <= self.context.now_ms() {
             return Some("must be in the future");
         }
@@ -200,8 +203,10 @@ impl Planner {
         let event = self.catalog().event_or_draft(event).cloned();
         let event =
             event.filter(|event| event.stamp.owner == self.seller().owner()).ok_or_else(unknown_event)?;
-        let (terms, schedule) = (self.writer()?.resolve_terms(request), schedule.into_planned());
-        let (mut faults, mut offer) = (FieldFaults::default(), None);
+        let terms = self.writer()?.resolve_terms(request);
+        let schedule = schedule.into_planned();
+        let mut faults = FieldFaults::default();
+        let mut offer = None;
         if self.existing(event.id, slot.hall, schedule.starts_at_ms).is_none() {
             let unpriced = terms.terms.prices.is_empty().then_some(NO_PRICE);
             match self.obstacle(event.id, slot, schedule, None).or(unpriced) {

@@ -39,12 +39,14 @@ impl Planner {
     /// Returns the performances that take place during a week, by start time.
     #[must_use]
     pub fn week(&self, first: Date) -> Vec<Entry> {
-        let (catalog, settings) = (self.catalog(), self.context.settings());
+        let catalog = self.catalog();
+        let settings = self.context.settings();
         let resolver = Resolver::new(&catalog, &settings.cluster.selling);
-        let (mut entries, mut hall_ends_ms) = (Vec::new(), BTreeMap::<HallId, u64>::new());
+        let mut entries = Vec::new();
+        let mut hall_ends_ms = BTreeMap::<HallId, u64>::new();
         for performance in self.running(self.clock.period_ms(first, WEEK_DAYS)) {
-            let (schedule, is_scheduled) =
-                (performance.schedule, performance.status == PerformanceStatus::Scheduled);
+            let schedule = performance.schedule;
+            let is_scheduled = performance.status == PerformanceStatus::Scheduled;
             let event = catalog
                 .event_or_draft(performance.event)
                 .filter(|event| event.stamp.owner == self.seller().owner())
@@ -71,7 +73,8 @@ impl Planner {
     /// Returns the seller's planned performances of a week that can still go on sale.
     #[must_use]
     pub fn unpublished(&self, first: Date) -> Vec<Arc<Performance>> {
-        let (mut performances, now_ms) = (self.own_performances(first, WEEK_DAYS), self.context.now_ms());
+        let mut performances = self.own_performances(first, WEEK_DAYS);
+        let now_ms = self.context.now_ms();
         performances.retain(|known| known.schedule.is_planned() && known.schedule.on_sale_until_ms > now_ms);
         performances
     }

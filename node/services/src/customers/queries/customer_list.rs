@@ -137,9 +137,11 @@ impl CustomerScan {
     /// Returns up to `limit` customers behind the cursor `after`.
     #[compile_once]
     pub async fn page(&mut self, after: Option<CustomerCursor>, limit: usize) -> CustomerListPage {
-        (self.query.after, self.query.as_of_ms) = (after, u64::MAX);
+        self.query.after = after;
+        self.query.as_of_ms = u64::MAX;
         // The surplus usually replaces the candidates who have bought again in another group.
-        let (mut customers, mut count) = (Vec::<Customer>::new(), limit + limit / 4 + 1);
+        let mut customers = Vec::<Customer>::new();
+        let mut count = limit + limit / 4 + 1;
         let batches_max =
             if self.query.matches_substrings { SUBSTRING_PAGE_BATCHES_MAX } else { PAGE_BATCHES_MAX };
         while customers.len() <= limit && !self.is_finished && self.batches < batches_max {
@@ -192,7 +194,8 @@ impl CustomerScan {
         let emails = self.with_tickets(emails).await;
         let (totals, gaps) = customer_totals(&self.replica, &self.selection, emails, self.query.as_of_ms).await;
         self.add_gaps(gaps);
-        let (search, mut customers) = (Search::new(&self.query), Vec::<Customer>::new());
+        let search = Search::new(&self.query);
+        let mut customers = Vec::<Customer>::new();
         for customer in totals {
             let last = customer.last_purchase;
             let is_in_batch = last.is_some_and(|last| self.audience.includes_last_purchase(last))
@@ -265,7 +268,8 @@ impl CustomerScan {
 
     /// Returns up to `count` candidates, from the span that every group has examined.
     async fn fetch_candidates(&mut self, selects_consents: bool, count: usize) -> Candidates {
-        (self.query.selects_consents, self.query.limit) = (selects_consents, count.min(GROUP_CANDIDATES_MAX));
+        self.query.selects_consents = selects_consents;
+        self.query.limit = count.min(GROUP_CANDIDATES_MAX);
         let (groups, gaps) = self.replica.query_index(&self.selection, self.query.clone()).await;
         self.add_gaps(gaps);
         let mut stopped_at = groups.iter().filter_map(|group| group.stopped_at).max();
@@ -301,7 +305,8 @@ impl IndexQuery for CandidatesQuery {
         index: &SalesIndex,
         state: &Snapshot,
     ) -> Result<Candidates, Failure> {
-        let (reader, after) = (CustomerReader::new(selection, index, state)?, cursor_position(self.after));
+        let reader = CustomerReader::new(selection, index, state)?;
+        let after = cursor_position(self.after);
         Ok(match self.selects_consents {
             true => self.read_consents(&reader)?,
             false => self.read_purchases(&reader, &after)?,
@@ -324,8 +329,10 @@ impl CandidatesQuery {
     }
 
     fn read_purchases(&self, reader: &CustomerReader<'_>, after: &Recency) -> Result<Candidates, FatalError> {
-        let (search, mut after) = (Search::new(self), *after);
-        let (mut orders, mut examined) = (Vec::new(), BTreeSet::<String>::new());
+        let search = Search::new(self);
+        let mut after = *after;
+        let mut orders = Vec::new();
+        let mut examined = BTreeSet::<String>::new();
         // A search for terms is too expensive to repeat.
         let steps = if matches!(search, Search::Terms(_)) { 1 } else { ORDERS_PER_CANDIDATE };
         let count = self.limit * ORDERS_PER_CANDIDATE / steps;
@@ -342,7 +349,8 @@ impl CandidatesQuery {
             };
             for position in positions.iter().map(split_recency) {
                 let Some(order) = reader.ledger.order(position.1)? else { continue };
-                let (email, mut latest) = (order.buyer.email.to_lowercase(), None);
+                let email = order.buyer.email.to_lowercase();
+                let mut latest = None;
                 if email.is_empty()
                     || !is_purchase(&order, self.as_of_ms)
                     || !search.matches(&order.buyer.name, &email)
@@ -380,7 +388,8 @@ enum Search {
 
 impl Search {
     fn new(query: &CandidatesQuery) -> Self {
-        let (words, keywords) = (query.words.as_str(), Keywords::new(&query.words));
+        let words = query.words.as_str();
+        let keywords = Keywords::new(&query.words);
         if keywords.is_empty() {
             Self::All
         } else if query.matches_substrings {

@@ -160,7 +160,8 @@ pub async fn customer_orders(replica: &Replica,
     selection: &Selection,
     query: CustomerOrdersQuery,
 ) -> (CustomerOrders, Gaps) {
-    let (limit, mut page) = (query.limit, CustomerOrders::default());
+    let limit = query.limit;
+    let mut page = CustomerOrders::default();
     let is_per_purchase = query.is_per_purchase;
     let (groups, gaps) = replica.query_index(selection, query).await;
     let position = |order: &Order| (order.placed_at_ms, order.id);
@@ -192,7 +193,8 @@ impl IndexQuery for CustomerTotalsQuery {
         index: &SalesIndex,
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
-        let (reader, mut customers) = (CustomerReader::new(selection, index, state)?, Vec::new());
+        let reader = CustomerReader::new(selection, index, state)?;
+        let mut customers = Vec::new();
         for email in self.emails {
             let customer = reader.totals(&email, self.as_of_ms)?;
             if customer.last_purchase.is_some() || customer.marketing.is_some() {
@@ -222,7 +224,8 @@ impl IndexQuery for CustomerOrdersQuery {
         index: &SalesIndex,
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
-        let (reader, mut page) = (CustomerReader::new(selection, index, state)?, CustomerOrders::default());
+        let reader = CustomerReader::new(selection, index, state)?;
+        let mut page = CustomerOrders::default();
         let mut purchases = PurchaseRows::default();
         let rank = |order: &Order| Ok::<_, FatalError>(self.selects(order).then_some(()));
         reader.for_each_order(&self.email, self.after, &mut |order| {

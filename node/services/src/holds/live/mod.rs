@@ -96,7 +96,8 @@ impl LiveUpdates {
     fn start_dispatchers(&self) {
         self.tasks.call_once(|| {
             let [for_orders, for_seats] = self.workers.clone();
-            let (orders, seats) = (Arc::clone(&self.orders), Arc::clone(&self.seats));
+            let orders = Arc::clone(&self.orders);
+            let seats = Arc::clone(&self.seats);
             let end = || self.end.token().clone();
             tokio::spawn(end().run_until_cancelled_owned(async move {
                 let mut has_run = false;

@@ -125,7 +125,8 @@ async fn cannot_resume_from_evicted_events() {
 #[tokio::test(start_paused = true)]
 async fn only_the_slow_watcher_is_reset() {
     let live = LiveUpdates::default();
-    let (mut slow, mut quick) = (start_watch(&live, 0).await, start_watch(&live, 0).await);
+    let mut slow = start_watch(&live, 0).await;
+    let mut quick = start_watch(&live, 0).await;
     for seq in 1..=MAX_WATCHER_LAG as u64 + 1 {
         live.publish(&[seat_change(PERFORMANCE, seq, 1, SeatStatus::Held)]);
         assert_eq!(next_event(&mut quick).await.seq, seq);
@@ -169,7 +170,8 @@ async fn watchers_are_limited_and_idle_channels_removed() {
 #[tokio::test(start_paused = true)]
 async fn an_event_is_encoded_once() {
     let live = LiveUpdates::default();
-    let (mut one, mut two) = (start_watch(&live, 0).await, start_watch(&live, 0).await);
+    let mut one = start_watch(&live, 0).await;
+    let mut two = start_watch(&live, 0).await;
     live.publish(&[seat_change(PERFORMANCE, 1, 1, SeatStatus::Held)]);
     let bytes = next_event(&mut one).await.encoded(|event| event.seq.to_string().into());
     let same = next_event(&mut two).await.encoded(|_event| panic!("the event should already be encoded"));
@@ -186,11 +188,13 @@ async fn next_paced_event(watch: &mut SeatWatch, pacer: &Arc<StreamPacer>) -> Ar
 /// Changes seats 1 to 25, one every 40 ms, while 800 viewers watch. Returns the virtual time in milliseconds and
 /// the event of every write.
 async fn paced_writes(is_shedding: bool) -> Vec<(u128, Arc<SeatEvent>)> {
-    let (live, pacer) = (LiveUpdates::default(), StreamPacer::new(move || is_shedding));
+    let live = LiveUpdates::default();
+    let pacer = StreamPacer::new(move || is_shedding);
     let start = tokio::time::Instant::now();
     let mut viewers = Vec::new();
     for _viewer in 0..800 {
-        let (mut watch, pacer) = (start_watch(&live, 0).await, Arc::clone(&pacer));
+        let mut watch = start_watch(&live, 0).await;
+        let pacer = Arc::clone(&pacer);
         viewers.push(tokio::spawn(async move {
             let mut writes = Vec::new();
             while watch.last_seq() < 25 {
@@ -228,8 +232,10 @@ async fn viewers_get_every_change_in_slices_within_the_budget() {
 
 #[tokio::test(start_paused = true)]
 async fn viewer_behind_the_buffer_misses_nothing() {
-    let (live, pacer) = (LiveUpdates::default(), StreamPacer::new(|| false));
-    let (mut slow, mut quick) = (start_watch(&live, 0).await, start_watch(&live, 0).await);
+    let live = LiveUpdates::default();
+    let pacer = StreamPacer::new(|| false);
+    let mut slow = start_watch(&live, 0).await;
+    let mut quick = start_watch(&live, 0).await;
     for seat in 1..=300 {
         live.publish(&[seat_change(PERFORMANCE, u64::from(seat), seat, SeatStatus::Held)]);
         next_event(&mut quick).await;
@@ -247,7 +253,8 @@ async fn viewer_behind_the_buffer_misses_nothing() {
 #[tokio::test(start_paused = true)]
 async fn waiting_viewer_is_reset_after_a_gap_or_changed_terms() {
     for change in [seat_change(PERFORMANCE, 6, 1, SeatStatus::Held), Change::Performance(PERFORMANCE)] {
-        let (live, pacer) = (LiveUpdates::default(), StreamPacer::new(|| false));
+        let live = LiveUpdates::default();
+        let pacer = StreamPacer::new(|| false);
         let mut watch = start_watch(&live, 4).await;
         assert!(tokio::time::timeout(Duration::from_secs(1), watch.next_paced(&pacer)).await.is_err());
         live.publish(&[change]);
@@ -263,7 +270,8 @@ fn order_change(order: OrderId) -> Change {
 #[tokio::test]
 async fn every_order_watcher_is_woken_once() {
     let live = LiveUpdates::default();
-    let (one, two) = (live.watch_order(ORDER), live.watch_order(ORDER));
+    let one = live.watch_order(ORDER);
+    let two = live.watch_order(ORDER);
     let other = live.watch_order(OrderId(1));
     live.publish(&[order_change(ORDER)]);
     one.changed().await;

@@ -41,7 +41,8 @@ fn expand(map: &SeatMap, rows: &str, options: &ReadOptions) -> Vec<Option<Vec<Se
 
 #[test]
 fn quantities_and_seat_ranges_are_expanded_only_for_a_person() {
-    let (mut map, options) = (small_map(), interactive(json!({})));
+    let mut map = small_map();
+    let options = interactive(json!({}));
     let all = Some(vec![Seat(0), Seat(1), Seat(2)]);
     let rows = "A|1-3|\nA|1, 2 & 3|3\n|A1–A3|\nA|3 - 1|\n";
     assert_eq!(expand(&map, rows, &options), vec![all.clone(); 4]);

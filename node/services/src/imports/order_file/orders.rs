@@ -110,7 +110,8 @@ impl<'a> OrderBuilder<'a> {
         let is_valid = buyer.is_some();
         let placed_at_ms = self.order_time_ms(row, &performance);
         let contact = if is_valid { self.read_contact(row, &performance) } else { ContactInput::default() };
-        let (seen, orders) = (self.seen.entry(performance.id).or_default(), &mut self.orders);
+        let seen = self.seen.entry(performance.id).or_default();
+        let orders = &mut self.orders;
         seen.claim(row, &tickets)?;
         // Like the ledger, ignore a reference's leading zeros.
         let position =
@@ -245,7 +246,8 @@ impl<'a> OrderBuilder<'a> {
     }
 
     fn seat_finder(&mut self, performance: &Performance) -> Result<Rc<SeatFinder>, CellError> {
-        let (hall, version) = (performance.hall, performance.seat_map_version);
+        let hall = performance.hall;
+        let version = performance.seat_map_version;
         let entry = match self.halls.entry((hall, version)) {
             Entry::Occupied(known) => return Ok(Rc::clone(known.get())),
             Entry::Vacant(new) => new,
@@ -340,6 +342,7 @@ fn add_buyer(
 
 fn new_order(performance: &Performance, reference: &str) -> ImportedOrder {
     let secret = Secret(u128::from_be_bytes(random_bytes()));
-    let (version, currency) = (performance.seat_map_version, performance.sale.currency);
+    let version = performance.seat_map_version;
+    let currency = performance.sale.currency;
     ImportedOrder::new(performance.id, version, currency, reference.to_owned(), secret)
 }

@@ -142,7 +142,8 @@ pub(super) fn split_barcodes(text: &str, count: usize) -> Vec<&str> {
 /// Parses `1-4`, `A1-4` and `A1–A4`.
 fn parse_range(text: &str) -> Option<(&str, u16, u16)> {
     let (first, last) = text.split_once(['-', '–', '—'])?;
-    let (first, last) = (first.trim(), last.trim());
+    let first = first.trim();
+    let last = last.trim();
     let prefix = first.trim_end_matches(|letter: char| letter.is_ascii_digit());
     let first: u16 = first[prefix.len()..].parse().ok()?;
     let last: u16 = last.strip_prefix(prefix).unwrap_or(last).parse().ok()?;

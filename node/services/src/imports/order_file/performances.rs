@@ -59,7 +59,8 @@ impl<'a> PerformanceFinder<'a> {
         table: &Table,
         chosen: Option<&str>,
     ) -> Result<Self, String> {
-        let (mut conventions, mut keys) = (ConventionDetector::default(), HashSet::new());
+        let mut conventions = ConventionDetector::default();
+        let mut keys = HashSet::new();
         for row in table.rows() {
             if keys.insert(cache_key(&row)) {
                 conventions.add_sample(&start_cells(&row).combined_text());
@@ -199,7 +200,8 @@ impl<'a> PerformanceFinder<'a> {
 
     fn look_up(&self, row: &Row<'_>) -> Lookup {
         let catalog = self.replica.catalog_cache().read();
-        let (reference, start) = (row.get(Field::Performance), start_cells(row).combined_text());
+        let reference = row.get(Field::Performance);
+        let start = start_cells(row).combined_text();
         if let Some(found) = self.by_reference(&catalog, reference) {
             return Ok(found);
         }
@@ -239,7 +241,8 @@ impl<'a> PerformanceFinder<'a> {
     }
 
     fn by_start(&self, catalog: &CatalogIndex, row: &Row<'_>) -> Result<Vec<Arc<Performance>>, String> {
-        let (mut found, mut error) = (Vec::new(), None);
+        let mut found = Vec::new();
+        let mut error = None;
         for ((country, _zone), venues) in &self.locales {
             match self.start_ms(row, country, &catalog.time_zone(venues[0])) {
                 Ok(at_ms) => found.extend(

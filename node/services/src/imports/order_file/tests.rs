@@ -30,7 +30,8 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 
 fn describe(row: &Row<'_>) -> String {
     let [order, barcode] = [Field::Order, Field::Barcode].map(|field| row.code(field).unwrap());
-    let (status, price) = (status_of(row).unwrap(), row.price("EUR").unwrap());
+    let status = status_of(row).unwrap();
+    let price = row.price("EUR").unwrap();
     format!("{order} {status:?} {price} {} {barcode}", OrderFile::default().read_buyer(row).unwrap().name)
 }
 

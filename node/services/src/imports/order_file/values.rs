@@ -118,7 +118,8 @@ impl Row<'_> {
 impl<F: SheetField> Row<'_, F> {
     /// Parses yes or no. A date means yes.
     pub(crate) fn flag(&self, field: F) -> Result<bool, (F, String)> {
-        let (cell, text) = (self.get(field), fold(self.get(field)));
+        let cell = self.get(field);
+        let text = fold(self.get(field));
         if matches!(cell, "" | "-") || is_one_of(NO, &text) || text == "not checked in" {
             Ok(false)
         } else if is_one_of(YES, &text)

@@ -72,14 +72,16 @@ pub async fn undo_import(
     id: ImportId,
     deadline: Instant,
 ) -> Result<OrderImportSummary, Problem> {
-    let (replica, by) = (context.replica(), context.account()?.account);
+    let replica = context.replica();
+    let by = context.account()?.account;
     let before = id.0.checked_add(1).map(ImportId);
     let mut imports = fetch(replica, seller, authorized_venues(context, seller)?, before, 1).await?;
     let mut parts = imports.remove(&id).ok_or_else(|| Problem::not_found("import"))?;
     context.require_capability(Capability::Refund, seller)?;
     if all_have(&parts, ImportStatus::Imported) {
         for part in &parts {
-            let (partition, query) = (Partition::Venue(part.key.venue), TouchedOrdersQuery::new(part.key));
+            let partition = Partition::Venue(part.key.venue);
+            let query = TouchedOrdersQuery::new(part.key);
             let touched = replica.context().query_owner(replica.id(), partition, query).await?;
             if !touched.is_empty() {
                 let orders: Vec<String> = touched.iter().map(ToString::to_string).collect();
@@ -110,7 +112,8 @@ pub(super) async fn choose_id(
     seller: OrganizationId,
     orders: &[FileOrder],
 ) -> Result<ImportId, Problem> {
-    let (hash, venues) = (fingerprint(orders), orders.iter().map(FileOrder::venue).collect::<BTreeSet<_>>());
+    let hash = fingerprint(orders);
+    let venues = orders.iter().map(FileOrder::venue).collect::<BTreeSet<_>>();
     let imports = fetch(context.replica(), seller, venues, None, RESUMABLE_IMPORTS).await?;
     let id_at = |millis| ImportId::from_parts(millis, 0, hash);
     let resumed = imports
@@ -120,7 +123,8 @@ pub(super) async fn choose_id(
 }
 
 fn fingerprint(orders: &[FileOrder]) -> u64 {
-    let (mut hasher, mut hash) = (blake3::Hasher::new(), [0; 8]);
+    let mut hasher = blake3::Hasher::new();
+    let mut hash = [0; 8];
     for entry in orders {
         hasher.update(&entry.performance.0.to_be_bytes()).update(entry.reference.as_bytes());
     }

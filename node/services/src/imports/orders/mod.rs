@@ -199,7 +199,8 @@ async fn preview(replica: &Replica, orders: &mut [FileOrder]) -> Result<(), Prob
     orders.sort_by_cached_key(|entry| {
         (entry.venue(), entry.performance, entry.rows.iter().all(|row| row.is_valid))
     });
-    let (mut areas, mut done) = (BTreeMap::<PerformanceId, Vec<u32>>::new(), 0);
+    let mut areas = BTreeMap::<PerformanceId, Vec<u32>>::new();
+    let mut done = 0;
     while done < orders.len() {
         let count = preview_length(&orders[done..]);
         let chunk = &mut orders[done..done + count];
@@ -291,7 +292,8 @@ async fn submit_orders(
         }
     }
     join_all(charges).await;
-    let (mut orders, mut done) = (std::mem::take(&mut batch.orders), 0);
+    let mut orders = std::mem::take(&mut batch.orders);
+    let mut done = 0;
     while done < entries.len() {
         let exceeds_quota = entries[done].exceeds_email_quota;
         let count =

@@ -216,7 +216,8 @@ mod tests {
 
     #[test]
     fn a_problem_is_announced_after_five_minutes_and_at_its_end() {
-        let (healthy, down) = (status_without(&[]), status_without(&["n3"]));
+        let healthy = status_without(&[]);
+        let down = status_without(&["n3"]);
         let mut timeline = Timeline::default();
         timeline.pass(5, &down).pass(5, &healthy).pass(600, &down).pass(600, &healthy);
         assert_eq!(timeline.announced, ["15 node-down", "611 end"]);
@@ -225,7 +226,8 @@ mod tests {
 
     #[test]
     fn an_absent_box_office_counts_after_72_hours() {
-        let (healthy, away) = (status_without(&[]), status_without(&["n4"]));
+        let healthy = status_without(&[]);
+        let away = status_without(&["n4"]);
         let mut timeline = Timeline::default();
         timeline.pass(71 * 60, &away).pass(60, &healthy).pass(73 * 60, &away).pass(5, &healthy);
         assert_eq!(timeline.announced, ["8640 solo-away", "8701 end"]);
@@ -245,7 +247,8 @@ mod tests {
 
     #[test]
     fn flapping_causes_four_emails() {
-        let (healthy, down) = (status_without(&[]), status_without(&["n3"]));
+        let healthy = status_without(&[]);
+        let down = status_without(&["n3"]);
         let mut timeline = Timeline::default();
         for _cycle in 0..50 {
             timeline.pass(10, &down).pass(10, &healthy);

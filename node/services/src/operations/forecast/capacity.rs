@@ -80,8 +80,10 @@ pub fn plan_sale(
             slowest = other;
         }
     }
-    let (wanted, available) = (visitors as f64 * CONVERSION, seats as f64 / SEATS_PER_PURCHASE);
-    let (purchases, sells_out) = (wanted.min(available), wanted >= available);
+    let wanted = visitors as f64 * CONVERSION;
+    let available = seats as f64 / SEATS_PER_PURCHASE;
+    let purchases = wanted.min(available);
+    let sells_out = wanted >= available;
     let seconds = (purchases / slowest.0).max(PURCHASE_SECONDS);
     let email_rate = f64::from(planning.emails_per_second);
     let backlog = (purchases - seconds * email_rate).max(0.0);

@@ -94,8 +94,9 @@ fn list_all_on_sales(
 ) -> Vec<OnSale> {
     let mut found = BTreeMap::<OnSaleKey, OnSale>::new();
     for performance in catalog.going_on_sale(from_ms, until_ms) {
-        let (opens_at_ms, event, venue) =
-            (performance.schedule.on_sale_from_ms, performance.event, performance.venue);
+        let opens_at_ms = performance.schedule.on_sale_from_ms;
+        let event = performance.event;
+        let venue = performance.venue;
         if performance.status != PerformanceStatus::Scheduled || !is_wanted(venue) {
             continue;
         }
@@ -146,7 +147,9 @@ pub async fn collect_forecast(replica: &Replica, sales: &[OnSale]) -> Forecast {
 
     let shards_counted = shard_groups.iter().filter(|group| answers.contains_key(*group)).count() as u64;
     let signals = sales.iter().zip(&sources).enumerate().map(|(index, (sale, sources))| {
-        let (mut followers, mut reminders, mut views) = (0_u64, 0_u64, 0_u64);
+        let mut followers = 0_u64;
+        let mut reminders = 0_u64;
+        let mut views = 0_u64;
         for counts in answers.values().filter_map(|answer| answer.interest.get(index)) {
             followers = followers.saturating_add(counts.followers);
             reminders = reminders.saturating_add(counts.reminders);

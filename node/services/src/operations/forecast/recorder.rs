@@ -161,7 +161,8 @@ fn find_records(
 #[must_use]
 pub fn peak_visitors(forecasts: &[(OnSale, DemandRange)]) -> u64 {
     let visitors_at = |at_ms: u64| {
-        let (mut expected, mut margin) = (0, 0.0_f64);
+        let mut expected = 0;
+        let mut margin = 0.0_f64;
         for (sale, range) in forecasts {
             if at_ms.checked_sub(sale.opens_at_ms).is_some_and(|open_ms| open_ms < RUSH_MS) {
                 expected += range.expected;
@@ -197,7 +198,8 @@ mod tests {
     #[test]
     fn only_overlapping_on_sales_add_up() {
         let sale = |minute: u64, high| {
-            let (opens_at_ms, performances) = (minute * MINUTE_MS, Vec::new());
+            let opens_at_ms = minute * MINUTE_MS;
+            let performances = Vec::new();
             let sale = OnSale { opens_at_ms, event: EventId(1), venue: VenueId(1), performances, seats: 0 };
             (sale, DemandRange { low: 0, expected: 1_000, high })
         };

@@ -172,7 +172,8 @@ mod tests {
 
     #[test]
     fn nodes_wanted_rises_at_once_and_falls_slowly() {
-        let (peaks, mut settings) = (DemandPeaks::default(), Settings::default());
+        let peaks = DemandPeaks::default();
+        let mut settings = Settings::default();
         settings.limits.connections = 20_000;
         let wanted = [(0, 0), (1, 96_000), (6, 0), (7, 0), (12, 0), (13, 60_000), (120, 0)].map(
             |(minute, visitors)| {
@@ -207,7 +208,8 @@ mod tests {
 
     #[test]
     fn gossip_gives_other_nodes_the_same_peak() {
-        let (leader, other) = (DemandPeaks::default(), DemandPeaks::default());
+        let leader = DemandPeaks::default();
+        let other = DemandPeaks::default();
         leader.report(GROUP, 80_000, MINUTE_MS);
         other.merge_gossip(&leader.to_gossip(&[GROUP]), 9 * MINUTE_MS);
         other.merge_gossip(",1:x,1:5:60000,1:999999:99999999999", 9 * MINUTE_MS);

@@ -67,7 +67,8 @@ impl ReadQuery for DemandQuery {
 
     fn read(mut self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         self.0.truncate(ON_SALES_MAX);
-        let (ledger, messages) = (state.ledger()?, state.messages());
+        let ledger = state.ledger()?;
+        let messages = state.messages();
         let targets: Vec<_> = self.0.iter().flat_map(|sale| sale.followed.iter().take(SOURCES_MAX)).collect();
         let mut follows = state.accounts().count_follows(&targets, FOLLOWS_READ_MAX)?.into_iter();
         let mut interest = Vec::new();

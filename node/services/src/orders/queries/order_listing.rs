@@ -165,7 +165,8 @@ impl Listing<'_, '_> {
     /// Adds the order if it is listed at the position `prefix` + `candidate`. Unless `may_match`, the candidate is
     /// rejected unread.
     fn offer(&mut self, prefix: &[u8], candidate: &Recency, may_match: bool) -> Result<(), Failure> {
-        let (position, (placed_at_ms, id)) = ([prefix, &candidate[..]].concat(), split_recency(candidate));
+        let position = [prefix, &candidate[..]].concat();
+        let (placed_at_ms, id) = split_recency(candidate);
         if self.is_full() || position <= self.position {
             return Ok(());
         }
@@ -275,7 +276,8 @@ impl Listing<'_, '_> {
             if self.is_full() || candidates.len() < count {
                 return Ok(());
             }
-            (after, count) = (candidates.last().copied(), SCAN_BATCH_SIZE.min(2 * count));
+            after = candidates.last().copied();
+            count = SCAN_BATCH_SIZE.min(2 * count);
         }
     }
 

@@ -46,7 +46,8 @@ impl ReadQuery for OrderRecordsQuery {
     }
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let (ledger, mut records) = (state.ledger()?, Vec::new());
+        let ledger = state.ledger()?;
+        let mut records = Vec::new();
         for id in self.0 {
             records.push(
                 ledger

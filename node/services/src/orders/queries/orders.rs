@@ -88,7 +88,8 @@ impl ReadQuery for OrderPaymentsQuery {
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let (ledger, mut payments) = (state.ledger()?, Vec::new());
+        let ledger = state.ledger()?;
+        let mut payments = Vec::new();
         for id in self.0 {
             let Some(found) = ledger.purchase_state(id)? else { continue };
             payments.extend(found.purchase.payments.into_iter().filter(|payment| payment.order == id));

@@ -87,7 +87,8 @@ impl Keywords {
     #[must_use]
     pub(crate) fn matches_contact(&self, name: &str, phone: &str) -> bool {
         let is_same_number = share_phone_number(&self.0.join(" "), phone);
-        let (name, phone) = (fold(name), fold(phone));
+        let name = fold(name);
+        let phone = fold(phone);
         let stored: String = phone.chars().filter(char::is_ascii_digit).collect();
         let text = format!("{name} {phone} {stored}");
         let (numbers, mut words): (Vec<String>, Vec<String>) =
@@ -95,7 +96,8 @@ impl Keywords {
         words.retain(|word| !is_same_number || !["x", "ext"].contains(&word.trim_matches(char::is_numeric)));
         let typed = numbers.concat();
         // Leading zeros are a trunk or international prefix.
-        let (typed, stored) = (typed.trim_start_matches('0'), stored.trim_start_matches('0'));
+        let typed = typed.trim_start_matches('0');
+        let stored = stored.trim_start_matches('0');
         let is_part_of_number = typed.len() >= PHONE_DIGITS_MIN && stored.contains(typed);
         let names = [name];
         self.matches_with_names(&text, &names)
@@ -142,7 +144,8 @@ fn contains_keyword(text: &str, keyword: &str) -> bool {
     if !keyword.bytes().all(|byte| byte.is_ascii_alphabetic()) {
         return false;
     }
-    let (text, keyword) = (contract_umlauts(text), contract_umlauts(keyword));
+    let text = contract_umlauts(text);
+    let keyword = contract_umlauts(keyword);
     if keyword.len() >= PARTIAL_SPELLING_CHARS_MIN {
         text.contains(keyword.as_str())
     } else {

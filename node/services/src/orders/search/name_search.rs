@@ -34,7 +34,8 @@ pub(crate) struct NameSearch {
 impl NameSearch {
     pub(crate) fn new(text: &str) -> Self {
         let keywords = Keywords::new(text);
-        let (mut phrases, mut words) = (Vec::new(), Vec::new());
+        let mut phrases = Vec::new();
+        let mut words = Vec::new();
         if let Some(email) = text.split_whitespace().find(|word| word.contains('@')) {
             phrases.push(term(&fold(email)));
         } else {
@@ -98,7 +99,8 @@ impl NameSearch {
     ) -> Result<Vec<Recency>, FatalError> {
         let mut newest = Vec::<Recency>::new();
         for prefix in self.phrases.iter().map(Vec::as_slice).chain(self.rarest_word(index, scopes)?) {
-            let (mut rows, mut skipped) = (index.scan_terms(scopes, &KeyRange::prefixed(prefix))?, 0);
+            let mut rows = index.scan_terms(scopes, &KeyRange::prefixed(prefix))?;
+            let mut skipped = 0;
             while let Some(row) = rows.next().transpose()? {
                 let order = Posting::order_of(&row)?;
                 let is_too_old = newest.len() == limit && newest.last() < Some(&order);

@@ -74,7 +74,8 @@ pub fn needs_scan(
     performance: PerformanceId,
     text: &str,
 ) -> Result<bool, Failure> {
-    let (scope, lists) = (index.scope_of(performance)?, [OrderList::Performance(performance)]);
+    let scope = index.scope_of(performance)?;
+    let lists = [OrderList::Performance(performance)];
     let limit = SCANNED_PERFORMANCE_ORDERS_MAX + 1;
     if names_seat(text)
         || index.newest_orders(scope.as_slice(), &lists, &(0..u64::MAX), None, limit)?.len() < limit
@@ -107,7 +108,8 @@ pub fn indexed_matches(
     if search.phrases.is_empty() || names_seat(text) || !index.covers(&[venue])? {
         return Ok(None);
     }
-    let (scopes, mut matches) = (index.scopes(View::Orders, &[venue], None)?, IndexedMatches::new());
+    let scopes = index.scopes(View::Orders, &[venue], None)?;
+    let mut matches = IndexedMatches::new();
     for prefix in search.phrases.iter().map(Vec::as_slice).chain(search.rarest_word(index, &scopes)?) {
         search.for_each_match(index, &scopes, prefix, &mut |posting, _found| {
             matches.entry(posting.performance).or_default().insert(split_recency(&posting.order).1);

@@ -123,7 +123,8 @@ mod tests {
 
     #[test]
     fn only_colors_with_too_little_contrast_change() {
-        let (navy, yellow) = (Color([0x1a, 0x2b, 0x3c]), Color([0xff, 0xff, 0]));
+        let navy = Color([0x1a, 0x2b, 0x3c]);
+        let yellow = Color([0xff, 0xff, 0]);
         assert_eq!((Palette::new(navy).light.accent, Palette::new(yellow).dark.accent), (navy, yellow));
         let [red, green, blue] = Palette::new(yellow).light.accent.0;
         assert!(red == green && (0x60..0x80).contains(&red) && blue == 0);

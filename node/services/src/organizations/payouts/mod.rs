@@ -120,7 +120,8 @@ pub async fn start_onboarding(
     context.require_capability(Capability::ConnectPayouts, id)?;
     let country = account_country(context, id, country)?;
     confirm(context, key).await?;
-    let (by, service) = (context.account()?, context.organizations());
+    let by = context.account()?;
+    let service = context.organizations();
     let (payout, url) =
         open_gateway_form(context, &record, payout_account(context.node(), &record), return_url, country)
             .await?;
@@ -154,7 +155,8 @@ pub async fn start_replacement(
     require_account(context, &record)?;
     let country = account_country(context, id, country)?;
     confirm(context, key).await?;
-    let (by, service) = (context.account()?, context.organizations());
+    let by = context.account()?;
+    let service = context.organizations();
     let pending = payout_origin(context.node(), id)
         .replacement
         .and_then(|(payout, owner)| (owner == by.account).then_some(payout));
@@ -224,12 +226,13 @@ pub async fn request_import(
         if Books::of_seller(context.replica(), id).venues.iter().all(|listed| listed.id != venue) {
             return Err(Problem::not_found("venue"));
         }
-        let (edit, detail) = (Edit::PayoutVenue(venue), format!("payout_venue={venue}"));
+        let edit = Edit::PayoutVenue(venue);
+        let detail = format!("payout_venue={venue}");
         context.organizations().apply_validated(key, context.account()?, id, edit, detail).await?;
     }
     if let Some(is_on) = operator_account {
-        let (edit, detail) =
-            (Edit::ImportOperatorAccount(is_on), format!("imports_operator_account={is_on}"));
+        let edit = Edit::ImportOperatorAccount(is_on);
+        let detail = format!("imports_operator_account={is_on}");
         context.organizations().apply_validated(None, context.account()?, id, edit, detail).await?;
     }
     Ok(context.outbox().request_payout_import(id).await?)
@@ -252,7 +255,8 @@ async fn open_gateway_form(
     return_url: &str,
     country: Option<Country>,
 ) -> Result<(PayoutAccount, String), Problem> {
-    let (replica, gateway) = (context.replica(), context.selling().gateway_name());
+    let replica = context.replica();
+    let gateway = context.selling().gateway_name();
     if !replica.context().has_gateway() {
         return Err(Problem::new(kinds::NO_PAYMENT_GATEWAY)
             .detail("there is no gateway at which to connect an account"));

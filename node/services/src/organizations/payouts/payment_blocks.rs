@@ -54,7 +54,8 @@ pub fn blocked_sellers(catalog: &CatalogIndex, now_ms: u64) -> Vec<(Organization
 pub(crate) fn is_sale_blocked(catalog: &CatalogIndex, id: PerformanceId, now_ms: u64) -> bool {
     is_payment_blocked(catalog, id)
         && catalog.performance_or_draft(id).is_some_and(|performance| {
-            let (rules, starts_at_ms) = (performance.rules(), performance.schedule.starts_at_ms);
+            let rules = performance.rules();
+            let starts_at_ms = performance.schedule.starts_at_ms;
             rules.pay_later.as_ref().and_then(|terms| terms.due_at_ms(now_ms, starts_at_ms)).is_none()
                 && performance.sale.prices.iter().all(|price| price.amount > 0)
         })

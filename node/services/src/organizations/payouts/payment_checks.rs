@@ -101,7 +101,8 @@ impl Inputs {
 impl Schedule {
     /// Returns the seller to check now. Routine checks come last; otherwise, the one that has waited longest is first.
     fn next_due(&mut self, node: &dyn NodeServices) -> Option<OrganizationId> {
-        let (context, now_ms) = (node.replica().context(), node.replica().now_ms());
+        let context = node.replica().context();
+        let now_ms = node.replica().now_ms();
         for (seller, is_suspect) in context.merchants.take_requests() {
             *self.requests.entry(seller).or_default() |= is_suspect;
         }
@@ -138,7 +139,8 @@ impl Schedule {
 
 /// Reports the accounts that keep rejecting charges without being blocked.
 fn report_rejections(node: &dyn NodeServices) {
-    let (replica, kind) = (node.replica(), ConditionKind::PaymentsRejected);
+    let replica = node.replica();
+    let kind = ConditionKind::PaymentsRejected;
     let signals = &replica.context().merchants;
     for block in replica.catalog_cache().read().organizations().payment_blocks() {
         // One seller's block of a currency does not explain the other rejections on the operator's account.
@@ -169,7 +171,9 @@ async fn check_seller(
     has_fee: bool,
     is_suspect: bool,
 ) -> Result<(), Problem> {
-    let (id, now_ms, gateway) = (seller.id, node.replica().now_ms(), node.selling().gateway_name());
+    let id = seller.id;
+    let now_ms = node.replica().now_ms();
+    let gateway = node.selling().gateway_name();
     let (stored, prices) = {
         let catalog = node.replica().catalog_cache().read();
         let prices = top_prices(&catalog, now_ms, &mut catalog.unfinished_organization_schedule(id, now_ms))
@@ -177,7 +181,8 @@ async fn check_seller(
             .unwrap_or_default();
         (catalog.organizations().extension(id).payment_block.clone(), prices)
     };
-    let (outbox, account) = (node.outbox(), ready_account(seller, gateway));
+    let outbox = node.outbox();
+    let account = ready_account(seller, gateway);
     let is_suspect = is_suspect || stored.is_some();
     let found = outbox.probe_merchant(gateway, account, &prices, has_fee, is_suspect).await?;
     if found.clone().map(|block| block.continuing(stored.as_ref(), now_ms)) == stored {

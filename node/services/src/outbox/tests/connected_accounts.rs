@@ -46,7 +46,8 @@ fn account(stage: &Fixture, id: &str) -> Arc<NonIdempotentGateway> {
 
 /// Adds a captured payment that names `order` to an account, and returns its event.
 fn add_payment(gateway: &NonIdempotentGateway, order: OrderId) -> GatewayEvent {
-    let (intent, status) = (IntentId::new("pi_0"), IntentStatus::Succeeded);
+    let intent = IntentId::new("pi_0");
+    let status = IntentStatus::Succeeded;
     let amount = marquee_payments::Money { minor: PRICE, currency: "EUR".to_owned() };
     let payment = Intent { id: intent.clone(), order: order.to_string(), amount, status: status.clone() };
     gateway.0.lock().charges.push(payment);
@@ -57,15 +58,18 @@ fn add_payment(gateway: &NonIdempotentGateway, order: OrderId) -> GatewayEvent {
 #[tokio::test(start_paused = true)]
 async fn refund_uses_the_account_of_its_charge_after_the_seller_changed_accounts() {
     let stage = Fixture::new().await;
-    let (first, second) = (buy(&stage, 0, ANN).await, buy(&stage, 1, BOB).await);
+    let first = buy(&stage, 0, ANN).await;
+    let second = buy(&stage, 1, BOB).await;
     stage.outbox.launch();
     for order in [first, second] {
         stage.await_order(order, |order| order.status == OrderStatus::Booked).await;
     }
-    let (ann, bob) = (account(&stage, ANN), account(&stage, BOB));
+    let ann = account(&stage, ANN);
+    let bob = account(&stage, BOB);
     assert_eq!(ann.0.lock().fee_minor, 155);
     ann.0.lock().is_solvent = true;
-    let (tickets, reason) = (vec![first.ticket(0)], "ill".to_owned());
+    let tickets = vec![first.ticket(0)];
+    let reason = "ill".to_owned();
     let ground = CancellingParty::Seller;
     stage.submit(Command::CancelTickets { order: first, tickets, ground, reason, by: None }).await;
     stage.restart_at(START_MS).await;
@@ -85,7 +89,8 @@ async fn events_count_only_from_the_account_of_the_order() {
     let order = buy(&stage, 0, ANN).await;
     let before = stage.order(order);
     for (id, gateway) in [(Some(BOB), account(&stage, BOB)), (None, Arc::clone(&stage.gateway))] {
-        let (merchant, paid) = (Merchant { account: id, ..OPERATOR }, add_payment(&gateway, order));
+        let merchant = Merchant { account: id, ..OPERATOR };
+        let paid = add_payment(&gateway, order);
         let refund = Refund {
             id: RefundId::new("re_0"),
             intent: paid.intent.clone(),

@@ -167,7 +167,8 @@ impl PaymentGateway for FaultyGateway {
                 return Ok(known.poll_intent());
             }
             let id = IntentId::new(format!("pi_{}", accounts.charges.len()));
-            let (order, amount) = (request.order, request.amount);
+            let order = request.order;
+            let amount = request.amount;
             let mut made = GatewayRecord::new(
                 request.key,
                 now_ms,
@@ -312,7 +313,8 @@ async fn run_scenario(case: FaultScenario) -> bool {
     stage.publish_stored_tasks();
     let order = case.run_until(&stage, id, |order| order.charge_task.is_none()).await;
     if order.status == OrderStatus::Booked {
-        let (tickets, reason) = (vec![id.ticket(0)], "ill".to_owned());
+        let tickets = vec![id.ticket(0)];
+        let reason = "ill".to_owned();
         let ground = CancellingParty::Seller;
         stage.submit(Command::CancelTickets { order: id, tickets, ground, reason, by: None }).await;
         stage.publish_stored_tasks();

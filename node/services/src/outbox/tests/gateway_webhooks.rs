@@ -8,7 +8,8 @@ type Fixture = OutboxFixture<NonIdempotentGateway>;
 
 /// Starts a charge whose response, with `status`, is held back until the returned gate is notified.
 async fn charge_in_flight(status: IntentStatus) -> (Fixture, OrderId, Arc<Notify>) {
-    let (stage, gate) = (Fixture::new().await, Arc::new(Notify::new()));
+    let stage = Fixture::new().await;
+    let gate = Arc::new(Notify::new());
     stage.gateway.0.lock().unfinished = Some(status);
     stage.gateway.0.lock().charge_gate = Some(Arc::clone(&gate));
     let order = stage.buy_both_seats().await;
@@ -34,7 +35,8 @@ fn other_node(stage: &Fixture) -> Outbox {
 #[tokio::test(start_paused = true)]
 async fn early_webhook_at_another_node_costs_no_call_and_no_command() {
     let (stage, order, gate) = charge_in_flight(IntentStatus::Succeeded).await;
-    let (other, commands) = (other_node(&stage), stage.replica.status().commands);
+    let other = other_node(&stage);
+    let commands = stage.replica.status().commands;
     let mut webhook = Box::pin(other.handle_webhook_event(OPERATOR, success_event(order)));
     assert_eq!(webhook.as_mut().now_or_never(), None);
     gate.notify_one();

@@ -44,11 +44,14 @@ async fn refund_at_level_8(result: Result<(), String>) -> (Stage, OrderId) {
 
     let order = stage.buy_both_seats().await;
     let amount = to_gateway_money(Money { amount: 2 * PRICE, currency: stage.order(order).currency });
-    let (id, status) = (IntentId::new("pi_0"), IntentStatus::Succeeded);
+    let id = IntentId::new("pi_0");
+    let status = IntentStatus::Succeeded;
     stage.gateway.0.lock().charges.push(Intent { id, order: order.to_string(), amount, status });
     let captured = PaymentResult::Captured { intent: "pi_0".to_owned(), amount: 2 * PRICE };
     stage.submit(Command::SettlePayment { order, result: captured }).await;
-    let (tickets, reason, ground) = (vec![order.ticket(0)], "ill".to_owned(), CancellingParty::Seller);
+    let tickets = vec![order.ticket(0)];
+    let reason = "ill".to_owned();
+    let ground = CancellingParty::Seller;
     stage.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
     stage.submit(Command::SettleRefund { order, refund: marquee_ledger::orders::order::RefundId(0), result }).await;
     (stage, order)
@@ -70,7 +73,9 @@ async fn reconcile(stage: &Stage, repairs: bool) -> Vec<(LegacyFault, bool)> {
 #[tokio::test]
 async fn reconciliation_corrects_a_capped_chargeback() {
     let (stage, order) = refund_at_level_8(Ok(())).await;
-    let (intent, name, act) = ("pi_0".to_owned(), "dp_0".to_owned(), GatewayRefundState::DisputeLost);
+    let intent = "pi_0".to_owned();
+    let name = "dp_0".to_owned();
+    let act = GatewayRefundState::DisputeLost;
     stage.submit(Command::NoteAtGateway { order, intent, name, amount: 2 * PRICE, act }).await;
     let Intent { id: intent, amount, .. } = stage.gateway.0.lock().charges[0].clone();
     let lost = Dispute { id: DisputeId::new("dp_0"), intent, amount, status: DisputeStatus::Lost };
@@ -104,7 +109,8 @@ use marquee_ledger::payments::debts::DebtSettlement;
     assert_eq!(reconcile(&stage, true).await, [(FailedRefundNotOwed, false)]);
 
     let action = DebtAction::PaidOtherwise(marquee_ledger::orders::order::RefundId(0));
-    let (reason, by) = ("Bank transfer".to_owned(), marquee_ledger::AccountId(1));
+    let reason = "Bank transfer".to_owned();
+    let by = marquee_ledger::AccountId(1);
     stage.submit(Command::SettleDebt(DebtSettlement { order, action, reason, by })).await;
     assert!(reconcile(&stage, true).await.is_empty());
     stage.close().await;

@@ -55,13 +55,16 @@ async fn send_refunds(stage: &Stage, order: OrderId) {
 }
 
 async fn cancel(stage: &Stage, order: OrderId, ticket: u8) {
-    let (tickets, reason, ground) = (vec![order.ticket(ticket)], String::new(), CancellingParty::Seller);
+    let tickets = vec![order.ticket(ticket)];
+    let reason = String::new();
+    let ground = CancellingParty::Seller;
     stage.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
 }
 
 /// Buys two tickets and cancels `tickets` one by one, then returns a restored ledger with the same gateway records.
 async fn restore_after(is_order_in_backup: bool, tickets: &[u8]) -> (Stage, OrderId) {
-    let (lost, restored) = (new_stage().await, new_stage().await);
+    let lost = new_stage().await;
+    let restored = new_stage().await;
     let order = lost.buy_both_seats().await;
     settle(&lost, order).await;
     for ticket in tickets {
@@ -80,7 +83,8 @@ async fn restore_after(is_order_in_backup: bool, tickets: &[u8]) -> (Stage, Orde
 /// dispute's event, as if the refund's event were on a later page.
 async fn restore_with_dispute(status: DisputeStatus, refunded: i64) -> (Stage, OrderId) {
     let (stage, order) = restore_after(true, &[]).await;
-    let (intent, currency) = (IntentId::new("pi_0"), stage.order(order).currency);
+    let intent = IntentId::new("pi_0");
+    let currency = stage.order(order).currency;
     let money = |amount| charges::to_gateway_money(Money { amount, currency });
     let dispute =
         Dispute { id: DisputeId::new("dp_0"), intent: intent.clone(), amount: money(DISPUTED), status };
@@ -138,7 +142,8 @@ async fn ticket_that_is_returned_again_before_the_reconciliation_is_refunded_onc
         let (stage, order) = restore_after(true, &[0]).await;
         stage.submit(Command::ReopenSales).await;
         let tickets = returned.iter().map(|index| order.ticket(*index)).collect();
-        let (reason, ground) = (String::new(), CancellingParty::Seller);
+        let reason = String::new();
+        let ground = CancellingParty::Seller;
         stage.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
         send_refunds(&stage, order).await;
         let paid: Vec<i64> =
@@ -151,7 +156,8 @@ async fn ticket_that_is_returned_again_before_the_reconciliation_is_refunded_onc
 
 #[tokio::test]
 async fn lost_refunds_do_not_pay_a_later_failure() {
-    let (lost, restored) = (new_stage().await, new_stage().await);
+    let lost = new_stage().await;
+    let restored = new_stage().await;
     let mut order = OrderId(0);
     for stage in [&lost, &restored] {
         order = stage.buy_both_seats().await;
@@ -159,13 +165,15 @@ async fn lost_refunds_do_not_pay_a_later_failure() {
         cancel(stage, order, 0).await;
         settle(stage, order).await;
     }
-    let (amount, reason) = (Some(200), String::new());
+    let amount = Some(200);
+    let reason = String::new();
     lost.submit(Command::RefundOrder { order, amount, reason, by: None }).await;
     settle(&lost, order).await;
     roll_back(lost, &restored, START_MS).await;
     {
         let book = &mut *restored.gateway.0.lock();
-        let (mut failed, lost) = (book.refunds[0].clone(), book.refunds[1].clone());
+        let mut failed = book.refunds[0].clone();
+        let lost = book.refunds[1].clone();
         let mut goodwill = Refund { id: RefundId::new("re_goodwill"), key: None, ..failed.clone() };
         goodwill.amount.minor = 100;
         failed.status = RefundStatus::Failed { code: "expired_card".to_owned() };
@@ -235,9 +243,11 @@ async fn exchange(stage: &Stage, order: OrderId) -> OrderId {
 }
 
 async fn exchange_into(stage: &Stage, order: OrderId, performance: PerformanceId) -> OrderId {
-    let (selection, secret) = (Selection::Seats(vec![(0, 0)]), Secret(2));
+    let selection = Selection::Seats(vec![(0, 0)]);
+    let secret = Secret(2);
     let hold = HoldRequest { performance, holder: Holder::Guest(1), selection, secret, options: None };
-    let (tickets, by) = (vec![order.ticket(0)], Some(marquee_ledger::AccountId::from_parts(1, 0, 1)));
+    let tickets = vec![order.ticket(0)];
+    let by = Some(marquee_ledger::AccountId::from_parts(1, 0, 1));
     let request = ExchangeRequest { order, tickets, hold, pass: None, by, waives_difference: false };
     let Outcome::Held(held) = stage.submit(Command::Exchange(Box::new(request))).await else {
         panic!("the exchange has no hold")
@@ -260,7 +270,9 @@ async fn roll_back(lost: Stage, restored: &Stage, clock_ms: u64) {
 
 #[tokio::test]
 async fn second_rollback_does_not_rebook_an_exchange_that_the_first_gave_up() {
-    let (first, second, third) = (new_stage().await, new_stage().await, new_stage().await);
+    let first = new_stage().await;
+    let second = new_stage().await;
+    let third = new_stage().await;
     let mut order = OrderId(0);
     for stage in [&first, &second, &third] {
         order = buy_before_exchange(stage, PRICE / 2).await;
@@ -270,7 +282,9 @@ async fn second_rollback_does_not_rebook_an_exchange_that_the_first_gave_up() {
 
     roll_back(first, &second, START_MS + 1_000).await;
     second.submit(Command::ReopenSales).await;
-    let (tickets, reason, ground) = (Vec::new(), String::new(), CancellingParty::Seller);
+    let tickets = Vec::new();
+    let reason = String::new();
+    let ground = CancellingParty::Seller;
     second.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
     assert_eq!(recover(&second, false).await, RecoveryOutcome::Refunded);
     send_refunds(&second, order).await;
@@ -284,7 +298,9 @@ async fn second_rollback_does_not_rebook_an_exchange_that_the_first_gave_up() {
 
 #[tokio::test]
 async fn exchange_that_was_given_up_is_not_rebooked_with_its_lost_order() {
-    let (first, second, third) = (new_stage().await, new_stage().await, new_stage().await);
+    let first = new_stage().await;
+    let second = new_stage().await;
+    let third = new_stage().await;
     let order = buy_before_exchange(&first, PRICE / 2).await;
     assert_eq!(buy_before_exchange(&second, PRICE / 2).await, order);
     open_other_performance(&third, PRICE / 2).await;
@@ -294,7 +310,9 @@ async fn exchange_that_was_given_up_is_not_rebooked_with_its_lost_order() {
     roll_back(first, &second, START_MS + 1_000).await;
     second.submit(Command::ReopenSales).await;
     // Another buyer takes the seat of the exchange.
-    let (performance, selection, secret) = (OTHER_PERFORMANCE, Selection::Seats(vec![(0, 0)]), Secret(3));
+    let performance = OTHER_PERFORMANCE;
+    let selection = Selection::Seats(vec![(0, 0)]);
+    let secret = Secret(3);
     let hold = HoldRequest { performance, holder: Holder::Guest(2), selection, secret, options: None };
     second.submit(Command::Hold(hold)).await;
     assert_eq!(recover(&second, false).await, RecoveryOutcome::Refunded);
@@ -312,7 +330,8 @@ async fn exchange_that_was_given_up_is_not_rebooked_with_its_lost_order() {
 
 #[tokio::test]
 async fn exchange_that_was_given_up_is_not_rebooked_for_a_later_payment() {
-    let (lost, stage) = (new_stage().await, new_stage().await);
+    let lost = new_stage().await;
+    let stage = new_stage().await;
     let order = buy_before_exchange(&lost, PRICE / 2).await;
     assert_eq!(buy_before_exchange(&stage, PRICE / 2).await, order);
     let cheaper = exchange(&lost, order).await;
@@ -323,7 +342,9 @@ async fn exchange_that_was_given_up_is_not_rebooked_for_a_later_payment() {
     roll_back(lost, &stage, START_MS + 1_000).await;
     stage.submit(Command::ReopenSales).await;
     // Another buyer holds the seat of the first exchange until the operator has given that up.
-    let (performance, selection, secret) = (OTHER_PERFORMANCE, Selection::Seats(vec![(0, 0)]), Secret(3));
+    let performance = OTHER_PERFORMANCE;
+    let selection = Selection::Seats(vec![(0, 0)]);
+    let secret = Secret(3);
     let hold = HoldRequest { performance, holder: Holder::Guest(2), selection, secret, options: None };
     let Outcome::Held(held) = stage.submit(Command::Hold(hold)).await else { panic!("the seat is taken") };
     assert_eq!(recover(&stage, false).await, RecoveryOutcome::Refunded);
@@ -340,7 +361,8 @@ async fn exchange_that_was_given_up_is_not_rebooked_for_a_later_payment() {
 #[tokio::test]
 async fn lost_exchange_is_not_rebooked_once_its_refund_was_repeated() {
     for is_repeated in [false, true] {
-        let (lost, stage) = (new_stage().await, new_stage().await);
+        let lost = new_stage().await;
+        let stage = new_stage().await;
         let order = buy_before_exchange(&lost, 3 * PRICE).await;
         assert_eq!(buy_before_exchange(&stage, 3 * PRICE).await, order);
         let new = exchange(&lost, order).await;
@@ -369,7 +391,8 @@ async fn lost_exchange_is_not_rebooked_once_its_refund_was_repeated() {
 
 #[tokio::test]
 async fn cancellation_beside_a_lost_upgrade_is_refunded_once() {
-    let (lost, stage) = (new_stage().await, new_stage().await);
+    let lost = new_stage().await;
+    let stage = new_stage().await;
     let order = buy_before_exchange(&lost, 3 * PRICE).await;
     assert_eq!(buy_before_exchange(&stage, 3 * PRICE).await, order);
     let new = exchange(&lost, order).await;
@@ -393,7 +416,9 @@ async fn unknown_tickets_are_reported_if_the_outbox_books_the_refund_after_reope
     let (stage, order) = restore_after(true, &[0]).await;
     stage.gateway.0.lock().metadata.clear();
     stage.submit(Command::ReopenSales).await;
-    let (tickets, reason, ground) = (vec![order.ticket(1)], String::new(), CancellingParty::Seller);
+    let tickets = vec![order.ticket(1)];
+    let reason = String::new();
+    let ground = CancellingParty::Seller;
     stage.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
     stage.outbox.launch();
     let begun = std::time::Instant::now();
@@ -445,7 +470,9 @@ async fn lost_refund_after_a_partial_chargeback_is_not_requested_again() {
     for is_open_in_ledger in [false, true] {
         let (stage, order) = restore_with_dispute(DisputeStatus::Lost, 2 * PRICE - DISPUTED).await;
         let page = if is_open_in_ledger {
-            let (intent, name, act) = ("pi_0".to_owned(), "dp_0".to_owned(), GatewayRefundState::Disputed);
+            let intent = "pi_0".to_owned();
+            let name = "dp_0".to_owned();
+            let act = GatewayRefundState::Disputed;
             stage.submit(Command::NoteAtGateway { order, intent, name, amount: DISPUTED, act }).await;
             stage.outbox.compare_paid_orders("forgetful", OrderId(0), true).await
         } else {
@@ -545,7 +572,8 @@ async fn payment_of_an_unknown_cluster_is_reported_during_the_pause_and_never_re
 
 #[tokio::test]
 async fn unlinked_account_is_compared_or_reported_as_inaccessible() {
-    let (lost, stage) = (new_stage().await, new_stage().await);
+    let lost = new_stage().await;
+    let stage = new_stage().await;
     let order = connected_accounts::buy(&lost, 0, "acct_ann").await;
     settle(&lost, order).await;
     let account = Arc::clone(&lost.gateway.0.lock().accounts["acct_ann"]);

@@ -510,7 +510,8 @@ async fn refund_pending_for_a_day_is_not_paid_twice() {
     let order = stage.buy_both_seats().await;
     stage.outbox.launch();
     stage.await_order(order, |order| order.status == OrderStatus::Booked).await;
-    let (tickets, reason) = (vec![order.ticket(0)], "ill".to_owned());
+    let tickets = vec![order.ticket(0)];
+    let reason = "ill".to_owned();
     stage
         .submit(Command::CancelTickets { order, tickets, ground: CancellingParty::Seller, reason, by: None })
         .await;
@@ -533,7 +534,8 @@ async fn charge_overtakes_a_refund_that_waits_for_a_slot() {
     let run = stage.outbox.0.work.load_full();
     assert!((1..slots::MAX_CONCURRENT_REFUNDS).all(|_slot| run.refunds.take_or_queue(0)));
     for index in 0..2 {
-        let (tickets, reason) = (vec![first.ticket(index)], "ill".to_owned());
+        let tickets = vec![first.ticket(index)];
+        let reason = "ill".to_owned();
         let ground = CancellingParty::Seller;
         stage.submit(Command::CancelTickets { order: first, tickets, ground, reason, by: None }).await;
     }

@@ -25,7 +25,8 @@ async fn queue_refund(stage: &Stage) -> OrderId {
     let result =
         marquee_ledger::command::PaymentResult::Captured { intent: "pi_0".to_owned(), amount: 2 * PRICE };
     stage.submit(Command::SettlePayment { order, result }).await;
-    let (tickets, reason) = (vec![order.ticket(0)], "ill".to_owned());
+    let tickets = vec![order.ticket(0)];
+    let reason = "ill".to_owned();
     stage
         .submit(Command::CancelTickets { order, tickets, ground: CancellingParty::Seller, reason, by: None })
         .await;
@@ -34,7 +35,8 @@ async fn queue_refund(stage: &Stage) -> OrderId {
 }
 
 async fn report_dispute(stage: &Stage, order: OrderId, amount: i64, act: GatewayRefundState) {
-    let (intent, name) = ("pi_0".to_owned(), "dp_0".to_owned());
+    let intent = "pi_0".to_owned();
+    let name = "dp_0".to_owned();
     stage.submit(Command::NoteAtGateway { order, intent, name, amount, act }).await;
 }
 
@@ -151,7 +153,8 @@ async fn stale_refund_event_is_not_trusted() {
     stage.await_order(order, has_no_refund_task).await;
     stage.gateway.0.lock().has_failed_refunds = true;
     let stale = Refund { status: RefundStatus::Succeeded, ..stage.gateway.0.lock().refunds[0].clone() };
-    let (id, intent) = (marquee_payments::EventId::new("evt_1"), stale.intent.clone());
+    let id = marquee_payments::EventId::new("evt_1");
+    let intent = stale.intent.clone();
     let event = GatewayEvent { id, intent, order: None, kind: EventKind::Refund(stale) };
     assert!(stage.outbox.handle_gateway_event(OPERATOR, event).await);
     assert_eq!(stage.order(order).debts()[0].kind, DebtKind::Failed);
@@ -161,7 +164,8 @@ async fn stale_refund_event_is_not_trusted() {
 /// Returns whether the event was acknowledged.
 async fn deliver_refund_event(stage: &Stage, index: usize) -> bool {
     let refund = stage.gateway.0.lock().refunds[index].clone();
-    let (id, intent) = (marquee_payments::EventId::new(format!("evt_{index}")), refund.intent.clone());
+    let id = marquee_payments::EventId::new(format!("evt_{index}"));
+    let intent = refund.intent.clone();
     let event = GatewayEvent { id, intent, order: None, kind: EventKind::Refund(refund) };
     stage.outbox.handle_gateway_event(OPERATOR, event).await
 }
@@ -235,7 +239,8 @@ async fn rejected_refund_is_recorded_after_an_earlier_dashboard_refund() {
     let order = queue_refund(&stage).await;
     add_charge(&stage, order);
     let amount = charges::to_gateway_money(Money { amount: 100, currency: stage.order(order).currency });
-    let (id, intent) = (RefundId::new("re_goodwill"), IntentId::new("pi_0"));
+    let id = RefundId::new("re_goodwill");
+    let intent = IntentId::new("pi_0");
     stage.gateway.0.lock().refunds.push(Refund {
         id,
         intent,
@@ -280,7 +285,8 @@ async fn dashboard_refund_replaces_a_failed_one_in_either_order_of_events() {
 async fn refund_that_failed_before_the_upgrade_is_found() {
     let stage = Stage::at_first_level().await;
     let order = queue_refund(&stage).await;
-    let (refund, result) = (marquee_ledger::orders::order::RefundId(0), Err("expired_card".to_owned()));
+    let refund = marquee_ledger::orders::order::RefundId(0);
+    let result = Err("expired_card".to_owned());
     stage.submit(Command::SettleRefund { order, refund, result }).await;
     stage.replica.raise_feature_level().await.unwrap();
     let scan = |after| {
@@ -288,7 +294,8 @@ async fn refund_that_failed_before_the_upgrade_is_found() {
             .read(&stage.replica, &stage.replica.snapshot().unwrap())
             .unwrap()
     };
-    let (first, second) = (scan(OrderId(0)), scan(order));
+    let first = scan(OrderId(0));
+    let second = scan(order);
     assert_eq!(first.orders[0].faults, [LegacyFault::FailedRefundNotOwed]);
     assert_eq!((first.stopped_at, second.stopped_at, second.orders.len()), (Some(order), None, 0));
     stage.close().await;
@@ -299,7 +306,8 @@ async fn unconfirmed_refund_that_was_paid_is_settled_by_a_retry_or_a_webhook() {
     for is_retried in [true, false] {
         let stage = Stage::new().await;
         let order = queue_refund(&stage).await;
-        let (refund, result) = (marquee_ledger::orders::order::RefundId(0), Err(UNCONFIRMED_REFUND.to_owned()));
+        let refund = marquee_ledger::orders::order::RefundId(0);
+        let result = Err(UNCONFIRMED_REFUND.to_owned());
         stage.submit(Command::SettleRefund { order, refund, result }).await;
         let paid = Refund {
             id: RefundId::new("re_paid"),
@@ -310,12 +318,14 @@ async fn unconfirmed_refund_that_was_paid_is_settled_by_a_retry_or_a_webhook() {
         };
         stage.gateway.0.lock().refunds.push(paid.clone());
         if is_retried {
-            let (action, by) = (DebtAction::Retry(refund), marquee_ledger::AccountId(5));
+            let action = DebtAction::Retry(refund);
+            let by = marquee_ledger::AccountId(5);
             stage
                 .submit(Command::SettleDebt(DebtSettlement { order, action, reason: String::new(), by }))
                 .await;
         } else {
-            let (id, intent) = (marquee_payments::EventId::new("evt_1"), paid.intent.clone());
+            let id = marquee_payments::EventId::new("evt_1");
+            let intent = paid.intent.clone();
             let event = GatewayEvent { id, intent, order: None, kind: EventKind::Refund(paid) };
             assert!(stage.outbox.handle_gateway_event(OPERATOR, event).await);
         }

@@ -31,10 +31,13 @@ impl LocalHandler for BoxOffice {
 
 #[tokio::test]
 async fn a_capture_that_only_the_box_office_got_is_recorded_from_the_cutover_on() {
-    let (office, successor) = (Stage::new().await, Stage::new().await);
+    let office = Stage::new().await;
+    let successor = Stage::new().await;
     let order = office.buy_both_seats().await;
     assert_eq!(successor.buy_both_seats().await, order);
-    let (context, id, preferred) = (successor.replica.context(), GroupId(4), NodeId(4));
+    let context = successor.replica.context();
+    let id = GroupId(4);
+    let preferred = NodeId(4);
     context.home_client.set_local_handler(Arc::new(BoxOffice(office.replica.clone())));
     context.views.apply_changes(&[
         directory::Change::Group(Arc::new(GroupRecord {

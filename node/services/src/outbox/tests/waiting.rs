@@ -43,7 +43,8 @@ async fn refund_rejected_during_a_dispute_is_paid_afterwards() {
     let order = stage.buy_both_seats().await;
     stage.outbox.launch();
     stage.await_order(order, |order| order.status == OrderStatus::Booked).await;
-    let (tickets, reason) = (vec![order.ticket(0)], "ill".to_owned());
+    let tickets = vec![order.ticket(0)];
+    let reason = "ill".to_owned();
     stage
         .submit(Command::CancelTickets { order, tickets, ground: CancellingParty::Seller, reason, by: None })
         .await;
@@ -63,7 +64,8 @@ async fn sent_refund_is_neither_failed_nor_repeated_while_its_search_is_rejected
     let order = stage.buy_both_seats().await;
     stage.outbox.launch();
     stage.await_order(order, |order| order.status == OrderStatus::Booked).await;
-    let (tickets, reason) = (vec![order.ticket(0)], "ill".to_owned());
+    let tickets = vec![order.ticket(0)];
+    let reason = "ill".to_owned();
     stage
         .submit(Command::CancelTickets { order, tickets, ground: CancellingParty::Seller, reason, by: None })
         .await;

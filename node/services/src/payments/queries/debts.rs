@@ -105,7 +105,8 @@ impl ReadQuery for ChargebacksQuery {
     const READS_MANY: bool = true;
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let (ledger, mut accounts) = (state.ledger()?, Vec::new());
+        let ledger = state.ledger()?;
+        let mut accounts = Vec::new();
         let mut collect = |order: &Order| {
             if order.is_charged_back() {
                 accounts.push((ledger.order_account(order), order.currency));
@@ -190,7 +191,8 @@ impl ReadQuery for LegacyFaultsQuery {
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<LegacyScan, Failure> {
         let ledger = state.ledger()?;
         let migrations = ledger.migration_states()?;
-        let (mut orders, mut after) = (Vec::new(), self.after);
+        let mut orders = Vec::new();
+        let mut after = self.after;
         for _batch in 0..SCANNED_ORDERS_MAX / ORDER_BATCH_SIZE {
             let batch = ledger.orders_after(after, ORDER_BATCH_SIZE)?;
             for order in &batch {
@@ -198,7 +200,8 @@ impl ReadQuery for LegacyFaultsQuery {
                 if migrations.get(&order.id.partition()).is_some_and(|migration| !migration.is_selling()) {
                     continue;
                 }
-                let (faults, chargebacks) = (ledger.legacy_faults(order)?, legacy_chargebacks(order));
+                let faults = ledger.legacy_faults(order)?;
+                let chargebacks = legacy_chargebacks(order);
                 if !faults.is_empty() || !chargebacks.is_empty() {
                     orders.push(LegacyOrder { order: order.id, faults, chargebacks });
                 }

@@ -103,7 +103,9 @@ impl ReadQuery for PaymentPageQuery {
     const READS_MANY: bool = true;
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<PaymentPage, Failure> {
-        let (order, before_ms, limit) = (self.order, self.before_ms, usize::MAX);
+        let order = self.order;
+        let before_ms = self.before_ms;
+        let limit = usize::MAX;
         Ok(self.select(PaymentPage {
             pending: PendingPaymentsQuery { before_ms, limit }.read(replica, state)?,
             debts: DebtsQuery { order, before_ms, limit }.read(replica, state)?,

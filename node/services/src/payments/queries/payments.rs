@@ -54,7 +54,8 @@ impl ReadQuery for PaidOrdersQuery {
         let is_sold_here =
             |order: &Order| standings.get(&order.id.partition()).is_none_or(|standing| standing.is_selling());
         let is_paid = |order: &Order| matches!(order.payment, PaymentStatus::Captured { .. });
-        let (mut paid, mut after) = (Vec::new(), self.after);
+        let mut paid = Vec::new();
+        let mut after = self.after;
         loop {
             let orders = ledger.orders_after(after, ORDER_BATCH_SIZE)?;
             let Some(last) = orders.last().map(|last| last.id) else { return Ok(paid) };
@@ -121,7 +122,8 @@ impl ReadQuery for PendingPaymentsQuery {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let ledger = state.ledger()?;
-        let (mut open, mut after) = (Vec::new(), 0);
+        let mut open = Vec::new();
+        let mut after = 0;
         loop {
             let tasks = ledger.tasks(after, TASK_BATCH_SIZE)?;
             let is_end = tasks.len() < TASK_BATCH_SIZE;

@@ -112,7 +112,8 @@ async fn store(
     old: &PromoCode,
     new: PromoCode,
 ) -> Result<(), Problem> {
-    let (replica, is_limited) = (context.replica(), new.is_limited());
+    let replica = context.replica();
+    let is_limited = new.is_limited();
     let is_moving = is_limited != old.is_limited();
     let edit = CodeEdit::new(storing_partition(&new), event, new, is_moving);
     replica.submit(None, Command::EditCode(Box::new(edit))).await?.result?;

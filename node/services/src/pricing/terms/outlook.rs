@@ -54,8 +54,8 @@ pub fn resolve_layer(
     layer: &TermsLayer,
     categories: &[&str],
 ) -> ResolvedTerms {
-    let (catalog, settings) =
-        (context.replica().catalog_cache().read(), context.replica().context().settings());
+    let catalog = context.replica().catalog_cache().read();
+    let settings = context.replica().context().settings();
     let mut venues = layer_venues(&catalog, organization, scope);
     venues.retain(|venue| layer.conditions.allows_venue(Some(*venue)));
     let category =
@@ -90,7 +90,8 @@ impl LayerChange {
             terms.overlay(&layer.terms);
             terms
         };
-        let (before, after) = (resolve(known), resolve(layer));
+        let before = resolve(known);
+        let after = resolve(layer);
         let catalog = context.replica().catalog_cache().read();
         let others =
             catalog.price_lists(self.organization).filter(|(id, _list)| TermsScope::List(*id) != self.scope);

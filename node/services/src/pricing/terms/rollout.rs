@@ -232,7 +232,8 @@ impl Rollout {
 
     fn add_if_outdated(&mut self, id: PerformanceId) {
         let Some(update) = self.find_update(id) else { return };
-        let (offer, sale) = (update.offer(), &update.performance.sale);
+        let offer = update.offer();
+        let sale = &update.performance.sale;
         if let Ok(offer) = &offer
             && (offer.currency != sale.currency || offer.keeping_concessions(&sale.concessions).is_none())
         {
@@ -244,7 +245,8 @@ impl Rollout {
     /// Returns `None` if the performance is up to date, or has nothing to do with the proposed price list.
     fn find_update(&self, id: PerformanceId) -> Option<Update> {
         let replica = self.writer.replica();
-        let (catalog, settings) = (replica.catalog_cache().read(), replica.context().settings());
+        let catalog = replica.catalog_cache().read();
+        let settings = replica.context().settings();
         let performance = Arc::clone(catalog.performance_or_draft(id)?);
         let request = TermsRequest::for_performance(&catalog, &performance)?;
         let mut resolver = Resolver::new(&catalog, &settings.cluster.selling);
@@ -304,7 +306,8 @@ impl Rollout {
 
     async fn update_until(&self, deadline: Instant) -> Vec<(PerformanceId, Result<(), WriteError>)> {
         let mut waiting: Vec<PerformanceId> = self.outdated.keys().rev().copied().collect();
-        let (mut running, mut results) = (FuturesUnordered::new(), Vec::new());
+        let mut running = FuturesUnordered::new();
+        let mut results = Vec::new();
         loop {
             while running.len() < BATCH_SIZE && Instant::now() < deadline {
                 let Some(id) = waiting.pop() else { break };
@@ -357,8 +360,8 @@ impl Rollout {
                 break;
             }
             if let Some(Update { performance, current, resolved }) = self.find_update(id) {
-                let (before, after) =
-                    (current.changes_from(&resolved.terms), resolved.terms.changes_from(&current));
+                let before = current.changes_from(&resolved.terms);
+                let after = resolved.terms.changes_from(&current);
                 report.performances.push(AffectedPerformance { performance, before, after, problem });
             }
         }
@@ -372,7 +375,8 @@ fn find_candidates(
     scope: TermsScope,
     goal: Goal,
 ) -> Vec<PerformanceId> {
-    let (now_ms, catalog) = (context.now_ms(), context.replica().catalog_cache().read());
+    let now_ms = context.now_ms();
+    let catalog = context.replica().catalog_cache().read();
     let unfinished: Vec<_> = if let TermsScope::Event(event) = scope {
         catalog.unfinished_event_schedule(event, now_ms).collect()
     } else if let TermsScope::Venue(venue) = scope {

@@ -49,7 +49,9 @@ pub async fn run_terms_update_worker(replica: Replica) {
 }
 
 async fn run_rounds(worker: &Worker, replica: &Replica) {
-    let (mut checks, mut checked_generation, mut checked_defaults) = (Checks::new(), None, None);
+    let mut checks = Checks::new();
+    let mut checked_generation = None;
+    let mut checked_defaults = None;
     loop {
         sleep(ROUND_INTERVAL).await;
         if replica.context().owning_group(Organizations::PARTITION, replica.id()) != replica.id() {
@@ -57,7 +59,9 @@ async fn run_rounds(worker: &Worker, replica: &Replica) {
         }
         let defaults = Some(replica.context().settings().cluster.selling.clone());
         if defaults != checked_defaults {
-            (checks, checked_generation, checked_defaults) = (Checks::new(), None, defaults);
+            checks = Checks::new();
+            checked_generation = None;
+            checked_defaults = defaults;
         }
         let generation = Some(replica.catalog_cache().read().generation());
         if generation != checked_generation || checks.values().any(Check::is_due) {
@@ -73,7 +77,8 @@ async fn check_venues(worker: &Worker, replica: &Replica, previous: &Checks) -> 
     let mut checks = Checks::new();
     for venue in venues {
         for (seller, (hasher, performances)) in performances_by_seller(replica, venue) {
-            let (key, versions) = ((venue, seller), hasher.finish());
+            let key = (venue, seller);
+            let versions = hasher.finish();
             if let Some(check) =
                 previous.get(&key).filter(|check| check.versions == versions && !check.is_due())
             {
@@ -94,7 +99,8 @@ fn performances_by_seller(
     replica: &Replica,
     venue: VenueId,
 ) -> BTreeMap<AccountId, (DefaultHasher, Vec<PerformanceId>)> {
-    let (now_ms, catalog) = (replica.now_ms(), replica.catalog_cache().read());
+    let now_ms = replica.now_ms();
+    let catalog = replica.catalog_cache().read();
     let mut sellers = BTreeMap::<AccountId, (DefaultHasher, Vec<PerformanceId>)>::new();
     for performance in catalog.unfinished_at_venue(venue, now_ms) {
         if follows_layers(&catalog, performance, now_ms)

@@ -20,7 +20,8 @@ impl CatalogWriter {
     /// Resolves terms with this node's catalog copy and settings.
     #[must_use]
     pub fn resolve_terms(&self, request: &TermsRequest) -> ResolvedTerms {
-        let (catalog, settings) = (self.replica.catalog_cache().read(), self.replica.context().settings());
+        let catalog = self.replica.catalog_cache().read();
+        let settings = self.replica.context().settings();
         Resolver::new(&catalog, &settings.cluster.selling).resolve(request)
     }
 
@@ -90,7 +91,8 @@ impl CatalogWriter {
                 donation_note.unwrap_or_default().clone_into(&mut extension.donation_note);
                 return Ok((!extension.is_empty()).then(|| Box::new(extension)));
             };
-        let (catalog, settings) = (self.replica.catalog_cache().read(), self.replica.context().settings());
+        let catalog = self.replica.catalog_cache().read();
+        let settings = self.replica.context().settings();
         let stored = catalog.performance_extension(id);
         if stored.is_empty()
             && limits.is_none_or(QuantityLimits::is_empty)
@@ -104,7 +106,8 @@ impl CatalogWriter {
         let performance = catalog.performance_or_draft(id).ok_or(Refusal::UnknownPerformance)?;
         let hall = catalog.hall(performance.hall).ok_or(Refusal::UnknownHall)?;
         let before = TermsRequest::for_performance(&catalog, performance).ok_or(Refusal::UnknownEvent)?;
-        let (mut request, mut extension) = (before.clone().at(schedule.starts_at_ms), stored.clone());
+        let mut request = before.clone().at(schedule.starts_at_ms);
+        let mut extension = stored.clone();
         if let Some(offer) = offer {
             let map_version = offer.seat_map_version.unwrap_or(performance.seat_map_version);
             offer.check_keys(hall, map_version)?;
@@ -123,7 +126,8 @@ impl CatalogWriter {
                 extension.limits != stored.limits || extension.donation_note != stored.donation_note;
             offer.filter(|_offer| is_changed).cloned()
         } else {
-            let (resolved, mut faults) = (resolver.resolve(&request), FieldFaults::default());
+            let resolved = resolver.resolve(&request);
+            let mut faults = FieldFaults::default();
             let offer = resolved.to_offer(schedule, &mut faults);
             faults.finish().map_err(WriteError::Invalid)?;
             extension = resolved.extension();

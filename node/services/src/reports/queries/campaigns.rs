@@ -110,7 +110,8 @@ impl ReadQuery for OrderCampaignsQuery {
     }
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        let (ledger, mut campaigns) = (state.ledger()?, Vec::new());
+        let ledger = state.ledger()?;
+        let mut campaigns = Vec::new();
         for id in self.0 {
             campaigns.extend(ledger.order_campaign(id)?.map(|campaign| (id, campaign)));
         }

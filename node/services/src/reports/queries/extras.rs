@@ -37,7 +37,8 @@ impl IndexQuery for ExtrasQuery {
     type Answer = Extras;
 
     fn read(self, selection: &Selection, index: &SalesIndex, state: &Snapshot) -> Result<Extras, Failure> {
-        let (venues, mut extras) = (&selection.venues, Extras::default());
+        let venues = &selection.venues;
+        let mut extras = Extras::default();
         match self {
             Self::AddOns(filter) => {
                 extras.add_ons = index.sold_add_ons(&state.ledger()?, venues, subject(&filter))?;

@@ -139,11 +139,14 @@ impl IndexQuery for EventRevenueQuery {
         index: &SalesIndex,
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
-        let (ledger, scopes) = (state.ledger()?, index.sales_scopes(&selection.venues, selection.seller)?);
+        let ledger = state.ledger()?;
+        let scopes = index.sales_scopes(&selection.venues, selection.seller)?;
         let uncounted = index.uncounted_performances(&selection.venues, selection.seller)?;
-        let (mut revenues, mut orders_left) = (Vec::new(), UNCOUNTED_ORDERS_MAX);
+        let mut revenues = Vec::new();
+        let mut orders_left = UNCOUNTED_ORDERS_MAX;
         for event in self.0 {
-            let (mut performances, mut orders) = (Vec::new(), 0_u64);
+            let mut performances = Vec::new();
+            let mut orders = 0_u64;
             for (_event, performance, count) in uncounted.iter().filter(|(other, ..)| *other == event) {
                 performances.push(*performance);
                 orders = orders.saturating_add(*count);
@@ -184,7 +187,8 @@ impl IndexQuery for BalanceAlertsQuery {
         index: &SalesIndex,
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
-        let (ledger, mut alerts) = (state.ledger()?, BTreeMap::<PerformanceId, bool>::new());
+        let ledger = state.ledger()?;
+        let mut alerts = BTreeMap::<PerformanceId, bool>::new();
         for &venue in &selection.venues {
             for candidate in index.balance_candidates(venue, selection.seller)? {
                 let (performance, order, has_failed_refund) = candidate?;

@@ -57,7 +57,9 @@ async fn update_passes(
     providers: &Providers,
     composer: &dyn PassComposer,
 ) {
-    let (mut visits, mut warned_ms, mut is_down) = (BTreeMap::new(), 0, false);
+    let mut visits = BTreeMap::new();
+    let mut warned_ms = 0;
+    let mut is_down = false;
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         if replica.context().owning_group(Wallets::PARTITION, replica.id()) != replica.id() {
@@ -192,7 +194,8 @@ impl UpdateRound<'_> {
 
     async fn update_performance(&self, listing: CatalogVersion) -> Result<bool, Failure> {
         let is_over = listing.starts_at_ms.saturating_add(REGISTRATION_RETENTION_MS) < self.replica.now_ms();
-        let (mut after, mut is_done) = (None, true);
+        let mut after = None;
+        let mut is_done = true;
         loop {
             if self.worker.is_draining() {
                 return Ok(false);
@@ -226,7 +229,8 @@ impl UpdateRound<'_> {
         let ids = Vec::from_iter(ids);
         let records = RemoteRecords::fetch(self.replica, &ids).await?;
         let orders = fetch_orders(self.replica, ids).await?;
-        let (mut owed, mut revised) = (Vec::new(), Vec::new());
+        let mut owed = Vec::new();
+        let mut revised = Vec::new();
         let mut ended = Vec::new();
         let retained_from =
             timestamp_from_ms(self.replica.now_ms().saturating_sub(REGISTRATION_RETENTION_MS));
@@ -260,7 +264,8 @@ impl UpdateRound<'_> {
         let pushes = tokens.iter().map(|token| apple.push(token)).collect();
         let answers = self.apple.call_all("Apple", pushes).await;
         let answers: BTreeMap<_, _> = tokens.into_iter().zip(answers).collect();
-        let (mut taken, mut gone) = (Vec::new(), Vec::new());
+        let mut taken = Vec::new();
+        let mut gone = Vec::new();
         for update in updates {
             match answers[&update.registration.push_token] {
                 Some(PushOutcome::Taken) => taken.push(update.key_and_fingerprint()),

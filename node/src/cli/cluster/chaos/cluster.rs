@@ -70,7 +70,8 @@ impl Cluster {
         let gateway = gateway::start(TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?, None)?;
         let catcher = MailCatcher::start().await?;
         let smtp: SocketAddr = catcher.smtp_url().trim_start_matches("smtp://").parse()?;
-        let (gateway_proxy, mail_proxy) = (Proxy::start(gateway.address()).await?, Proxy::start(smtp).await?);
+        let gateway_proxy = Proxy::start(gateway.address()).await?;
+        let mail_proxy = Proxy::start(smtp).await?;
         let settings = format!(
             "limits.loopback_exempt = true\ncluster.payments.gateway = \"sandbox\"\ncluster.payments.url = \"http://{}\"\n\
              cluster.mail.from = \"Marquee <tickets@marquee.example>\"\ncluster.mail.servers = [{{ url = \"smtp://{}\" }}]\n{}",
@@ -118,7 +119,8 @@ impl Cluster {
 
     async fn join(&mut self, index: usize) -> Result<(), CliError> {
         let token = self.post("/v1/cluster/tokens", &json!({"lifetime_seconds": 600})).await?;
-        let (member, token) = (self.nodes[0].endpoint.address.to_string(), text_field(&token, "token"));
+        let member = self.nodes[0].endpoint.address.to_string();
+        let token = text_field(&token, "token");
         self.nodes[index].run(&["cluster", "join", member.as_str(), "--token", token.as_str()], "").await?;
         Ok(())
     }
@@ -140,7 +142,8 @@ impl Cluster {
         let hall = text_field(&self.post(&format!("/v1/venues/{venue}/halls"), &hall).await?, "id");
         let event = json!({"kind": "concert", "title": "Chaos Drill"});
         let event = text_field(&self.post("/v1/events", &event).await?, "id");
-        let (mut sold, now) = (Vec::new(), jiff::Timestamp::now().as_second());
+        let mut sold = Vec::new();
+        let now = jiff::Timestamp::now().as_second();
         for days in (30_i64..).take(usize::try_from(seats.div_ceil(SEATS_SOLD_PER_PERFORMANCE))? + 1) {
             let day = jiff::Timestamp::from_second(now + days * 86_400)?;
             let performance = json!({
@@ -159,7 +162,8 @@ impl Cluster {
     }
 
     async fn get_when_available(&self, server: SocketAddr, path: &str) -> Result<Value, ApiError> {
-        let (request, deadline) = (ApiRequest::get(path), Instant::now() + RECOVERY_TIMEOUT);
+        let request = ApiRequest::get(path);
+        let deadline = Instant::now() + RECOVERY_TIMEOUT;
         loop {
             match self.api.send(server, &request).await {
                 Err(_not_yet) if Instant::now() < deadline => sleep(POLL_INTERVAL).await,
@@ -174,7 +178,8 @@ impl Cluster {
 
     /// Sends a request to the first node. Signs in when necessary, and retries transient failures.
     async fn send_as_operator(&mut self, request: ApiRequest) -> Result<Value, ApiError> {
-        let (server, deadline) = (self.nodes[0].endpoint.address, Instant::now() + RECOVERY_TIMEOUT);
+        let server = self.nodes[0].endpoint.address;
+        let deadline = Instant::now() + RECOVERY_TIMEOUT;
         loop {
             let result = match self.sign_in(server).await {
                 Ok(()) => {

@@ -90,7 +90,8 @@ pub(super) fn plan<'p>(
     if let Some(binary) = upgrade {
         planned.extend((0..NODE_COUNT).map(|node| PlannedFault::Upgrade { node, binary }));
     }
-    let (upgrades, mut round) = (planned.len(), Vec::new());
+    let upgrades = planned.len();
+    let mut round = Vec::new();
     while (planned.len() as u64) < count && !kinds.is_empty() {
         if round.is_empty() {
             round.extend_from_slice(kinds);
@@ -140,7 +141,8 @@ impl PlannedFault<'_> {
         leader: usize,
         duration: Duration,
     ) -> Result<(), CliError> {
-        let (node, api) = (&mut cluster.nodes[self.node(leader)], &cluster.api);
+        let node = &mut cluster.nodes[self.node(leader)];
+        let api = &cluster.api;
         let kind = match self {
             Self::Fault { kind, .. } => kind,
             Self::Upgrade { binary, .. } => {

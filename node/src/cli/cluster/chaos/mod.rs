@@ -149,7 +149,8 @@ async fn run_once(arguments: &ChaosArgs, binaries: &Binaries, seed: u64) -> Resu
     let terms_before = cluster.wait_until_settled().await?.terms;
     let workload = Workload::start(&cluster, show);
 
-    let (mut faults, mut failures) = (Vec::new(), Vec::new());
+    let mut faults = Vec::new();
+    let mut failures = Vec::new();
     let injected = Box::pin(inject_faults(arguments, binaries, seed, &mut cluster, &mut faults)).await;
     failures.extend(injected.err().map(|error| format!("the drill ended early: {}", error.words)));
     let elections = cluster.fetch_status().await.ok().map(|status| status.terms.saturating_sub(terms_before));

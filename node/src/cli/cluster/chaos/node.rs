@@ -78,10 +78,12 @@ impl DrillNode {
         shared_settings: &str,
         has_tmpfs: bool,
     ) -> Result<Self, CliError> {
-        let (name, address, monitor) =
-            (node_name(index), ReservedPort::find()?.keep(), ReservedPort::find()?.keep());
+        let name = node_name(index);
+        let address = ReservedPort::find()?.keep();
+        let monitor = ReservedPort::find()?.keep();
         let data = directory.join(&name);
-        let (config, log) = (data.with_extension("toml"), data.with_extension("log"));
+        let config = data.with_extension("toml");
+        let log = data.with_extension("log");
         let data_dir = serde_json::to_string(&data)?;
         let settings = format!(
             "node.name = \"{name}\"\nnode.zone = \"{name}\"\nhttp.listen = \"{address}\"\nhttp.monitor = \"{monitor}\"\n\

@@ -75,7 +75,8 @@ impl Availability {
         };
         let mut outages: Vec<(Instant, Instant)> = samples.iter().filter_map(outage).collect();
         outages.sort_unstable();
-        let (mut unavailable, mut covered_until) = (Duration::ZERO, None::<Instant>);
+        let mut unavailable = Duration::ZERO;
+        let mut covered_until = None::<Instant>;
         for (began, ended) in outages {
             let covered = covered_until.unwrap_or(began);
             unavailable += ended.saturating_duration_since(began.max(covered));
@@ -127,9 +128,11 @@ impl RunReport {
                 counted(record.abandoned.len(), "purchase", "purchases")
             ));
         }
-        let (mut faults, mut leader_losses) = (Vec::new(), Vec::new());
+        let mut faults = Vec::new();
+        let mut leader_losses = Vec::new();
         for (index, fault) in injected.iter().enumerate() {
-            let (from, until) = (Some(fault.began), injected.get(index + 1).map(|next| next.began));
+            let from = Some(fault.began);
+            let until = injected.get(index + 1).map(|next| next.began);
             let buyer_errors = ended_between(&record.buyer_errors, from, until);
             // A request that was sent earlier may have timed out because of the previous fault.
             let sent_since: Vec<&Sample> =

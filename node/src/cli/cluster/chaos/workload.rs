@@ -86,7 +86,8 @@ impl Workload {
             is_stopping: AtomicBool::new(false),
             record: Mutex::default(),
         });
-        let (mut clients, mut readiness_checks) = (JoinSet::new(), JoinSet::new());
+        let mut clients = JoinSet::new();
+        let mut readiness_checks = JoinSet::new();
         for node in 0..NODE_COUNT {
             readiness_checks.spawn(Arc::clone(&shared).check_readiness(node));
             clients.spawn(Arc::clone(&shared).probe_reads(node));
@@ -118,7 +119,8 @@ impl SharedState {
     }
 
     async fn probe_reads(self: Arc<Self>, node: usize) {
-        let (requests, mut turn) = (self.read_requests(), 0);
+        let requests = self.read_requests();
+        let mut turn = 0;
         while self.pause(PROBE_PAUSE).await {
             turn = (turn + 1) % requests.len();
             self.probe(node, Service::Reads, &requests[turn]).await;
@@ -140,7 +142,8 @@ impl SharedState {
 
     /// Sends a request once if the node is expected to provide `service`. Returns the response if it succeeded.
     async fn probe(&self, node: usize, service: Service, request: &ApiRequest) -> Option<Value> {
-        let (node, began) = (&self.nodes[node], Instant::now());
+        let node = &self.nodes[node];
+        let began = Instant::now();
         if !node.has_provided(service, began) {
             return None;
         }
@@ -200,7 +203,8 @@ impl SharedState {
             "hold_id": hold["id"], "hold_token": hold["token"], "email": email, "payment": {"method": "card_ok"},
         });
         let order = self.send_balanced(&ApiRequest::post("/v1/bookings", &order)).await?;
-        let (id, token) = (text_field(&order, "id"), text_field(&order, "token"));
+        let id = text_field(&order, "id");
+        let token = text_field(&order, "token");
         Ok(AcknowledgedOrder { id, token, email, seats: seats_of(&order) })
     }
 

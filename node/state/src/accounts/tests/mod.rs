@@ -372,7 +372,8 @@ fn older_refresh_token_ends_the_session_within_the_grace_period() {
 #[test]
 fn sessions_belong_to_their_account() {
     let mut bench = Fixture::new();
-    let (ann, bob) = (bench.create_account("ann@example.com"), bench.create_account("bob@example.com"));
+    let ann = bench.create_account("ann@example.com");
+    let bob = bench.create_account("bob@example.com");
     bench.open_session(ann, 7, 1).unwrap();
     assert_eq!(bench.refresh_session(bob, 7, 1, 2), Err(Refusal::UnknownSession));
     let end = |account| Command::EndSession { account, session: SessionId(7) };
@@ -456,7 +457,8 @@ fn losing_a_role_ends_all_sessions() {
 #[test]
 fn orders_are_listed_latest_first_page_by_page() {
     let mut bench = Fixture::new();
-    let (ann, bob) = (bench.create_account("ann@example.com"), bench.create_account("bob@example.com"));
+    let ann = bench.create_account("ann@example.com");
+    let bob = bench.create_account("bob@example.com");
     let index = |account, order| Command::IndexOrder { account, order: OrderId(order) };
     for order in [5, 3, 9, 5] {
         assert_eq!(bench.apply_command(index(ann, order)), Ok(Outcome::Noted));
@@ -741,10 +743,11 @@ fn refusal_codes_are_unique() {
 #[test]
 fn cached_operators_follow_role_changes() {
     for level in [levels::EXTENSIONS, levels::BOUNDED_WORK] {
-        let (mut fixture, mut cache) = (Fixture::new(), OperatorCache::default());
+        let mut fixture = Fixture::new();
+        let mut cache = OperatorCache::default();
         fixture.level = level;
-        let (ann, bob) =
-            (fixture.create_account("ann@example.org"), fixture.create_account("bob@example.org"));
+        let ann = fixture.create_account("ann@example.org");
+        let bob = fixture.create_account("bob@example.org");
         let operator = Roles::default().with(Role::Operator);
         for (account, roles, expected) in
             [(ann, operator, vec![ann]), (ann, Roles::default(), vec![]), (bob, operator, vec![bob])]

@@ -19,7 +19,8 @@ impl Fixture {
 
     /// Enrolls in session 1, and returns a recovery code.
     fn enroll(&mut self, account: AccountId) -> OneTimeCode {
-        let ((codes, recovery), code) = (recovery_codes(&[1; 32]), self.next_code());
+        let (codes, recovery) = recovery_codes(&[1; 32]);
+        let code = self.next_code();
         let keep = SessionId(1);
         let enable = SecondFactorAction::Enable { credential: 1, secret: SECRET, code, recovery, keep };
         assert!(matches!(self.act(account, enable.clone()), Ok(Outcome::Updated { .. })));
@@ -37,7 +38,8 @@ impl Fixture {
 fn enrollment_and_granted_roles_apply_to_existing_tokens() {
     let mut bench = Fixture::new();
     let ann = bench.create_account("ann@example.com");
-    let (own, other) = (bench.open_session(ann, 1, 1).unwrap(), bench.open_session(ann, 2, 1).unwrap());
+    let own = bench.open_session(ann, 1, 1).unwrap();
+    let other = bench.open_session(ann, 2, 1).unwrap();
     let roles = Roles::default().with(Role::Organizer);
     bench.apply_command(Command::SetRoles { account: ann, version: None, roles }).unwrap();
     assert_eq!(bench.token_roles(&other), Some(roles));
@@ -80,7 +82,8 @@ fn wrong_codes_are_counted_and_replaced_recovery_codes_stop_working() {
     let mut bench = Fixture::new();
     let ann = bench.create_account("ann@example.com");
     let old = bench.enroll(ann);
-    let (code, recovery) = (bench.next_code(), recovery_codes(&[2; 32]).1);
+    let code = bench.next_code();
+    let recovery = recovery_codes(&[2; 32]).1;
     bench.act(ann, SecondFactorAction::ReplaceRecoveryCodes { code, recovery }).unwrap();
     for _guess in 0..5 {
         assert_eq!(bench.act(ann, SecondFactorAction::Confirm(old)), Ok(Outcome::CodeWrong));

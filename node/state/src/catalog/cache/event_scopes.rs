@@ -60,7 +60,8 @@ impl EventScope {
     }
 
     fn containing(event: &Event) -> Vec<Self> {
-        let (facts, owner) = (&event.facts, OrganizationId::from_owner(event.stamp.owner));
+        let facts = &event.facts;
+        let owner = OrganizationId::from_owner(event.stamp.owner);
         let mut scopes = vec![
             Self::All,
             Self::Organization(owner),

@@ -27,7 +27,8 @@ impl CatalogIndex {
         record: &Organization,
         extension: Option<&OrganizationExtension>,
     ) {
-        let (id, owner) = (record.id, record.id.owner());
+        let id = record.id;
+        let owner = record.id.owner();
         self.dirty.events.extend(&self.organizations.extension(id).taken_down);
         self.dirty.events.extend(extension.into_iter().flat_map(|extension| &extension.taken_down));
         if self.organizations.status(id) != record.status && self.usage(owner) != CatalogUsage::default() {

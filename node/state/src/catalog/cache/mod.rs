@@ -667,7 +667,8 @@ impl CatalogIndex {
     /// Adds a stored performance to all indexes, or removes it from them.
     fn set_performance_indexed(&mut self, performance: &Performance, is_present: bool) {
         let Performance { id, event, venue, hall, seat_map_version, schedule, .. } = *performance;
-        let (start, last_days) = (schedule.starts_at_ms, self.last_days(event, venue));
+        let start = schedule.starts_at_ms;
+        let last_days = self.last_days(event, venue);
         self.by_start.set((), (start, id), is_present);
         self.by_event.set(event, (start, id), is_present);
         self.by_venue.set(venue, (start, id), is_present);

@@ -26,11 +26,13 @@ impl WordIndex {
         let entries = |prefix: &str| {
             self.0.range((word_key(prefix, 0), EventId(0))..=(word_key(prefix, u8::MAX), EventId(u128::MAX)))
         };
-        let (mut rarest, mut fewest) = (None, RARE_WORD_ENTRIES_MAX + 1);
+        let mut rarest = None;
+        let mut fewest = RARE_WORD_ENTRIES_MAX + 1;
         for prefix in query.prefixes() {
             let count = entries(prefix).take(fewest).count();
             if count < fewest {
-                (rarest, fewest) = (Some(prefix), count);
+                rarest = Some(prefix);
+                fewest = count;
             }
         }
         rarest.map(|prefix| (prefix, entries(prefix).map(|(_word, event)| *event).collect()))
@@ -50,7 +52,8 @@ mod tests {
 
     #[test]
     fn the_rarest_word_selects_the_candidates() {
-        let (mut index, rare) = (WordIndex::default(), Document::new(["Film Donaudampfschifffahrt 神隠し"]));
+        let mut index = WordIndex::default();
+        let rare = Document::new(["Film Donaudampfschifffahrt 神隠し"]);
         for event in 1..3_000 {
             index.set_indexed(EventId(event), &Document::new(["Film"]), true);
         }

@@ -18,7 +18,8 @@ pub(super) struct EndTimes(BTreeMap<u32, PackedMap<PerformanceId, u64>>);
 
 impl EndTimes {
     pub(super) fn insert(&mut self, performance: &Performance) {
-        let (id, schedule) = (performance.id, &performance.schedule);
+        let id = performance.id;
+        let schedule = &performance.schedule;
         let end_ms = schedule.occupied_until_ms().max(schedule.sold_until_ms());
         self.0.entry(id.partition()).or_default().insert(id, end_ms);
     }

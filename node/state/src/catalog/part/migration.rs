@@ -176,7 +176,8 @@ impl ApplyContext<'_, '_> {
         limit: u32,
         action: fn(u32) -> MigrationAction,
     ) -> Result<Outcome, ApplyError> {
-        let (venue, epoch) = (step.venue, step.epoch);
+        let venue = step.venue;
+        let epoch = step.epoch;
         let with_limit = |limit| MigrationStep { venue, epoch, act: action(limit) };
         // With a limit of 0, the ledger only checks the step and marks the venue as leaving.
         let mut count = self.purge_ledger(with_limit(if self.bounds_cleanup { 0 } else { limit }))?;

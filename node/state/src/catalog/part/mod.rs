@@ -162,13 +162,15 @@ impl Catalog {
             return Ok(Err(Refusal::Sale(marquee_ledger::Refusal::Moved)));
         }
         let tables = Tables::open(entry.state, &self.names)?;
-        let (at, sales) = (entry.at, &mut *entry.sales);
+        let at = entry.at;
+        let sales = &mut *entry.sales;
         let migrations = &mut self.migrations;
         let news_lead = &mut self.news_lead;
         let now_ms = at.now_ms;
         let announces = entry.level >= levels::EMAIL_MESSAGES;
         let keeps_kinds = entry.level >= levels::SALES_TOTALS;
-        let (at_index, first_change) = (at.index, changes.len());
+        let at_index = at.index;
+        let first_change = changes.len();
         let mut step = ApplyContext {
             tables,
             at_index,
@@ -732,7 +734,8 @@ impl ApplyContext<'_, '_> {
     }
 
     fn amend_performance(&mut self, performance: Performance) -> Result<Outcome, ApplyError> {
-        let (id, terms) = (performance.id, performance.terms());
+        let id = performance.id;
+        let terms = performance.terms();
         let from_ms = self.performance(id)?.schedule.starts_at_ms;
         let keeps_kinds = self.keeps_kinds;
         self.apply_to_ledger(marquee_ledger::Command::AmendPerformance {

@@ -38,7 +38,8 @@ impl ApplyContext<'_, '_> {
     }
 
     pub(super) fn continue_venue_update(&mut self, id: VenueId) -> Result<Outcome, ApplyError> {
-        let (venue, update) = (self.venue(id)?, self.unfinished_update(id)?);
+        let venue = self.venue(id)?;
+        let update = self.unfinished_update(id)?;
         let has_more = self.update_next_batch(&venue, update)?;
         Ok(if has_more { Outcome::Updated { version: venue.stamp.version } } else { Outcome::Deleted })
     }

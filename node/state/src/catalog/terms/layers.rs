@@ -133,7 +133,8 @@ pub fn check_layer_change(
     scope: TermsScope,
     layer: &TermsLayer,
 ) -> Result<(), TermsRefusal> {
-    let (mut lists, mut bytes) = (0, stored_size(layer));
+    let mut lists = 0;
+    let mut bytes = stored_size(layer);
     for (other_scope, other) in layers.iter().filter(|entry| *entry.0 != scope) {
         bytes += stored_size(&**other);
         if matches!((scope, other_scope), (TermsScope::List(_), TermsScope::List(_))) {

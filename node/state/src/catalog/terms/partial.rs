@@ -241,14 +241,16 @@ impl PartialTerms {
     /// Returns the smallest overrides that turn `before` into these terms. Both must be complete.
     #[must_use]
     pub fn changes_from(&self, before: &Self) -> Self {
-        let (mut changes, is_same_currency) = (self.clone(), self.currency == before.currency);
+        let mut changes = self.clone();
+        let is_same_currency = self.currency == before.currency;
         macro_rules! unset_if_equal {
             ($name:ident, $field:ident) => {
                 changes.$name.take_if(|_value| self.$name == before.$name);
             };
         }
         for_plain_fields!(unset_if_equal);
-        let (old_prices, new_prices) = (before.amounts(), self.amounts());
+        let old_prices = before.amounts();
+        let new_prices = self.amounts();
         changes
             .prices
             .retain(|price| !is_same_currency || old_prices.get(&price.cell()) != Some(&price.amount));

@@ -104,7 +104,8 @@ impl<'c> Resolver<'c> {
     }
 
     fn resolve_as_chosen(&self, mut request: TermsRequest) -> ResolvedTerms {
-        let (list_id, mut faults) = (self.price_list(&request), FieldFaults::default());
+        let list_id = self.price_list(&request);
+        let mut faults = FieldFaults::default();
         if request.is_choice_new
             && matches!(request.inheritance.price_list, ListChoice::List(id) if list_id != Some(id))
         {
@@ -162,7 +163,8 @@ impl<'c> Resolver<'c> {
     /// Returns the fields to take from the event's last performances. A field of the organization or venue gives way
     /// only to a value that was set for such a performance.
     fn copy_last_performance(&self, request: &TermsRequest, layers: &Layers<'_>) -> Option<PartialTerms> {
-        let (catalog, event) = (self.catalog, request.event?);
+        let catalog = self.catalog;
+        let event = request.event?;
         let last = catalog.event_schedule(event, 0..u64::MAX).next_back()?;
         let has_played_hall = catalog.event_seat_maps(event).any(|(hall, ..)| Some(hall) == request.hall);
         let last_in_hall = request.venue.filter(|_venue| has_played_hall).and_then(|venue| {
@@ -202,7 +204,8 @@ impl<'c> Resolver<'c> {
 
 /// Validates the stated terms, and returns them combined with the stored overrides.
 fn combine_overrides(request: &TermsRequest, layers: &Layers<'_>, faults: &mut FieldFaults) -> PartialTerms {
-    let (mut overrides, mut stated) = (request.inheritance.overrides.clone(), request.stated.clone());
+    let mut overrides = request.inheritance.overrides.clone();
+    let mut stated = request.stated.clone();
     if stated.is_empty() {
         return overrides;
     }
@@ -257,7 +260,8 @@ fn merge(
         .chain([(TermsSource::Own, overrides)])
         .collect();
     let currency = choose_currency(&layers);
-    let (mut terms, mut sources) = (PartialTerms::default(), Sources::default());
+    let mut terms = PartialTerms::default();
+    let mut sources = Sources::default();
     // For each ticket type, the amount and source in each category.
     let mut table: BTreeMap<String, Vec<Option<(i64, TermsSource)>>> = BTreeMap::new();
     for (source, stored) in layers {

@@ -209,7 +209,8 @@ fn oakland_fixture() -> (Fixture, VenueId, HallId, EventId, PerformanceId) {
 fn tax_change_amends_current_performances_by_hall_and_reads_no_past_ones() {
     let mut fixture = Fixture::new();
     let venue = fixture.create_venue("Fox", "Oakland", "94612", (37.8, -122.3), "UTC");
-    let (first_hall, second_hall) = (fixture.create_hall(venue), fixture.create_hall(venue));
+    let first_hall = fixture.create_hall(venue);
+    let second_hall = fixture.create_hall(venue);
     let event = fixture.create_event(EventKind::Movie, "Metropolis");
     let before_restart = fixture.create_performance(event, second_hall, 10);
     let write = fixture.state.begin_write().unwrap();
@@ -413,8 +414,8 @@ use crate::organizations::authorize;
         has_second_factor: false,
         session_age_ms: 10,
     };
-    let (founder, guest) =
-        (principal(OWNER.account, Role::Organizer), principal(STRANGER.account, Role::Organizer));
+    let founder = principal(OWNER.account, Role::Organizer);
+    let guest = principal(STRANGER.account, Role::Organizer);
     let [reader, limited] = [8, 9].map(|id| principal(AccountId(id), Role::Customer));
     let [id, guest_id] = [OWNER.account, STRANGER.account].map(OrganizationId::from_owner);
     let denial = |catalog: &super::cache::CatalogIndex, by: Principal, permission, resource| {
@@ -637,7 +638,8 @@ fn in_memory_copy_is_identical_after_reopening() {
     let mut all = Vec::new();
     Catalog::new("g1").open(&write, &mut all).unwrap();
     copy.publish(all);
-    let (opened, followed) = (copy.read(), bench.copy.read());
+    let opened = copy.read();
+    let followed = bench.copy.read();
     assert!(opened.venue(venue).is_some());
     assert_eq!(opened.venue(venue), followed.venue(venue));
     assert_eq!(opened.hall(hall), followed.hall(hall));
@@ -740,7 +742,8 @@ fn pagination_returns_each_event_once_for_any_page_size() {
     let whole = bench.matching_titles(&EventFilter::default());
     assert_eq!(whole.len(), 8);
     for limit in 1..9 {
-        let (mut seen, mut cursor) = (Vec::new(), None);
+        let mut seen = Vec::new();
+        let mut cursor = None;
         loop {
             // Time passes between pages, but the cursor keeps the first page's reference time.
             let now_ms = NOW_MS + seen.len() as u64 * HOUR_MS;
@@ -825,13 +828,15 @@ fn event_pages_of_a_chain_equal_a_scan_of_all_performances() {
         (EventFilter { query: Query::new("film fresno"), ..EventFilter::default() }, &venues[2..]),
     ] {
         for (hours, limit) in [(0, 1), (0, 9), (110, 2), (250, 1), (900, 3)] {
-            let (now_ms, mut seen) = (NOW_MS + hours * HOUR_MS, BTreeSet::new());
+            let now_ms = NOW_MS + hours * HOUR_MS;
+            let mut seen = BTreeSet::new();
             let expected: Vec<PerformanceId> = catalog
                 .schedule(now_ms..u64::MAX)
                 .filter(|found| matching_venues.contains(&found.venue) && seen.insert(found.event))
                 .map(|found| found.id)
                 .collect();
-            let (mut listed, mut cursor) = (Vec::<PerformanceId>::new(), None);
+            let mut listed = Vec::<PerformanceId>::new();
+            let mut cursor = None;
             loop {
                 let page = catalog.events(&filter, cursor, now_ms, limit);
                 listed.extend(page.items.iter().filter_map(|item| item.next.as_ref()).map(|next| next.id));

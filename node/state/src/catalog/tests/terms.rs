@@ -19,7 +19,8 @@ use crate::organizations::{Organization, OrganizationExtension};
 
 impl Fixture {
     pub(super) fn submit(&mut self, command: &Command) -> Outcome {
-        let (write, mut changes) = (self.state.begin_write().unwrap(), Vec::new());
+        let write = self.state.begin_write().unwrap();
+        let mut changes = Vec::new();
         let mut entry = EntryContext {
             state: &write,
             at: LogPosition { index: 1, now_ms: NOW_MS },
@@ -35,7 +36,8 @@ impl Fixture {
 
     fn set_layers(&self, layers: Vec<(TermsScope, TermsLayer)>) {
         let record = Organization::implicit(OrganizationId::from_owner(OWNER.account), String::new());
-        let (mut extension, mut extensions) = (OrganizationExtension::default(), PublicExtensions::default());
+        let mut extension = OrganizationExtension::default();
+        let mut extensions = PublicExtensions::default();
         extension.terms.extend(layers.into_iter().map(|(scope, layer)| (scope, Arc::new(layer))));
         extensions.set_organization(&record, extension);
         self.copy.publish_with_extensions([Change::Organization(Arc::new(record))], &extensions);
@@ -53,10 +55,11 @@ impl Fixture {
         let resolved = self.resolve(request);
         let schedule = schedule_in_hours((request.starts_at_ms - NOW_MS) / HOUR_MS);
         let offer = resolved.to_offer(schedule, &mut FieldFaults::default()).unwrap();
-        let (event, hall) = (request.event.unwrap(), request.hall.unwrap());
+        let event = request.event.unwrap();
+        let hall = request.hall.unwrap();
         let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
-        let (command, extension) =
-            (Box::new(ActionRequest { by: OWNER, action }), Box::new(resolved.extension()));
+        let command = Box::new(ActionRequest { by: OWNER, action });
+        let extension = Box::new(resolved.extension());
         let Outcome::Created(created) = self.submit(&Command::WithTerms { command, extension }) else {
             panic!()
         };
@@ -65,7 +68,8 @@ impl Fixture {
 
     /// Reopens the catalog from its tables, and returns a performance's stored and resolved terms.
     fn reload(&mut self, id: PerformanceId) -> (PartialTerms, ResolvedTerms) {
-        let (write, mut all) = (self.state.begin_write().unwrap(), Vec::new());
+        let write = self.state.begin_write().unwrap();
+        let mut all = Vec::new();
         self.part.open(&write, &mut all).unwrap();
         self.copy.publish_with_extensions(all, &self.part.take_extensions());
         let catalog = self.copy.read();
@@ -196,7 +200,8 @@ fn fallback_takes_rules_from_any_hall_and_prices_from_the_same_hall() {
 fn number_of_lists_is_limited_and_names_are_unique() {
     let empty = |id: usize| list(id as u128, ListConditions::default(), PartialTerms::default());
     let layers = (0..PRICE_LISTS_MAX).map(empty).map(|(scope, layer)| (scope, Arc::new(layer))).collect();
-    let (first, added) = (empty(0), empty(PRICE_LISTS_MAX));
+    let first = empty(0);
+    let added = empty(PRICE_LISTS_MAX);
     assert_eq!(check_layer_change(&layers, first.0, &first.1), Ok(()));
     assert_eq!(check_layer_change(&layers, first.0, &empty(1).1), Err(TermsRefusal::NameTaken));
     assert_eq!(check_layer_change(&layers, added.0, &added.1), Err(TermsRefusal::TooManyLists));
@@ -233,8 +238,8 @@ fn random_layers_resolve_to_the_highest_value_and_survive_storage_and_released_u
             (TermsScope::Venue(venue), TermsLayer::new(of_venue)),
             list(1, ListConditions::default(), of_list),
         ]);
-        let (event, layer) =
-            (fixture.create_event(EventKind::Movie, "Film"), Some(Arc::new(TermsLayer::new(of_event))));
+        let event = fixture.create_event(EventKind::Movie, "Film");
+        let layer = Some(Arc::new(TermsLayer::new(of_event)));
         fixture.submit(&Command::SetEventTerms { by: OWNER, event, version: 0, layer });
         let request = fixture.request(event, hall, 40).with_overrides(own.clone());
         let resolved = fixture.resolve(&request);

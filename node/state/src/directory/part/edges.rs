@@ -15,7 +15,8 @@ impl ApplyContext<'_, '_> {
         if self.tables.edges.get::<EdgeCredentialRecord>(EdgeCredentialRecord::id_for(hash))?.is_some() {
             return Ok(Outcome::Done);
         }
-        let (name, created_ms) = (name.to_owned(), self.now_ms);
+        let name = name.to_owned();
+        let created_ms = self.now_ms;
         self.put_edge_credential(EdgeCredentialRecord { hash: *hash, name, created_ms, revoked_ms: None })
     }
 

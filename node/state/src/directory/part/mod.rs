@@ -302,7 +302,8 @@ impl ApplyContext<'_, '_> {
         facts: &NodeDescription,
         founds: Option<GroupKind>,
     ) -> Result<(), FatalError> {
-        let (facts, joined_ms) = (facts.clone(), self.now_ms);
+        let facts = facts.clone();
+        let joined_ms = self.now_ms;
         self.put_node(NodeRecord { id, facts, status: NodeStatus::Active, joined_ms, founds })
     }
 

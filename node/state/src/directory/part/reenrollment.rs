@@ -110,7 +110,8 @@ impl ApplyContext<'_, '_> {
             && self.tables.nodes.get::<NodeRecord>(claims.former.0)?.is_none();
         let id = if is_free { claims.former } else { self.tables.next_node_id()? };
         self.tables.skip_node_ids(id)?;
-        let (facts, joined_ms) = (facts.clone(), self.now_ms);
+        let facts = facts.clone();
+        let joined_ms = self.now_ms;
         self.put_node(NodeRecord { id, facts, status: NodeStatus::Removed, joined_ms, founds: None })?;
         let keys = OfficeKeys { ticket: claims.ticket_key, ..keys };
         self.put_office(ConfinedOffice { node: id, keys, venues: BTreeSet::new(), stolen_ms: None })?;

@@ -22,7 +22,8 @@ impl ApplyContext<'_, '_> {
             // Higher numbers belong to box offices.
             if number < ConfinedOffice::PARTITION_FLAG && known.iter().all(|key| key.number != number) {
                 last = last.max(number);
-                let (activated_ms, expires_ms) = (Some(0), None);
+                let activated_ms = Some(0);
+                let expires_ms = None;
                 self.put_key(SigningKeyRecord {
                     kind,
                     number,
@@ -36,7 +37,8 @@ impl ApplyContext<'_, '_> {
         for abandoned in known.into_iter().filter(SigningKeyRecord::is_pending) {
             self.put_key(SigningKeyRecord { expires_ms: Some(0), ..abandoned })?;
         }
-        let (number, due_ms) = (last.saturating_add(1), self.now_ms.saturating_add(delay_ms));
+        let number = last.saturating_add(1);
+        let due_ms = self.now_ms.saturating_add(delay_ms);
         self.put_key(SigningKeyRecord {
             kind,
             number,

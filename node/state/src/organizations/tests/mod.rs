@@ -69,8 +69,10 @@ impl Fixture {
             &mut Vec<Arc<Organization>>,
         ) -> Result<T, E>,
     ) -> Result<T, E> {
-        let (write, mut changes) = (self.state.begin_write().unwrap(), Vec::new());
-        let (at, level) = (LogPosition { index: self.now_ms, now_ms: self.now_ms }, levels::LATEST);
+        let write = self.state.begin_write().unwrap();
+        let mut changes = Vec::new();
+        let at = LogPosition { index: self.now_ms, now_ms: self.now_ms };
+        let level = levels::LATEST;
         let mut entry =
             EntryContext { state: &write, at, level, sales: &mut NoDependencies, residents: &NoDependencies };
         let answer = action(&mut self.part, &mut entry, &mut changes);

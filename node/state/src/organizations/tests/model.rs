@@ -107,8 +107,10 @@ impl Run {
     fn step(&mut self, random: [u8; 32]) {
         let pick = |nth: usize, count: usize| usize::from(random[nth]) % count;
         let owner = ACCOUNTS.into_iter().find(|account| self.model.is_owner(*account)).unwrap();
-        let (by, account) = ([ANN, BOB, EVE, owner, owner][pick(0, 5)], ACCOUNTS[pick(1, 3)]);
-        let (role, flag) = ([Owner, Owner, Manager, Finance][pick(2, 4)], pick(3, 2) == 0);
+        let by = [ANN, BOB, EVE, owner, owner][pick(0, 5)];
+        let account = ACCOUNTS[pick(1, 3)];
+        let role = [Owner, Owner, Manager, Finance][pick(2, 4)];
+        let flag = pick(3, 2) == 0;
         // Members sometimes try what only an operator may do.
         let member = (pick(4, 4) == 0).then_some(by);
         match pick(5, 20) {
@@ -177,7 +179,8 @@ impl Run {
     }
 
     fn create_key(&mut self, by: Option<AccountId>) {
-        let (name, membership) = ("CRM".to_owned(), Membership::OWNER);
+        let name = "CRM".to_owned();
+        let membership = Membership::OWNER;
         let edit = Edit::CreateApiKey { name, hash: [1; 32], membership, expires_ms: None };
         let is_allowed = by.is_none_or(|by| self.model.is_owner(by));
         if let Some(outcome) = self.edit(by, edit, is_allowed) {
@@ -248,7 +251,8 @@ impl Run {
     /// Compares the published organization with the stored one and with the model.
     fn check(&self) {
         let Self { fixture, id, model, position, .. } = self;
-        let (record, extension) = (fixture.index.get(*id).unwrap(), fixture.index.extension(*id));
+        let record = fixture.index.get(*id).unwrap();
+        let extension = fixture.index.extension(*id);
         let stored = Snapshot::new(&fixture.state.begin_read().unwrap(), "g1").all().unwrap().remove(0);
         assert_eq!(*record, stored, "{position}");
         assert_eq!(record.status.allows(Capability::BePublic), model.was_approved, "{position}");
@@ -275,7 +279,8 @@ impl Run {
         for enrollment in &model.enrollments {
             let clerk = OfficeRole::Clerk { account: Some(enrollment.creator), password: None };
             let revoked = [clerk, OfficeRole::Reseller].map(|duty| {
-                let (name, permissions) = (String::new(), ClerkPermissions::default());
+                let name = String::new();
+                let permissions = ClerkPermissions::default();
                 let member =
                     OfficeMember { number: 1, name, duty, invitation: None, keys: Vec::new(), permissions };
                 extension.has_revoked(1, &member, enrollment.creator, enrollment.team_version)

@@ -89,8 +89,8 @@ impl SalesIndex {
         let rows = self.scan(View::Campaigns, &scopes, &keys, Direction::Ascending)?;
         Ok(rows.map(|row| -> Result<CampaignRow, FatalError> {
             let row = row?;
-            let (currency, [orders, tickets, net]) =
-                (currency_at(row.key(), PREFIX_BYTES)?, row.sums::<3>()?);
+            let currency = currency_at(row.key(), PREFIX_BYTES)?;
+            let [orders, tickets, net] = row.sums::<3>()?;
             let mut texts = row.key()[PREFIX_BYTES + currency.code().len()..].split(|byte| *byte == 0);
             let mut next_text = || String::from_utf8_lossy(texts.next().unwrap_or_default()).into_owned();
             let key = CampaignKey { currency, source: next_text(), medium: next_text(), name: next_text() };

@@ -85,7 +85,9 @@ impl SalesIndex {
         scopes: &[Scope],
         email: &str,
     ) -> Result<(Vec<CustomerSums>, Option<MarketingChoice>), FatalError> {
-        let (prefix, mut totals, mut marketing) = (sums_prefix(email), Vec::<CustomerSums>::new(), None);
+        let prefix = sums_prefix(email);
+        let mut totals = Vec::<CustomerSums>::new();
+        let mut marketing = None;
         let keys = KeyRange::prefixed(&prefix);
         for row in self.scan(View::Terms, &email_scopes(scopes), &keys, Direction::Ascending)? {
             let row = row?;
@@ -194,7 +196,8 @@ pub(super) fn add_order(entries: &mut Entries, order: &Order, scope: Scope) {
         &[purchases, tickets, net_spend, exchanges, count(true), count(false)],
     );
     if let Some(MarketingChoice { is_granted, at_ms }) = choice {
-        let (prefix, position) = (choice_prefix(&email, is_granted), recency(order.placed_at_ms, order.id));
+        let prefix = choice_prefix(&email, is_granted);
+        let position = recency(order.placed_at_ms, order.id);
         entries.post(View::Consents, scope, &[&prefix, &(!at_ms).to_be_bytes(), &position], Vec::new());
         if !is_granted {
             add_end(entries, at_ms, order.id, scope);

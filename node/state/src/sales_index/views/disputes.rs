@@ -25,7 +25,8 @@ impl SalesIndex {
         venues: &[u32],
         seller: Option<OrganizationId>,
     ) -> Result<Vec<OpenDispute>, FatalError> {
-        let (scopes, mut disputes) = (self.scopes(View::Disputes, venues, seller)?, Vec::new());
+        let scopes = self.scopes(View::Disputes, venues, seller)?;
+        let mut disputes = Vec::new();
         for row in self.scan(View::Disputes, &scopes, &KeyRange::default(), Direction::Ascending)? {
             let row = row?;
             let since_ms = u64::from_be_bytes(bytes_at(row.key(), 0)?);

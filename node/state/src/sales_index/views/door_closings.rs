@@ -26,7 +26,8 @@ impl SalesIndex {
 }
 
 pub(super) fn post(entries: &mut Entries, venue: u32, subject: u128, closes_ms_after: u64) {
-    let (closing, subject) = (closes_ms_after.to_be_bytes(), subject.to_be_bytes());
+    let closing = closes_ms_after.to_be_bytes();
+    let subject = subject.to_be_bytes();
     entries.post(View::DoorClosings, scope(venue), &[closing.as_slice(), subject.as_slice()], Vec::new());
 }
 

@@ -106,7 +106,8 @@ impl SalesIndex {
 }
 
 pub(super) fn add_order(entries: &mut Entries, order: &Order, scope: Scope) {
-    let (performance, event) = (Subject::Performance(order.performance), Subject::Event(order.event));
+    let performance = Subject::Performance(order.performance);
+    let event = Subject::Event(order.event);
     for answer in order.answers() {
         for subject in [performance, event, Subject::Period(order.placed_at_ms, order.placed_at_ms)] {
             entries.add(View::Answers, scope, &[subject.prefix().as_slice(), answer.key.as_bytes()], &[1]);

@@ -104,7 +104,8 @@ impl OrderList {
 pub(super) fn add_order(entries: &mut Entries, order: &Order, counterpart: Option<&Order>, scope: Scope) {
     let counter = BookingNumber::from(order.id).counter();
     let last = OrderId(order.id.0 | (u128::from(BLOCK_MASK) << COUNTER_SHIFT));
-    let (block, bit) = (recency(order.placed_at_ms, last), [1_i64 << (!counter & BLOCK_MASK)]);
+    let block = recency(order.placed_at_ms, last);
+    let bit = [1_i64 << (!counter & BLOCK_MASK)];
     let shared = counterpart.map(OrderList::of);
     for list in OrderList::of(order) {
         if list.is_stored() && shared.is_none_or(|shared| !shared.contains(&list)) {
@@ -170,7 +171,8 @@ impl SalesIndex {
             let oldest = orders.last().copied().filter(|_oldest| orders.len() == limit);
             let end = oldest.unwrap_or_else(|| recency(sold_ms.start, OrderId(0)));
             let keys = KeyRange::default().starting_at(&key(first_block)).below(&key(end));
-            let (enough, mut previous) = (orders.len() + limit, None);
+            let enough = orders.len() + limit;
+            let mut previous = None;
             for row in self.scan(View::Orders, scopes, &keys, Direction::Ascending)? {
                 let row = row?;
                 let block: Recency = bytes_at(row.key(), prefix.len())?;
@@ -217,7 +219,9 @@ impl SalesIndex {
     /// # Errors
     /// Fails on a storage error or a corrupt row.
     pub fn order_of_hold(&self, ledger: &Reader<'_>, hold: HoldId) -> Result<Option<Order>, FatalError> {
-        let (venues, counter, mut candidates) = ([hold.partition()], counter_of(hold.0), Vec::new());
+        let venues = [hold.partition()];
+        let counter = counter_of(hold.0);
+        let mut candidates = Vec::new();
         let scopes = self.scopes(View::BookingNumbers, &venues, None)?;
         let end = ((counter + CLOSE_IDS_MAX) | BLOCK_MASK) + 1;
         let blocks = KeyRange::default().starting_at(&counter.to_be_bytes()).below(&end.to_be_bytes());

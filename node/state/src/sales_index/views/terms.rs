@@ -182,7 +182,8 @@ impl SalesIndex {
         on_order: &mut dyn FnMut(Recency) -> Result<bool, FatalError>,
     ) -> Result<(), FatalError> {
         let email = fold(email);
-        let (joined, prefix) = (join_words(&email), [term(&email), vec![0]].concat());
+        let joined = join_words(&email);
+        let prefix = [term(&email), vec![0]].concat();
         let keys = KeyRange::prefixed(&prefix)
             .starting_at(&[&prefix[..], &[SUMS_MARKER + 1][..]].concat())
             .above(&[&prefix[..], &after[..], &[u8::MAX; 2][..]].concat());
@@ -266,7 +267,8 @@ pub fn term(text: &str) -> Vec<u8> {
 /// Removes the spaces from a folded text, and gives `ü` and `ue` and the like the same spelling.
 #[must_use]
 pub fn join_words(text: &str) -> String {
-    let (mut joined, mut previous) = (String::with_capacity(text.len()), ' ');
+    let mut joined = String::with_capacity(text.len());
+    let mut previous = ' ';
     for letter in text.chars() {
         if letter != ' ' && !spells_umlaut(previous, letter) {
             // Both forms of the Greek sigma have the same capital.

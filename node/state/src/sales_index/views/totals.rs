@@ -133,7 +133,8 @@ impl SalesIndex {
         callback: &mut dyn FnMut(EventId, Day, Currency, DaySales),
     ) -> Result<(), FatalError> {
         let view = if event.is_some() { View::EventDailySales } else { View::DailySales };
-        let (prefix, (first, last)) = (event_prefix(event), days.into_inner());
+        let prefix = event_prefix(event);
+        let (first, last) = days.into_inner();
         // Every currency sorts between these two bytes.
         let bound = |day: Day, next: u8| [&prefix[..], &day.to_be_bytes()[..], &[next][..]].concat();
         let keys = KeyRange::default().starting_at(&bound(first, 0)).below(&bound(last, u8::MAX));
@@ -158,7 +159,8 @@ impl SalesIndex {
         event: Option<EventId>,
     ) -> Result<Vec<AllTimeSales>, FatalError> {
         let view = if event.is_some() { View::EventAllTimeSales } else { View::AllTimeSales };
-        let (prefix, mut sales) = (event_prefix(event), Vec::new());
+        let prefix = event_prefix(event);
+        let mut sales = Vec::new();
         for row in self.scan(view, &[scope], &KeyRange::prefixed(&prefix), Direction::Ascending)? {
             let row = row?;
             sales.push(AllTimeSales::decode(&row.key()[prefix.len()..], row.value())?);
@@ -180,7 +182,8 @@ impl SalesIndex {
         if self.covers(venues)? {
             for row in self.whole_view(View::Uncounted, venues, seller)? {
                 let row = row?;
-                let (key, [orders]) = (row.key(), row.sums::<1>()?);
+                let key = row.key();
+                let [orders] = row.sums::<1>()?;
                 uncounted.push((EventId(id_at(key, 0)?), PerformanceId(id_at(key, 16)?), orders as u64));
             }
         }
@@ -256,7 +259,8 @@ pub(super) fn add_totals(
     totals: &SalesTotals,
     sale: Sale,
 ) {
-    let (scope, event) = (sale.scope, sale.event.0.to_be_bytes());
+    let scope = sale.scope;
+    let event = sale.event.0.to_be_bytes();
     let counts =
         if totals.is_complete() { [-(totals.waiting + totals.booked + totals.cancelled), 0] } else { [0, 1] };
     entries.add(View::Uncounted, scope, &[&event, &performance.0.to_be_bytes()], &counts);
@@ -267,7 +271,8 @@ pub(super) fn add_totals(
     entries.add(View::TimeZones, scope, &[&start, &offsets_fingerprint(&totals.clock)], &[1]);
     for (currency, sales) in &totals.sales {
         for (day, sold) in &sales.days {
-            let (day, currency) = (day.to_be_bytes(), currency.code().as_bytes());
+            let day = day.to_be_bytes();
+            let currency = currency.code().as_bytes();
             let sums = [sold.tickets, sold.cancelled, sold.sold, sold.refunded];
             entries.add(View::DailySales, scope, &[&day, currency, &event], &sums);
             entries.add(View::EventDailySales, scope, &[&event, &day, currency], &sums);
@@ -349,7 +354,10 @@ mod tests {
     /// Returns totals with these tickets by day, and three ticket types.
     fn sales_totals(days: &[(Day, i64)]) -> SalesTotals {
         let mut totals = SalesTotals::new(UtcOffsets::default(), 0);
-        (totals.through, totals.holds, totals.holds_bought, totals.booked) = (ALL_ORDERS_COUNTED, 5, 4, 3);
+        totals.through = ALL_ORDERS_COUNTED;
+        totals.holds = 5;
+        totals.holds_bought = 4;
+        totals.booked = 3;
         let sales = totals.sales.entry("EUR".parse().unwrap()).or_default();
         sales.sums = MoneyTotals { net: 900, refunded: 100, at_stake: 800 };
         sales
@@ -365,7 +373,9 @@ mod tests {
     fn all_time_row_keeps_sparse_and_free_ticket_types() {
         let legend =
             [&7_u128.to_be_bytes()[..], &2_u32.to_be_bytes()[..], &b"adult\0comp\0child"[..]].concat();
-        let (mut totals, mut entries, mut batch) = (sales_totals(&[]), Entries::default(), Batch::default());
+        let mut totals = sales_totals(&[]);
+        let mut entries = Entries::default();
+        let mut batch = Batch::default();
         add_all_time(&mut entries, &totals, SALE, &legend);
         batch.replace(Entries::default(), entries);
         let (key, value) = batch.into_rows().pop_first().unwrap();
@@ -378,8 +388,9 @@ mod tests {
     #[test]
     fn removing_unchanged_days_leaves_the_same_change() {
         let change = |old: &SalesTotals, new: &SalesTotals| {
-            let (mut removed, mut added, mut batch) =
-                (Entries::default(), Entries::default(), Batch::default());
+            let mut removed = Entries::default();
+            let mut added = Entries::default();
+            let mut batch = Batch::default();
             add_totals(&mut removed, PerformanceId(4), old, SALE);
             add_totals(&mut added, PerformanceId(4), new, SALE);
             batch.replace(removed, added);

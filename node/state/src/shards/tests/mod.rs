@@ -82,7 +82,8 @@ impl Group {
 
     fn apply(&mut self, command: &machine::Command) -> Answer {
         self.index += 1;
-        let (write, mut answers) = (self.state.begin_write().unwrap(), Vec::new());
+        let write = self.state.begin_write().unwrap();
+        let mut answers = Vec::new();
         let at = EntryPosition { index: self.index, now_ms: NOW_MS, level: levels::LATEST };
         self.machine.apply(&write, at, &[command.encode()], &mut answers).unwrap();
         write.commit().unwrap();
@@ -108,7 +109,8 @@ impl Group {
 
     /// Creates an account with data in every sharded part.
     fn populate(&mut self, to: &EmailAddress) -> AccountId {
-        let (account, order) = (self.create_account(to.clone()), OrderId(7));
+        let account = self.create_account(to.clone());
+        let order = OrderId(7);
         let session = OpenSession {
             account,
             credential: 1,
@@ -148,8 +150,10 @@ impl Group {
             is_mailed: true,
         };
         self.submit(support::Command::Open(conversation.into())).unwrap();
-        let (id, kind) = (EndpointId(!account.0), WebhookEventType::BookingPaid);
-        let (url, kinds) = ("https://example.com/".to_owned(), [kind].into_iter().collect());
+        let id = EndpointId(!account.0);
+        let kind = WebhookEventType::BookingPaid;
+        let url = "https://example.com/".to_owned();
+        let kinds = [kind].into_iter().collect();
         let secret = webhooks::Secret([1; 32]);
         let command = Box::new(webhooks::Command::Add { account, id, url, kinds, secret });
         let add = webhooks::Command::WithCreator { command, creator: account };
@@ -181,14 +185,15 @@ impl Group {
     }
 
     fn batches(&self, new_reader: fn(&str, u32) -> RowReader) -> Vec<ShardBatch> {
-        let (state, mut reader) =
-            (self.state.begin_read().unwrap(), new_reader(&self.id.table_prefix(), moved_shard()));
+        let state = self.state.begin_read().unwrap();
+        let mut reader = new_reader(&self.id.table_prefix(), moved_shard());
         std::iter::from_fn(|| reader.next_batch(&state).unwrap()).collect()
     }
 
     /// Counts the rows of all shards in each table, without relying on the rules that assign rows to shards.
     fn row_counts(&self) -> Vec<(&'static str, usize)> {
-        let (state, tables) = (self.state.begin_read().unwrap(), ShardTables::new(&self.id.table_prefix()));
+        let state = self.state.begin_read().unwrap();
+        let tables = ShardTables::new(&self.id.table_prefix());
         let mut counts = Vec::new();
         for (name, _owner) in TABLES.iter().filter(|(_name, owner)| !matches!(owner, Owner::Quota(_))) {
             let mut count = 0;
@@ -204,7 +209,8 @@ impl Group {
 
     /// Counts the e-mails and webhook endpoints that the workers find due.
     fn due_work(&self) -> (usize, usize) {
-        let (state, namespace) = (self.state.begin_read().unwrap(), self.id.table_prefix());
+        let state = self.state.begin_read().unwrap();
+        let namespace = self.id.table_prefix();
         let emails = messages::Snapshot::new(&state, &namespace).due_emails(NOW_MS, 10).unwrap().0;
         (emails.len(), webhooks::Snapshot::new(&state, &namespace).endpoints_with_pending().unwrap().len())
     }
@@ -271,7 +277,8 @@ fn every_table_moves_with_its_shard_or_belongs_to_an_unsharded_part() {
 
 #[test]
 fn shard_moves_with_its_data_and_never_has_two_owners() {
-    let (mut source, mut destination) = (Group::new(2), Group::new(3));
+    let mut source = Group::new(2);
+    let mut destination = Group::new(3);
     source.populate(&other_email(false));
     let only_other = source.row_counts();
     let ann = source.populate(&email("ann"));
@@ -304,9 +311,11 @@ fn shard_moves_with_its_data_and_never_has_two_owners() {
 
 #[test]
 fn webhook_creator_moves_only_to_a_group_that_can_store_it() {
-    let (mut source, mut destination) = (Group::new(2), Group::new(3));
+    let mut source = Group::new(2);
+    let mut destination = Group::new(3);
     let ann = source.populate(&email("ann"));
-    let (attempt, batches) = (destination.prepare(1), source.batches(RowReader::for_copy));
+    let attempt = destination.prepare(1);
+    let batches = source.batches(RowReader::for_copy);
     assert_eq!(marquee_schema::Stored::required_level(&batches), levels::EXTENSIONS);
     destination.store(attempt, &batches);
     let state = destination.state.begin_read().unwrap();
@@ -316,11 +325,12 @@ fn webhook_creator_moves_only_to_a_group_that_can_store_it() {
 
 #[test]
 fn interrupted_copy_restarts_and_retry_gets_its_original_answer() {
-    let (mut source, mut destination) = (Group::new(2), Group::new(3));
+    let mut source = Group::new(2);
+    let mut destination = Group::new(3);
     let request = Accounts::command(Some(RequestKey { id: 1, body: 1 }), sign_up(email("ann")));
     let answer = source.apply(&request);
-    let (state, journal) =
-        (source.state.begin_read().unwrap(), parts_journal_name(&source.id.table_prefix()));
+    let state = source.state.begin_read().unwrap();
+    let journal = parts_journal_name(&source.id.table_prefix());
     let answers = venue_answers(&state, &journal, journal_owner(moved_shard()), 0, 0, 10).unwrap();
     let mut batches = source.batches(RowReader::for_copy);
     batches.push(ShardBatch { answers, ..ShardBatch::default() });
@@ -375,12 +385,14 @@ use crate::directory::Refusal as Refused;
     };
     submit(directory::Command::Found(facts(1))).unwrap();
     for (number, kind) in [(2, GroupKind::Shared), (3, GroupKind::Solo)] {
-        let (token, node) = ([number; 32], marquee_replication::NodeId(number.into()));
+        let token = [number; 32];
+        let node = marquee_replication::NodeId(number.into());
         submit(directory::Command::IssueToken { hash: token, expires_ms: NOW_MS }).unwrap();
         submit(directory::Command::Join { token, facts: facts(number), group: kind }).unwrap();
         submit(directory::Command::Describe { node, facts: facts(number) }).unwrap();
     }
-    let (from, to) = (DIRECTORY_GROUP, GroupId(2));
+    let from = DIRECTORY_GROUP;
+    let to = GroupId(2);
     assert_eq!(submit(BeginShardMove { shard: 63, to: GroupId(3) }), Err(Refused::InvalidShardMove));
     assert_eq!(submit(BeginShardMove { shard: 64, to }), Err(Refused::InvalidShardMove));
     assert_eq!(submit(BeginShardMove { shard: 63, to: from }), Ok(Outcome::Done));

@@ -89,7 +89,9 @@ impl Model {
     /// Takes the next step of the move in progress.
     fn advance(&mut self) {
         let Some((from, to)) = self.moving else { return };
-        let (epoch, source, destination) = (self.epoch, self.state(from), self.state(to));
+        let epoch = self.epoch;
+        let source = self.state(from);
+        let destination = self.state(to);
         if self.owner == to {
             if source.phase == Frozen {
                 self.send(from, epoch, Step::Release);
@@ -112,7 +114,8 @@ impl Model {
             self.owner = to;
         } else {
             let batches = self.groups[from].batches(RowReader::for_copy);
-            let (attempt, number) = (destination.attempt, destination.batches);
+            let attempt = destination.attempt;
+            let number = destination.batches;
             let digest = batches.iter().fold([0; 32], |digest, batch| batch.extend_digest(&digest));
             let store =
                 batches.into_iter().nth(number as usize).map(|batch| Step::Store { attempt, number, batch });
@@ -161,7 +164,8 @@ impl Model {
 
 #[test]
 fn random_interleavings_keep_one_owner_and_every_write() {
-    let (mut completed, mut canceled) = (0, 0);
+    let mut completed = 0;
+    let mut canceled = 0;
     for seed in 1..=4 {
         let mut model = Model::new(seed);
         for _ in 0..400 {

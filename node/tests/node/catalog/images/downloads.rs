@@ -37,8 +37,8 @@ async fn start_image_server() -> (String, Arc<AtomicUsize>) {
         .route("/page", get(async || Html("<html>Programme</html>")))
         .route("/silent", get(std::future::pending::<()>));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let (url, connections) =
-        (format!("http://{}", listener.local_addr().unwrap()), Arc::new(AtomicUsize::new(0)));
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let connections = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&connections);
     let listener = listener.tap_io(move |_stream| _ = counted.fetch_add(1, Ordering::Relaxed));
     tokio::spawn(async move { axum::serve(listener, router).await });
@@ -52,8 +52,11 @@ fn settings_allowing(receivers: AllowedEndpoints) -> Settings {
 }
 
 async fn import_with_images(house: &TestNode, name: &str, text: &str, update: bool) -> ImageImportReport {
-    let (replica, owner, selling) = (&house.app.replica, AccountId(77), &SalesDefaults::default());
-    let (sources, now_ms) = ([SourceFile { name: name.to_owned(), text: text.to_owned() }], replica.now_ms());
+    let replica = &house.app.replica;
+    let owner = AccountId(77);
+    let selling = &SalesDefaults::default();
+    let sources = [SourceFile { name: name.to_owned(), text: text.to_owned() }];
+    let now_ms = replica.now_ms();
     let reader = ImportContext { replica, owner, now_ms, selling };
     let checked = file_format::parse_files(
         &sources,
@@ -84,7 +87,8 @@ async fn private_urls_are_fetched_only_if_the_settings_allow_it() {
 #[tokio::test]
 async fn a_download_is_bounded_in_time_size_and_redirects() {
     let (site, _connections) = start_image_server().await;
-    let (short, long) = (Duration::from_millis(50), Duration::from_secs(60));
+    let short = Duration::from_millis(50);
+    let long = Duration::from_secs(60);
     for (path, deadline, expected) in [
         ("silent", short, DownloadError::Late(short)),
         ("poster.jpg", long, DownloadError::TooLarge(10)),

@@ -51,9 +51,11 @@ async fn assert_backup_fetches(town: &TestCluster, node: u64, hash: &str) {
         app.pictures.store.is_referenced(hash.parse().unwrap())
     })
     .await;
-    let (app, folder) = (town.app(node), tempfile::tempdir().unwrap());
+    let app = town.app(node);
+    let folder = tempfile::tempdir().unwrap();
     assert!(!image_directory(app).join(hash).exists() && app.pictures.store.cache().read(hash).is_none());
-    let (key, mut images) = (write_backup(app, folder.path()).await, Vec::new());
+    let key = write_backup(app, folder.path()).await;
+    let mut images = Vec::new();
     let summary = backup::read_records(&folder.path().join("backup"), &key, &mut |record| {
         if let BackupRecord::Picture(master) = record {
             images.push(ImageHash::from_content(master).to_string());
@@ -68,7 +70,8 @@ async fn assert_backup_fetches(town: &TestCluster, node: u64, hash: &str) {
 async fn upload_needs_a_majority_and_missing_or_corrupt_copies_are_repaired() {
     let town = TestCluster::open(3, 3).await;
     wait_until_settled(&town, 3).await;
-    let (olga, event) = (client_for_node(&town, 2), client_for_node(&town, 1).create_event().await);
+    let olga = client_for_node(&town, 2);
+    let event = client_for_node(&town, 1).create_event().await;
     let [first, second, third] = [1, 2, 3].map(|node| image_directory(town.app(node)));
 
     // A file in place of the directory makes writes fail, like a full disk.

@@ -80,7 +80,8 @@ async fn draft_is_hidden_and_not_on_sale_until_published() {
     }
     assert_eq!(routes_revealing_event(&show, &event, &date).await, BTreeSet::new());
     assert_eq!(show.get(&format!("{path}/seats/stream"), &[]).await.status, 404);
-    let (holds, wish) = (format!("{path}/holds"), json!({"best_available": {"quantity": 1}}));
+    let holds = format!("{path}/holds");
+    let wish = json!({"best_available": {"quantity": 1}});
     show.post(&holds, &[], &wish).await.assert_problem(404, "unknown-performance");
     let purchase = json!({
         "performance_id": date, "best_available": {"quantity": 1}, "email": "ada@example.com",
@@ -90,7 +91,8 @@ async fn draft_is_hidden_and_not_on_sale_until_published() {
         .await
         .assert_problem(404, "unknown-performance");
 
-    let (publication, stranger) = (json!({"events": [event]}), show.bearer(STRANGER, &[Role::Organizer]));
+    let publication = json!({"events": [event]});
+    let stranger = show.bearer(STRANGER, &[Role::Organizer]);
     assert_eq!(
         show.post("/v1/drafts/publication", &[("authorization", &stranger)], &publication).await.status,
         403
@@ -150,7 +152,8 @@ async fn a_preview_link_shows_a_draft_until_it_is_renewed() {
         assert_eq!(show.get(link, &[]).await.status, status, "{link}");
     }
 
-    let (mut browser, path) = (organizer_browser(&show.house), "/organizer/programme");
+    let mut browser = organizer_browser(&show.house);
+    let path = "/organizer/programme";
     assert_eq!(
         browser.get("/organizer/drafts").await.status,
         200,

@@ -54,8 +54,10 @@ async fn import_with_update(
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join(name);
     std::fs::write(&path, text).unwrap();
-    let (sources, replica) = (SourceFile::read(&path).unwrap(), &show.house.app.replica);
-    let (selling, now_ms) = (&SalesDefaults::default(), replica.now_ms());
+    let sources = SourceFile::read(&path).unwrap();
+    let replica = &show.house.app.replica;
+    let selling = &SalesDefaults::default();
+    let now_ms = replica.now_ms();
     let reader = ImportContext { replica, owner: ORGANIZER, now_ms, selling };
     let checked = file_format::parse_files(
         &sources,

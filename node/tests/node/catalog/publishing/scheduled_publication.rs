@@ -28,9 +28,11 @@ async fn followers_are_notified_at_publication_even_of_older_performances() {
     let event = create_in_catalog(&stage.replica, create_draft_action()).await.event().unwrap();
     stage.event = event;
     let cost = PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
-    let (email, name) = ("ann@example.org".parse().unwrap(), "Ann".parse().unwrap());
+    let email = "ann@example.org".parse().unwrap();
+    let name = "Ann".parse().unwrap();
     let ann = NewAccount { email, name, zip: None, password: Password::new("correct horse") };
-    let (passwords, replica) = (PasswordHasher::new(&cost, 8).unwrap(), &stage.replica);
+    let passwords = PasswordHasher::new(&cost, 8).unwrap();
+    let replica = &stage.replica;
     let account = create_account(replica, &passwords, None, ann, Roles::default()).await.unwrap().id;
     let what = FollowTarget::Venue(replica.catalog_cache().read().hall(stage.hall).unwrap().venue);
     replica
@@ -40,7 +42,8 @@ async fn followers_are_notified_at_publication_even_of_older_performances() {
         .unwrap();
     stage.create_performance("2026-09-01T19:30:00-07:00").await;
 
-    let (writer, due) = (CatalogWriter::new(replica.clone(), ORGANIZER, true), "2026-07-01T10:00:00-07:00");
+    let writer = CatalogWriter::new(replica.clone(), ORGANIZER, true);
+    let due = "2026-07-01T10:00:00-07:00";
     // The second command simulates a leader that missed the postponement and tries to publish early.
     for act in [
         PublicationAction::Schedule([event].into(), Some(parse_time_ms(due))),

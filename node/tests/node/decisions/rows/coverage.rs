@@ -19,7 +19,8 @@ pub(super) fn check(small: &Report, large: &Report) -> Vec<String> {
             small.cost(name).size > 0 && large.cost(name).size > 0
         }
     };
-    let (unmeasured, intermittent) = (listed_names("unmeasured"), listed_names("intermittent"));
+    let unmeasured = listed_names("unmeasured");
+    let intermittent = listed_names("intermittent");
     let listed = &unmeasured | &intermittent;
 
     let missing = known.difference(&listed).filter(|name| !is_measured(name.as_str()));

@@ -153,10 +153,12 @@ async fn generate_chain(data: &Path, weeks: &str) -> Value {
 async fn measure_chain(weeks: &str) -> Report {
     let data = tempfile::tempdir().unwrap();
     let truth = generate_chain(data.path(), weeks).await;
-    let (wallets, definitions) = (MockProviders::start("1h").await, read_sections(TABLE, "resource"));
+    let wallets = MockProviders::start("1h").await;
+    let definitions = read_sections(TABLE, "resource");
     let mut scenario = Box::pin(Scenario::start(data, "active", definitions, &wallets.toml)).await;
     define_resources(&mut scenario, &truth);
-    let (app, node) = (scenario.node().app.clone(), Arc::clone(&scenario.node().node));
+    let app = scenario.node().app.clone();
+    let node = Arc::clone(&scenario.node().node);
     // The fixture reserves no number for its venue.
     let reservation = directory::Command::PlaceVenue { group: app.replica.id() };
     app.replica.submit_directory(None, reservation).await.unwrap().unwrap();
@@ -215,7 +217,8 @@ fn define_resources(scenario: &mut Scenario, truth: &Value) {
 async fn define_pass_and_host(scenario: &mut Scenario, wallets: &MockProviders) {
     let pass = scenario.call("Buyer", "GET /v1/tickets/<Booking.tickets.0.id>/ticket.pkpass").await.unwrap();
     scenario.define("Pass", wallets.verify_pass(&pass.response));
-    let (seller, name) = (OrganizationId::from_owner(ORGANIZER), "tickets.fox.test");
+    let seller = OrganizationId::from_owner(ORGANIZER);
+    let name = "tickets.fox.test";
     give_host(&scenario.node().app, seller, name).await;
     scenario.define("Host", json!({"seller": seller.to_string(), "name": name}));
 }

@@ -128,7 +128,8 @@ impl RouteSurvey<'_> {
 /// Returns the size of a body, without a page's header and footer. A workbook counts as its unpacked sheets.
 fn content_bytes(body: &[u8]) -> usize {
     if let Ok(archive) = rawzip::ZipArchive::from_slice(body) {
-        let (mut entries, mut bytes) = (archive.entries(), 0);
+        let mut entries = archive.entries();
+        let mut bytes = 0;
         while let Some(entry) = entries.next_entry().unwrap() {
             if entry.file_path().as_bytes().starts_with(b"xl/worksheets/") {
                 bytes += usize::try_from(entry.uncompressed_size_hint()).unwrap();

@@ -23,7 +23,8 @@ pub(super) async fn compare(scenario: &mut Scenario, truth: &Value) -> Vec<Strin
     let mut check = SellerCheck { scenario, caller: "Owner", truth: &truth["chain"], failures: Vec::new() };
     check.reports().await;
     check.open_balances(items(&truth["venues"])).await;
-    (check.caller, check.truth) = ("GuestSeller", &truth["guest"]);
+    check.caller = "GuestSeller";
+    check.truth = &truth["guest"];
     check.reports().await;
     // The operator collects all of the guest's sales, and none is refunded.
     let balances = check.get_json("/v1/accounting/balances").await;
@@ -144,7 +145,8 @@ impl SellerCheck<'_> {
 
     /// Returns the items of all pages.
     async fn list(&mut self, path: &str) -> Vec<Value> {
-        let (mut all, mut cursor) = (Vec::new(), String::new());
+        let mut all = Vec::new();
+        let mut cursor = String::new();
         loop {
             let page = self.get_json(&format!("{path}?limit=100{cursor}")).await;
             all.extend_from_slice(items(&page["items"]));

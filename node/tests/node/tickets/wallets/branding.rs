@@ -42,7 +42,8 @@ async fn set_brands(show: &SalesFixture, mut profile: Value) -> String {
 }
 
 async fn connect_account(show: &SalesFixture) {
-    let (id, bearer) = (OrganizationId::from_owner(ORGANIZER), show.bearer(ORGANIZER, &[Role::Organizer]));
+    let id = OrganizationId::from_owner(ORGANIZER);
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     call_ok(show, &bearer, "POST", &format!("organizations/{id}/payouts/onboarding"), Value::Null).await;
     let record = show.house.app.replica.catalog_cache().read().organizations().get(id).cloned().unwrap();
     let control = format!("/control/accounts/{}", record.payout_account.as_ref().unwrap().account);
@@ -76,7 +77,8 @@ async fn brand_and_legal_seller_follow_a_purchase() {
         }
         let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
         let purchase = WalletFixture { show, order };
-        let (show, buyer) = (&purchase.show, purchase.buyer_headers());
+        let show = &purchase.show;
+        let buyer = purchase.buyer_headers();
         let booking = format!("/bookings/{}", expect_str(&purchase.order["id"]));
 
         let text = wait_for_email(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;

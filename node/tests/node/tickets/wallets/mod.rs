@@ -166,7 +166,8 @@ async fn passes_follow_reschedules_through_an_outage_until_cancellation() {
     // The periodic recheck never runs in this test, so only catalog changes trigger updates.
     let providers = MockProviders::start("1h").await;
     let sale = WalletFixture::open_with(providers.settings()).await;
-    let (show, phone) = (&sale.show, MockPhone("a1", sale.show.house.address));
+    let show = &sale.show;
+    let phone = MockPhone("a1", sale.show.house.address);
     let (pass, object) =
         sale.fetch_passes(&providers, &[sale.buyer_headers()[0], ("accept-language", "de")]).await;
     assert!(pass["passTypeIdentifier"] == PASS_TYPE && pass["teamIdentifier"] == "TEAM123456", "{pass}");
@@ -236,15 +237,17 @@ async fn passes_follow_reschedules_through_an_outage_until_cancellation() {
 async fn a_pass_never_shows_the_code_of_the_next_holder() {
     let providers = MockProviders::start("1s").await;
     let sale = WalletFixture::open_with(providers.settings()).await;
-    let (show, ada, phone) = (&sale.show, sale.buyer_headers(), MockPhone("a1", sale.show.house.address));
+    let show = &sale.show;
+    let ada = sale.buyer_headers();
+    let phone = MockPhone("a1", sale.show.house.address);
     sale.assert_passes_refused(&[], "unknown-ticket").await;
     let buttons = sale.click_wallet_buttons(&sale.booking_link()).await;
     assert_eq!(
         expect_str(pass_barcode(&providers.verify_pass(&buttons[2]))),
         sale.order["tickets"][1]["code"]
     );
-    let (hers, her_object) =
-        (providers.verify_pass(&buttons[0]), providers.saved_object_id(buttons[1].header("location")));
+    let hers = providers.verify_pass(&buttons[0]);
+    let her_object = providers.saved_object_id(buttons[1].header("location"));
 
     let mut person = json!({"email": "gus@example.com", "name": "Gus"});
     person["token"] =
@@ -260,8 +263,8 @@ async fn a_pass_never_shows_the_code_of_the_next_holder() {
             expect_str(&accepted["token"])
         ))
         .await;
-    let (his, his_object) =
-        (providers.verify_pass(&buttons[0]), providers.saved_object_id(buttons[1].header("location")));
+    let his = providers.verify_pass(&buttons[0]);
+    let his_object = providers.saved_object_id(buttons[1].header("location"));
     assert_eq!(
         expect_str(pass_barcode(&providers.verify_pass(&phone.fetch_pass(&his).await))),
         accepted["code"]
@@ -287,8 +290,8 @@ async fn a_pass_never_shows_the_code_of_the_next_holder() {
     assert_eq!(providers.google_resource(&his_object)["barcode"]["value"], accepted["code"]);
 
     let cancellation = format!("/v1/bookings/{}/cancellation", expect_str(&sale.order["id"]));
-    let (organizer, named) =
-        (show.bearer(ORGANIZER, &[Role::Organizer]), json!({"tickets": [accepted["id"]]}));
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let named = json!({"tickets": [accepted["id"]]});
     assert_eq!(show.post(&cancellation, &[("authorization", &organizer)], &named).await.status, 200);
     assert_eq!(pass_status(&providers.verify_pass(&phone.fetch_pass(&his).await)), "Canceled");
     providers.wait_until("his pass is void", |told| told.resources[&his_object]["barcode"].is_null()).await;
@@ -311,8 +314,8 @@ async fn an_old_barcode_gets_no_pass_and_transfers_no_ticket() {
     let imported = order_of(&show, &barcode);
     let order = json!({"token": guest_tokens::encode(imported.secret), "tickets": [{"id": imported.id.ticket(0).to_string()}]});
     let sale = WalletFixture { show, order };
-    let (transfer, mut person) =
-        (sale.ticket_path("/transfer"), json!({"email": "gus@example.com", "name": "Gus"}));
+    let transfer = sale.ticket_path("/transfer");
+    let mut person = json!({"email": "gus@example.com", "name": "Gus"});
     for header in ["x-order-token", "x-ticket-token"] {
         let guess = [(header, barcode.as_str())];
         sale.assert_passes_refused(&guess, "unknown-ticket").await;
@@ -329,7 +332,8 @@ async fn an_old_barcode_gets_no_pass_and_transfers_no_ticket() {
 async fn a_pass_is_suspended_while_a_door_note_blocks_its_ticket() {
     let providers = MockProviders::start("1h").await;
     let sale = WalletFixture::open_with(providers.settings()).await;
-    let (show, phone) = (&sale.show, MockPhone("a1", sale.show.house.address));
+    let show = &sale.show;
+    let phone = MockPhone("a1", sale.show.house.address);
     let (pass, _object) = sale.fetch_passes(&providers, &sale.buyer_headers()).await;
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let path = format!("/v1/bookings/{}/note", expect_str(&sale.order["id"]));
@@ -351,14 +355,16 @@ async fn registrations_are_validated_limited_and_settled_per_revision() {
     let providers = MockProviders::start("1s").await;
     let sale = WalletFixture::open_with(providers.settings()).await;
     let (pass, _object) = sale.fetch_passes(&providers, &sale.buyer_headers()).await;
-    let (at, replica) = (sale.show.house.address, &sale.show.house.app.replica);
+    let at = sale.show.house.address;
+    let replica = &sale.show.house.app.replica;
     for name in ["no-hex", "a%00", &"a".repeat(201)] {
         assert_eq!(MockPhone(name, at).send_registration("POST", &pass).await, 422, "{name}");
     }
     for nth in 0..DEVICES_MAX {
         assert_eq!(MockPhone(&format!("a{nth}"), at).send_registration("POST", &pass).await, 201);
     }
-    let (first, further) = (MockPhone("a0", at), MockPhone("a", at));
+    let first = MockPhone("a0", at);
+    let further = MockPhone("a", at);
     assert_eq!(further.send_registration("POST", &pass).await, 422);
     assert_eq!(further.list_updated_passes(&pass, "").await.status, 204);
     assert_eq!(first.list_updated_passes(&pass, "99999999").await.status, 200);
@@ -387,7 +393,8 @@ async fn registrations_are_validated_limited_and_settled_per_revision() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_leader_sends_pending_pass_updates_after_a_venue_move() {
-    let (providers, mut trio) = (MockProviders::start("2s").await, ThreeNodeCluster::open().await);
+    let providers = MockProviders::start("2s").await;
+    let mut trio = ThreeNodeCluster::open().await;
     for node in 1..=3 {
         trio.town.stop(node).await;
         trio.town.settings_mut(node).cluster.wallets = providers.settings().cluster.wallets;

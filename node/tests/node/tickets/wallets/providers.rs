@@ -73,8 +73,9 @@ impl MockProviders {
         run_shell(folder.path(), CERTIFICATE_SCRIPT);
         let apple = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let google = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let (push, api, at) =
-            (apple.local_addr().unwrap(), google.local_addr().unwrap(), folder.path().display());
+        let push = apple.local_addr().unwrap();
+        let api = google.local_addr().unwrap();
+        let at = folder.path().display();
         let key = std::fs::read_to_string(folder.path().join("google.key")).unwrap();
         let account = json!({"client_email": "till@example.com", "private_key": key, "token_uri": format!("http://{api}/token")});
         std::fs::write(folder.path().join("google.json"), account.to_string()).unwrap();
@@ -85,7 +86,8 @@ impl MockProviders {
              [cluster.wallets.google]\nissuer = '33'\nservice_account.file = '{at}/google.json'\nurl = 'http://{api}'"
         );
         let told = watch::Sender::new(ProviderState::default());
-        let (telling, keys) = (told.clone(), folder.path().to_owned());
+        let telling = told.clone();
+        let keys = folder.path().to_owned();
         let router = Router::new().fallback(move |request: Parts, body: String| {
             let mut answer = (500, Value::Null);
             telling.send_modify(|told| answer = told.handle_request(&keys, &request, &body));
@@ -204,7 +206,8 @@ impl ProviderState {
 /// Verifies that the service account signed a JWT, and returns its claims.
 fn verify_jwt(keys: &Path, jwt: &str) -> Value {
     let decoded = |part: &str| BASE64URL_NOPAD.decode(part.as_bytes()).unwrap();
-    let ((signed, signature), folder) = (jwt.rsplit_once('.').unwrap(), tempfile::tempdir_in(keys).unwrap());
+    let (signed, signature) = jwt.rsplit_once('.').unwrap();
+    let folder = tempfile::tempdir_in(keys).unwrap();
     std::fs::write(folder.path().join("signed"), signed).unwrap();
     std::fs::write(folder.path().join("signature"), decoded(signature)).unwrap();
     run_shell(folder.path(), "openssl sha256 -prverify ../google.key -signature signature signed");
@@ -213,8 +216,8 @@ fn verify_jwt(keys: &Path, jwt: &str) -> Value {
 
 fn tls_acceptor(keys: &Path) -> TlsAcceptor {
     let certificate = |name| CertificateDer::from_pem_file(keys.join(name)).unwrap();
-    let (mut roots, ring) =
-        (rustls::RootCertStore::empty(), Arc::new(rustls::crypto::ring::default_provider()));
+    let mut roots = rustls::RootCertStore::empty();
+    let ring = Arc::new(rustls::crypto::ring::default_provider());
     roots.add(certificate("root.pem")).unwrap();
     let clients =
         WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&ring)).build().unwrap();

@@ -80,7 +80,8 @@ impl Workload {
     }
 
     async fn buy_online(&mut self) -> Option<()> {
-        let (claim, selection) = (self.client.dice.next_u128(), self.random_selection());
+        let claim = self.client.dice.next_u128();
+        let selection = self.random_selection();
         let card = if self.client.dice.chance(500) { CARD_OK } else { CARD_REFUND_FAILS };
         let performance = self.records.performance;
         let hold = HoldRequest {
@@ -169,7 +170,8 @@ impl Workload {
                 ClerkPermissions::default()
             },
         };
-        let (office, till) = (self.records.till.office(), self.records.till.number());
+        let office = self.records.till.office();
+        let till = self.records.till.number();
         let receipt =
             self.client.send_office_action(office, OfficeCommand::Till(till, ring)).await?.receipt?;
         let ReceiptEvent::Traded { sold, .. } = &receipt.event else { return None };
@@ -197,7 +199,8 @@ impl Workload {
 
     async fn refund_as_goodwill(&mut self) -> Option<()> {
         let (index, order) = self.pick_order().await?;
-        let (amount, by) = (300, Some(organizer_identity().account));
+        let amount = 300;
+        let by = Some(organizer_identity().account);
         self.apply(Command::RefundOrder { order: order.id, amount: Some(amount), reason: String::new(), by })
             .await?;
         self.records.purchases[index].goodwill += amount;
@@ -206,7 +209,8 @@ impl Workload {
 
     async fn transfer(&mut self) -> Option<()> {
         let (_index, order) = self.pick_order().await?;
-        let ((ticket, _serial), claim) = (self.pick_ticket(&order)?, self.client.dice.next_u128());
+        let (ticket, _serial) = self.pick_ticket(&order)?;
+        let claim = self.client.dice.next_u128();
         let Outcome::Transferred { serial } =
             self.apply(Command::TransferTicket { ticket, to: guest(claim) }).await?
         else {
@@ -257,7 +261,8 @@ impl Workload {
     /// Opens or advances a dispute or a dashboard refund, and puts its event in transit.
     async fn change_at_gateway(&mut self) -> Option<()> {
         let (index, order) = self.pick_order().await?;
-        let (dice, purchase) = (&mut self.client.dice, &mut self.records.purchases[index]);
+        let dice = &mut self.client.dice;
+        let purchase = &mut self.records.purchases[index];
         if purchase.method != Method::Web || !matches!(order.payment, PaymentStatus::Captured { .. }) {
             return None;
         }
@@ -276,7 +281,8 @@ impl Workload {
             Some((_amount, state @ Refunded)) => *state = RefundFailed,
             Some((_, DisputeWon | RefundFailed)) | None => items.push(fresh),
         }
-        let ((amount, act), name) = (*items.last()?, format!("item-{}", items.len()));
+        let (amount, act) = *items.last()?;
+        let name = format!("item-{}", items.len());
         let intent = order.intent.unwrap_or_default();
         self.in_transit.push(Command::NoteAtGateway { order: order.id, intent, name, amount, act });
         Some(())
@@ -285,7 +291,8 @@ impl Workload {
     /// Settles an order's first debt, or else its invoice or chargeback.
     async fn settle(&mut self) -> Option<()> {
         let (index, order) = self.pick_order().await?;
-        let (debt, choice) = (order.debts().first().copied(), self.client.dice.next_below(4));
+        let debt = order.debts().first().copied();
+        let choice = self.client.dice.next_below(4);
         let action = match (debt, choice) {
             (Some(debt), 0) => DebtAction::PaidOtherwise(debt.refund),
             (Some(debt), 1) => DebtAction::WriteOff(debt.refund),
@@ -301,7 +308,8 @@ impl Workload {
             by,
         }))
         .await?;
-        let (purchase, amount) = (&mut self.records.purchases[index], debt.map_or(0, |debt| debt.amount));
+        let purchase = &mut self.records.purchases[index];
+        let amount = debt.map_or(0, |debt| debt.amount);
         match action {
             DebtAction::PaidOtherwise(_) => purchase.transferred_out += amount,
             DebtAction::WriteOff(_) => purchase.debts_written_off += amount,

@@ -118,8 +118,9 @@ fn check_money(
             "has {open:?} receivable and owed in the journal, instead of {receivable} and {debts}"
         ));
     }
-    let (lost, charged_back, retained) =
-        (sum(&[DisputeLost]), balance(Account::Chargebacks), -balance(Account::CancellationFees));
+    let lost = sum(&[DisputeLost]);
+    let charged_back = balance(Account::Chargebacks);
+    let retained = -balance(Account::CancellationFees);
     let canceled = account
         .lines
         .iter()
@@ -146,9 +147,11 @@ fn check_admissions(
     orders: &[Order],
 ) -> Result<Vec<String>, FatalError> {
     let returns = ledger.used_returns(records.performance.partition(), None, usize::MAX)?;
-    let (mut seats, mut violations) = (BTreeSet::new(), Vec::new());
+    let mut seats = BTreeSet::new();
+    let mut violations = Vec::new();
     for scan in &records.admissions {
-        let (id, ticket) = (scan.ticket.order(), scan.ticket);
+        let id = scan.ticket.order();
+        let ticket = scan.ticket;
         let order = orders.iter().find(|order| order.id == id);
         let stored = order.zip(ticket.index()).map(|(order, index)| &order.tickets[usize::from(index)]);
         // An offline scan can arrive after the chargeback.

@@ -92,7 +92,8 @@ pub(super) async fn run(
     number: u8,
     finished: FinishedRecords,
 ) {
-    let (public, name) = (director.visitor.public.clone(), director.visitor.name.clone());
+    let public = director.visitor.public.clone();
+    let name = director.visitor.name.clone();
     match run_until_closing(director, house, number).await {
         Some(records) => finished.lock().push(records),
         None => public.auditor.record_violation(format!("the after-sales workload of {name} did not finish")),
@@ -101,12 +102,14 @@ pub(super) async fn run(
 }
 
 async fn run_until_closing(mut director: AdminClient, house: VenueWithBranch, number: u8) -> Option<Records> {
-    let (venue, counter) = (house.venue(), 10 + number);
+    let venue = house.venue();
+    let counter = 10 + number;
     let performance = PerformanceId::from_parts(START_MS, venue, counter.into());
     let hall = HallId::from_parts(START_MS, venue, counter.into());
     let show = PerformanceSpec { performance, seats: SEAT_COUNT, area: 0, price: PRICE };
     director.open_performance(hall, 1, &show).await?;
-    let (mut client, office) = (director.visitor, performance.office());
+    let mut client = director.visitor;
+    let office = performance.office();
     let till = office.till(counter);
     open_till(&mut client, till).await?;
     let block = AllotmentSeats::Seats((FIRST_ALLOTTED_SEAT..SEAT_COUNT).collect());

@@ -151,7 +151,8 @@ impl<'v> Pools<'v> {
         }
         for placement in view.placements().values() {
             // A move in progress finishes by itself, so the venue counts for its destination.
-            let (venue, group) = (placement.venue, placement.moving_to.unwrap_or(placement.group));
+            let venue = placement.venue;
+            let group = placement.moving_to.unwrap_or(placement.group);
             let Some(region) = view.region_of_group(group) else { continue };
             let is_movable = placement.moving_to.is_none()
                 && placement.seizure.is_none()
@@ -197,8 +198,10 @@ impl Pool {
 
     fn is_skewed(&self) -> bool {
         let counts = || self.loads.values().map(|load| load.count);
-        let (least, most) = (counts().min().unwrap_or(0), counts().max().unwrap_or(0));
-        let (total, groups) = (counts().sum::<usize>(), self.loads.len());
+        let least = counts().min().unwrap_or(0);
+        let most = counts().max().unwrap_or(0);
+        let total = counts().sum::<usize>();
+        let groups = self.loads.len();
         most - least >= NOTABLE_DIFFERENCE_MIN && (2 * least * groups < total || most * groups > 2 * total)
     }
 

@@ -32,7 +32,8 @@ impl RepairPlanner<'_> {
             plan.waits.extend(waits);
             return;
         }
-        let (mut busy_nodes, mut rooms) = (BTreeSet::<NodeId>::new(), Vec::new());
+        let mut busy_nodes = BTreeSet::<NodeId>::new();
+        let mut rooms = Vec::new();
         for group in self.shared_groups() {
             if let Some(venue) = self.groups.get(&group.id).and_then(|observed| observed.busy_venue) {
                 busy_nodes.extend(&group.replicas);
@@ -112,7 +113,8 @@ impl RepairPlanner<'_> {
                 if let Some(group) = self.shared_groups().find(|group| {
                     !self.has_replica_on(group.id, avoided) && self.may_move_replica(group, from, to)
                 }) {
-                    let (replicas, reason) = (exchange(&group.replicas, from, to), ReplicaReason::Uneven);
+                    let replicas = exchange(&group.replicas, from, to);
+                    let reason = ReplicaReason::Uneven;
                     return Some(Step::MoveReplica { group: group.id, from, to, replicas, reason });
                 }
             }

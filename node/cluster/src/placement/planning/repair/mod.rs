@@ -122,7 +122,8 @@ impl RepairPlanner<'_> {
         let is_down = |node: &NodeId| matches!(self.liveness(*node), Liveness::Down(_));
         let mut nodes = self.regional_nodes();
         nodes.retain(|node| !(is_down(node) && self.state.dead.contains(node)));
-        let (down, total) = (nodes.iter().copied().filter(is_down).count(), nodes.len());
+        let down = nodes.iter().copied().filter(is_down).count();
+        let total = nodes.len();
         (down > 1 && 3 * down > total).then_some(Wait::ManyNodesDown { down, total })
     }
 
@@ -186,7 +187,8 @@ impl RepairPlanner<'_> {
             .or_else(|| choose(&|node| self.is_final(group, &replicas_with(node))))
             .or_else(|| choose(&|_node| true))
             .ok_or(Wait::NoSpareNode(group.id))?;
-        let (replicas, reason) = (replicas_with(to), ReplicaReason::NodeDead);
+        let replicas = replicas_with(to);
+        let reason = ReplicaReason::NodeDead;
         Ok(Some(Step::MoveReplica { group: group.id, from, to, replicas, reason }))
     }
 

@@ -115,8 +115,8 @@ impl Model {
         let has_rebalanced = self.run_rebalancer();
         let available = self.voters.iter().filter(|(group, _voters)| self.has_quorum(**group));
         let groups = available.map(|(group, voters)| {
-            let (voters, busy_venue) =
-                (voters.clone(), if self.busy_group == Some(*group) { Some(2) } else { self.busy_venue });
+            let voters = voters.clone();
+            let busy_venue = if self.busy_group == Some(*group) { Some(2) } else { self.busy_venue };
             (*group, GroupObservation { voters, busy_venue, ..GroupObservation::default() })
         });
         let RepairPlan { steps, waits } = RepairPlanner {
@@ -139,7 +139,8 @@ impl Model {
     }
 
     fn run_rebalancer(&mut self) -> bool {
-        let (mut has_changed, before) = (false, self.view.clone());
+        let mut has_changed = false;
+        let before = self.view.clone();
         for group in before.groups().values() {
             let assigned: BTreeSet<NodeId> = group.replicas.iter().copied().collect();
             let can_change = group.kind == GroupKind::Shared
@@ -162,7 +163,8 @@ impl Model {
     fn check_and_execute(&mut self, step: &Step) {
         match *step {
             Step::MoveReplica { group, from, to, ref replicas, reason } => {
-                let (before, voters) = (self.view.replicas(group), &self.voters[&group]);
+                let before = self.view.replicas(group);
+                let voters = &self.voters[&group];
                 assert!(self.has_quorum(group), "{step:?}");
                 assert_eq!(replicas.iter().collect::<BTreeSet<_>>().len(), before.len(), "{step:?}");
                 assert!(self.count_up(replicas) >= self.count_up(before), "{step:?}");
@@ -219,7 +221,8 @@ proptest! {
     ) {
         let mut model = Model::new(&regions);
         for (kind, choice, ticks) in events {
-            let (node, region) = (choice % model.nodes.len() as u64 + 1, REGIONS[choice as usize % 3]);
+            let node = choice % model.nodes.len() as u64 + 1;
+            let region = REGIONS[choice as usize % 3];
             match kind {
                 0 | 1 => model.kill(node),
                 2 => (1..=node).for_each(|node| model.start(node)),
@@ -239,7 +242,8 @@ proptest! {
             }
             model.run(ticks);
         }
-        (model.is_catch_up_stalled, model.busy_venue) = (false, None);
+        model.is_catch_up_stalled = false;
+        model.busy_venue = None;
         model.settle();
         for (group, voters) in &model.voters {
             let is_explained = model.waits.contains(&Wait::NoSpareNode(*group))

@@ -28,7 +28,9 @@ pub(crate) async fn submit_change(
 ) -> Result<Response, Problem> {
     let calendar = Calendar::open(&organizer, &FormValues::from_query(&uri), None)?
         .ok_or_else(|| Problem::not_found("venue"))?;
-    let (fields, mut state, mut obstacles) = (&posted.form, FormState::from_submission(&posted), Vec::new());
+    let fields = &posted.form;
+    let mut state = FormState::from_submission(&posted);
+    let mut obstacles = Vec::new();
     if fields.contains("preview") {
         return organizer.render(&calendar.build_page(&state, obstacles).await?);
     }

@@ -32,7 +32,8 @@ pub(super) struct Selection {
 impl Calendar<'_> {
     /// Returns the events to offer by title, and whether the seller has others.
     pub(super) fn event_options(&self) -> (Vec<FieldOption>, bool) {
-        let (localizer, scope) = (&self.organizer.localizer, EventScope::Organization(self.planner.seller()));
+        let localizer = &self.organizer.localizer;
+        let scope = EventScope::Organization(self.planner.seller());
         let catalog = self.organizer.app.replica.catalog_cache().read();
         let newest = catalog.events_in(scope, None).rev().take(if self.lists_all_events {
             usize::MAX
@@ -54,7 +55,8 @@ impl Calendar<'_> {
     }
 
     pub(super) fn add_form(&self, submitted: &FormState, events: Vec<FieldOption>) -> (FormView, Preview) {
-        let (localizer, halls) = (&self.organizer.localizer, self.hall_options());
+        let localizer = &self.organizer.localizer;
+        let halls = self.hall_options();
         let first_value =
             |options: &[FieldOption]| options.first().map(|first| first.value.clone()).unwrap_or_default();
         let state = with_defaults(
@@ -134,7 +136,8 @@ impl Calendar<'_> {
     }
 
     pub(super) fn selection(&self, submitted: &FormState) -> Option<Selection> {
-        let (localizer, clock) = (&self.organizer.localizer, &self.planner.clock);
+        let localizer = &self.organizer.localizer;
+        let clock = &self.planner.clock;
         let performance = self
             .planner
             .performance(submitted.fields.get("edit").parse().ok()?)

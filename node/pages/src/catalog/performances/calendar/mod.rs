@@ -210,10 +210,12 @@ impl<'o> Calendar<'o> {
     }
 
     async fn build_page(&self, state: &FormState, obstacles: Vec<String>) -> Result<CalendarPage, Problem> {
-        let (localizer, planner) = (&self.organizer.localizer, &self.planner);
+        let localizer = &self.organizer.localizer;
+        let planner = &self.planner;
         let entries = planner.week(self.first);
         let timeline = self.timeline(&entries).await?;
-        let (unpublished, next) = (planner.unpublished(self.first), add_days(self.first, WEEK_DAYS));
+        let unpublished = planner.unpublished(self.first);
+        let next = add_days(self.first, WEEK_DAYS);
         let can_repeat = self.can_edit && entries.iter().any(|entry| entry.event.is_some());
         let has_draft_events =
             entries.iter().filter_map(|entry| entry.event.as_ref()).any(|event| event.is_draft());
@@ -277,7 +279,8 @@ impl<'o> Calendar<'o> {
 
     /// Returns the week's unpublished events that the caller may edit.
     fn draft_events(&self, entries: &[Entry]) -> Vec<FieldOption> {
-        let (mut seen, mut options) = (Vec::new(), Vec::new());
+        let mut seen = Vec::new();
+        let mut options = Vec::new();
         for event in entries.iter().filter_map(|entry| entry.event.as_ref()) {
             if event.is_draft() && !seen.contains(&event.id) {
                 seen.push(event.id);

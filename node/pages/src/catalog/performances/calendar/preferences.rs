@@ -27,7 +27,8 @@ impl Preferences {
 
 impl Calendar<'_> {
     pub(super) fn preferences_cookie(&self) -> Option<HeaderValue> {
-        let (app, value) = (&self.organizer.app, format!("{}_{}", self.first, self.turnaround_minutes));
+        let app = &self.organizer.app;
+        let value = format!("{}_{}", self.first, self.turnaround_minutes);
         cookies::set_host_cookie_header(app, COOKIE, &value, routes::ORGANIZER_CALENDAR.path, COOKIE_SECONDS)
     }
 }

@@ -123,7 +123,8 @@ impl Calendar<'_> {
             if affected.len() > COPIES_NAMED_MAX {
                 names.push("…".to_owned());
             }
-            let (texts, count) = (self.organizer.localizer.texts(), affected.len() as u64);
+            let texts = self.organizer.localizer.texts();
+            let count = affected.len() as u64;
             (count > 0).then(|| texts.count_with(key, count, "copies", names.join("; ")))
         };
         let messages = [
@@ -140,7 +141,8 @@ impl Calendar<'_> {
             return Vec::new();
         }
         let catalog = self.organizer.app.replica.catalog_cache().read();
-        let (texts, mut warnings) = (self.organizer.localizer.texts(), BTreeSet::new());
+        let texts = self.organizer.localizer.texts();
+        let mut warnings = BTreeSet::new();
         for proposal in proposals {
             warnings.extend(lost_charge_warnings(&catalog, proposal.event.id, &proposal.terms, texts));
         }
@@ -148,14 +150,17 @@ impl Calendar<'_> {
     }
 
     fn describe_proposal(&self, proposal: &Proposal) -> String {
-        let (halls, slot) = (self.planner.halls(), proposal.slot);
+        let halls = self.planner.halls();
+        let slot = proposal.slot;
         let hall = halls.iter().find(|hall| hall.id == slot.hall).map_or("", |hall| hall.name.as_str());
-        let (day, time) = (self.format_day(slot.day).date, self.format_minute(slot.minute));
+        let day = self.format_day(slot.day).date;
+        let time = self.format_minute(slot.minute);
         format!("{} · {hall} · {day}, {time}", proposal.event.facts.title)
     }
 
     fn parse_addition(&self, fields: &FormValues, faults: &mut FieldFaults) -> Option<Addition> {
-        let (mut days, checked) = (self.days(), fields.get_all("days"));
+        let mut days = self.days();
+        let checked = fields.get_all("days");
         days.retain(|day| checked.contains(&day.to_string()));
         if days.is_empty() || days.len() < checked.len() {
             faults.add("/days", "choose at least one day of the week");

@@ -64,14 +64,17 @@ impl Calendar<'_> {
         } else {
             vec![None; ids.len()]
         };
-        let (halls, clock) = (self.planner.halls(), &self.planner.clock);
+        let halls = self.planner.halls();
+        let clock = &self.planner.clock;
         let mut days: Vec<Day> = Vec::new();
         for date in self.days().into_iter().filter(|_date| !halls.is_empty()) {
             let lanes =
                 halls.iter().map(|hall| Lane { hall: hall.id, name: hall.name.clone(), blocks: Vec::new() });
             days.push(Day { date, name: self.format_day(date).date, lanes: lanes.collect() });
         }
-        let (mut earliest, mut latest, mut clashes) = (11 * 60_i64, 24 * 60_i64, 0);
+        let mut earliest = 11 * 60_i64;
+        let mut latest = 24 * 60_i64;
+        let mut clashes = 0;
         for (entry, counts) in entries.iter().zip(counts) {
             let block = self.block(entry, counts);
             clashes += usize::from(block.clash.is_some());
@@ -79,11 +82,13 @@ impl Calendar<'_> {
                 let start = clock.minute(day.date, entry.performance.schedule.starts_at_ms);
                 // When the clocks go back, a short performance can end before its start.
                 let end = clock.minute(day.date, entry.ends_at_ms).max(start + 1);
-                let (start_minute, end_minute) = (start.max(DAY_MINUTES.start), end.min(DAY_MINUTES.end));
+                let start_minute = start.max(DAY_MINUTES.start);
+                let end_minute = end.min(DAY_MINUTES.end);
                 if start_minute < end_minute
                     && let Some(lane) = day.lanes.iter_mut().find(|lane| lane.hall == entry.performance.hall)
                 {
-                    (earliest, latest) = (earliest.min(start_minute), latest.max(end_minute));
+                    earliest = earliest.min(start_minute);
+                    latest = latest.max(end_minute);
                     let movable = block.movable.filter(|_movable| start == start_minute);
                     lane.blocks.push(Block { start_minute, end_minute, movable, ..block.clone() });
                 }
@@ -93,7 +98,8 @@ impl Calendar<'_> {
             self.merge_slots(lane);
         }
         let round_down = |minute: i64| minute - (minute - DAY_MINUTES.start) % LABEL_MINUTES;
-        let (first_minute, last_minute) = (round_down(earliest), round_down(latest + LABEL_MINUTES - 1));
+        let first_minute = round_down(earliest);
+        let last_minute = round_down(latest + LABEL_MINUTES - 1);
         let labels = (first_minute..last_minute)
             .step_by(LABEL_MINUTES as usize)
             .map(|minute| self.format_minute(minute));
@@ -108,7 +114,8 @@ impl Calendar<'_> {
         }
         for (event, count) in counts.into_iter().filter(|(_event, count)| *count > BLOCKS_PER_EVENT_MAX) {
             let slots: Vec<Block> = lane.blocks.extract_if(.., |block| block.event == Some(event)).collect();
-            let (first, last) = (&slots[0], &slots[count - 1]);
+            let first = &slots[0];
+            let last = &slots[count - 1];
             let starts = format!(
                 "{} – {}",
                 self.format_minute(first.start_minute),
@@ -129,9 +136,11 @@ impl Calendar<'_> {
     }
 
     fn block(&self, entry: &Entry, counts: Option<SeatStatusCounts>) -> Block {
-        let (localizer, performance) = (&self.organizer.localizer, &entry.performance);
+        let localizer = &self.organizer.localizer;
+        let performance = &entry.performance;
         let time = |at_ms: u64| localizer.format_time(at_ms, &self.planner.clock.zone).time;
-        let (start, end) = (time(performance.schedule.starts_at_ms), time(entry.ends_at_ms));
+        let start = time(performance.schedule.starts_at_ms);
+        let end = time(entry.ends_at_ms);
         // A suffix that both times have, such as PM, is written once.
         let suffix = end.rsplit(char::is_numeric).next().unwrap_or_default();
         let mut lines = vec![format!("{}–{end}", start.strip_suffix(suffix).unwrap_or(&start))];

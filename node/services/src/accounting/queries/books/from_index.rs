@@ -25,8 +25,11 @@ impl BooksQuery {
         rows: &mut RowFilter<'_>,
         state: &Snapshot,
     ) -> Result<Option<u64>, Failure> {
-        let (ledger, index, filter) = (state.ledger()?, state.sales_index()?, &self.filter);
-        let (venue, zone) = (filter.venue.partition(), self.zone());
+        let ledger = state.ledger()?;
+        let index = state.sales_index()?;
+        let filter = &self.filter;
+        let venue = filter.venue.partition();
+        let zone = self.zone();
         // A host's sums always include the money that it handles for guests.
         let omits_guests = rows.venue_owner == Some(filter.seller) && !filter.includes_guests_counter_sales;
         if filter.after > 0 || omits_guests || !index.covers(&[venue])? {
@@ -89,7 +92,8 @@ impl BooksQuery {
         index: &SalesIndex,
         until_ms: u64,
     ) -> Result<(), FatalError> {
-        let (scope, guest) = (Scope::new(self.filter.venue.partition(), self.filter.seller), self.guest());
+        let scope = Scope::new(self.filter.venue.partition(), self.filter.seller);
+        let guest = self.guest();
         let (from_ms, fixed_starts) = match &self.filter.selection {
             // The caller may have rounded its time up to a slot boundary.
             JournalSelection::Time(time) => (time.end.saturating_sub(SLOT_MS), None),
@@ -141,7 +145,9 @@ impl JournalFilter {
         after: u64,
         visit: &mut dyn FnMut(u64, JournalRow) -> ControlFlow<()>,
     ) -> Result<Option<u64>, Failure> {
-        let (ledger, index, venue) = (state.ledger()?, state.sales_index()?, self.venue.partition());
+        let ledger = state.ledger()?;
+        let index = state.sales_index()?;
+        let venue = self.venue.partition();
         let is_guest = venue_owner(replica, self.venue).is_some_and(|owner| owner != self.seller);
         if !is_guest || self.includes_guests_counter_sales || !index.covers(&[venue])? {
             return Ok(ledger.scan_journal_rows(venue, &self.selection, after, visit)?);

@@ -172,8 +172,12 @@ impl ReadQuery for BooksQuery {
     }
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<BooksPage, Failure> {
-        let (ledger, filter, venue) = (state.ledger()?, &self.filter, self.filter.venue.partition());
-        let (mut page, mut rows, zone) = (BooksPage::default(), RowFilter::new(replica, filter), self.zone());
+        let ledger = state.ledger()?;
+        let filter = &self.filter;
+        let venue = self.filter.venue.partition();
+        let mut page = BooksPage::default();
+        let mut rows = RowFilter::new(replica, filter);
+        let zone = self.zone();
         let limit =
             if let BooksReport::Entries(limit) = self.report { limit.min(PAGE_SIZE_MAX) } else { usize::MAX };
         if let Some(after) = self.add_indexed(&mut page, &mut rows, state)? {

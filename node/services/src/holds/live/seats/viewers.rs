@@ -99,7 +99,8 @@ impl ChannelState {
         if let Some(event) = known.find(|event| event.first_seq == seen + 1) {
             return Arc::clone(event);
         }
-        let (mut seats, mut areas) = (BTreeMap::new(), BTreeMap::new());
+        let mut seats = BTreeMap::new();
+        let mut areas = BTreeMap::new();
         if seen < viewers.evicted_seq {
             seats = changed_after(&viewers.evicted_seats, seen);
             areas = changed_after(&viewers.evicted_areas, seen);
@@ -108,7 +109,8 @@ impl ChannelState {
             seats.extend(event.seats.iter().copied());
             areas.extend(event.areas.iter().copied());
         }
-        let (seats, areas) = (seats.into_iter().collect(), areas.into_iter().collect());
+        let seats = seats.into_iter().collect();
+        let areas = areas.into_iter().collect();
         let event = Arc::new(SeatEvent::new(seen + 1..=viewers.seq, seats, areas));
         viewers.merged.truncate(MAX_MERGED_EVENTS - 1);
         viewers.merged.push_front(Arc::clone(&event));
@@ -128,7 +130,8 @@ impl SeatWatch {
             let item = if let Some(event) = self.backlog.pop_front() {
                 Some(SeatStreamItem::Seats(event))
             } else {
-                let (channel, seen) = (&self.channel, self.seen);
+                let channel = &self.channel;
+                let seen = self.seen;
                 let turn = self.turn.get_or_insert_with(|| channel.state.lock().request_turn(seen, pacer));
                 // The channel and the pacer outlive this call, so the sender is not dropped unused.
                 _ = turn.await;

@@ -342,7 +342,8 @@ impl<'c> Plan<'c> {
             .inspect(|_venue| tell(1))
             .try_collect()
             .await?;
-        let (venues, tell) = (&venues, &tell);
+        let venues = &venues;
+        let tell = &tell;
         let halls: Vec<HallId> = stream::iter(0..self.halls.len())
             .map(|nth| async move { self.write_hall(writer, nth, venues).await })
             .buffered(CONCURRENT_WRITES_MAX)
@@ -350,7 +351,8 @@ impl<'c> Plan<'c> {
             .try_collect()
             .await?;
         let events = self.write_events(writer, tell).await?;
-        let (halls, events) = (&halls, &events);
+        let halls = &halls;
+        let events = &events;
         stream::iter(0..self.performances.len())
             .map(|nth| async move { self.write_performance(writer, nth, halls, events).await })
             .buffered(CONCURRENT_WRITES_MAX)

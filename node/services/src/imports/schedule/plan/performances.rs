@@ -33,16 +33,19 @@ impl CatalogLookup<'_> {
         let hall = &plan.checked.halls[performance.hall];
         let zone = &plan.zones[hall.venue];
         let (key, stored, schedule) = self.identify(plan, performance);
-        let (stored, catalog) = (stored.as_deref(), self.replica.catalog_cache().read());
+        let stored = stored.as_deref();
+        let catalog = self.replica.catalog_cache().read();
         let request = stored.and_then(|stored| TermsRequest::for_performance(&catalog, stored));
         let request = request.unwrap_or_else(|| {
             let event = plan.events[performance.event].id();
             let owner =
                 event.and_then(|id| catalog.event_or_draft(id)).map_or(self.owner, |event| event.stamp.owner);
-            let (seller, categories) = (OrganizationId::from_owner(owner), hall.map.categories.clone());
+            let seller = OrganizationId::from_owner(owner);
+            let categories = hall.map.categories.clone();
             let mut request = TermsRequest::unsaved(seller, categories, zone.clone(), schedule.starts_at_ms);
-            (request.event, request.venue, request.hall) =
-                (event, plan.venues[hall.venue].id(), plan.halls[performance.hall].id());
+            request.event = event;
+            request.venue = plan.venues[hall.venue].id();
+            request.hall = plan.halls[performance.hall].id();
             request.country = Some(plan.checked.venues[hall.venue].facts.country.clone());
             request
         });
@@ -53,8 +56,8 @@ impl CatalogLookup<'_> {
         let extension = valid.and_then(|patched| Some(Arc::new(patched.resolved.as_ref()?.extension())));
         let is_repriced = fields.iter().any(|field| field.name.starts_with("prices/"));
         let previous_prices = stored.filter(|_stored| is_repriced).map(|stored| {
-            let (prices, currency) =
-                (target.offered_prices(&catalog.current_terms(stored)), stored.sale.currency);
+            let prices = target.offered_prices(&catalog.current_terms(stored));
+            let currency = stored.sale.currency;
             (currency.code().to_owned(), format_prices(&prices, currency))
         });
         let standing = to_comparison(stored.map(|stored| (stored.id, valid.is_some() && fields.is_empty())));

@@ -50,7 +50,8 @@ impl Plan<'_> {
     ) -> PerformancePreview {
         let hall = &self.checked.halls[checked.hall];
         let venue = &self.checked.venues[hall.venue];
-        let (offer, zone) = (planned.offer.as_ref().ok(), &self.zones[hall.venue]);
+        let offer = planned.offer.as_ref().ok();
+        let zone = &self.zones[hall.venue];
         let at = |at_ms: u64| format_local_time(at_ms, zone);
         let is_sale_said = checked.on_sale_days.is_some() || checked.on_sale_from_ms.is_some();
         PerformancePreview {

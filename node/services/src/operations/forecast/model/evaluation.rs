@@ -79,7 +79,8 @@ fn simulate_season(random: &mut Random, venues: &[Venue], growth: f64) -> Vec<(S
 /// Returns the seasons of one simulated ticket seller, oldest first.
 fn simulate_world(seed: u64) -> [Vec<(Signals, u64)>; 4] {
     let mut random = Random(seed);
-    let (turnout, reminder_rate) = (0.3 * random.factor(0.5), 0.05 * random.factor(0.7));
+    let turnout = 0.3 * random.factor(0.5);
+    let reminder_rate = 0.05 * random.factor(0.7);
     let venues: Vec<Venue> = (0..VENUES)
         .map(|_venue| Venue {
             seats: (1_200.0 * random.factor(1.2)).clamp(80.0, 60_000.0),
@@ -170,7 +171,9 @@ fn model_beats_naive_forecasts_on_simulated_seasons() {
         ("Model, 20 outcomes", &young),
         ("Model, 600 outcomes", &trained),
     ] {
-        let (median, tail, percent) = (score.error(0.5), score.error(0.9), 100.0 * score.coverage());
+        let median = score.error(0.5);
+        let tail = score.error(0.9);
+        let percent = 100.0 * score.coverage();
         println!("| {name} | ×{median:.2} | ×{tail:.1} | {percent:.0} % | {:.1} |", score.width());
     }
     for worse in [&by_venue, &by_ratio, &untrained, &young] {

@@ -192,7 +192,8 @@ mod tests {
     fn outcomes_move_the_forecast_and_narrow_the_range() {
         let elsewhere = Signals { venue: 2, ..CONCERT };
         let model = DemandModel::fit(&[[(CONCERT, 8_000); 30], [(elsewhere, 2_000); 30]].concat());
-        let (busy, quiet) = (model.predict(&CONCERT), model.predict(&elsewhere));
+        let busy = model.predict(&CONCERT);
+        let quiet = model.predict(&elsewhere);
         assert!((7_000..8_000).contains(&busy.expected) && busy.high < 2 * busy.low, "{busy:?}");
         assert!((2_000..2_300).contains(&quiet.expected), "{quiet:?}");
     }

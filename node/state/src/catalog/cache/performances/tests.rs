@@ -41,7 +41,8 @@ fn stamp(key: Option<String>) -> EntityMetadata {
 }
 
 fn store_event(cache: &CatalogCache, number: u64) {
-    let (facts, showcase) = (EventDetails::default(), EventPresentation::default());
+    let facts = EventDetails::default();
+    let showcase = EventPresentation::default();
     cache.publish([Change::Event(Arc::new(Event {
         id: event_id(number),
         stamp: stamp(None),
@@ -118,7 +119,8 @@ fn lists(index: &CatalogIndex, seed: u64) -> [Vec<&Arc<Performance>>; 7] {
 
 #[test]
 fn compaction_changes_no_answer_across_edits_and_deletions() {
-    let (plain, compacted) = (filled_cache(), filled_cache());
+    let plain = filled_cache();
+    let compacted = filled_cache();
     for round in 0..12 {
         for _sweep in 0..=round % 2 {
             compacted.compact(END_MS - 8 * WEEK_MS + round * WEEK_MS);
@@ -135,7 +137,8 @@ fn compaction_changes_no_answer_across_edits_and_deletions() {
             }
         }
         assert_eq!(compacted.drain_dirty(), plain.drain_dirty());
-        let (expected, actual) = (plain.read(), compacted.read());
+        let expected = plain.read();
+        let actual = compacted.read();
         assert_eq!(lists(&actual, round), lists(&expected, round));
         let totals = |index: &CatalogIndex| {
             (
@@ -180,7 +183,8 @@ fn block_is_decoded_only_while_it_is_read_and_is_freed_with_its_last_performance
 
 #[test]
 fn deletion_during_compression_is_not_undone() {
-    let (cache, id) = (filled_cache(), performance_id(0));
+    let cache = filled_cache();
+    let id = performance_id(0);
     let records = [cache.read().plain_record(id).unwrap()];
     cache.publish([Change::PerformanceGone(id)]);
     drop(cache.read());

@@ -104,7 +104,8 @@ impl SalesIndex {
     /// # Errors
     /// Fails on a storage error or a corrupt row.
     pub fn deferral_candidates(&self, scope: Scope, from_ms: u64) -> Result<Vec<PerformanceId>, FatalError> {
-        let (mut own, mut later) = (Vec::<PerformanceId>::new(), Vec::new());
+        let mut own = Vec::<PerformanceId>::new();
+        let mut later = Vec::new();
         for row in schedule::rows_from(self, scope.venue, from_ms)? {
             later.push(schedule::performance_in(&row?)?);
             let first = own.last().map_or(0_u128, |last| last.0.saturating_add(1));
@@ -198,7 +199,9 @@ impl FigureSums {
         let currency = currency_at(row.key(), offset)?;
         let mut sums = decode::<Vec<i64>>(row.value())?.into_iter();
         let mut next_sum = || sums.next().unwrap_or(0);
-        let (rows, mut key, mut figures) = (next_sum(), &row.key()[offset + 3..], Vec::new());
+        let rows = next_sum();
+        let mut key = &row.key()[offset + 3..];
+        let mut figures = Vec::new();
         while !key.is_empty() {
             figures.push((Figure::read_key(&mut key).ok_or_else(invalid_key)?, [next_sum(), next_sum()]));
         }
@@ -207,7 +210,8 @@ impl FigureSums {
 }
 
 pub(super) fn add_row(entries: &mut Entries, venue: u32, number: u64, row: &JournalRow, sale: Option<Sale>) {
-    let (stored, order) = (row.seller(), row.order());
+    let stored = row.seller();
+    let order = row.order();
     let seller =
         if row.transaction().is_some() { stored.organization } else { sale.map(|sale| sale.scope.seller) };
     let scope = Scope::new(venue, seller.unwrap_or(UNKNOWN_SELLER));
@@ -217,9 +221,11 @@ pub(super) fn add_row(entries: &mut Entries, venue: u32, number: u64, row: &Jour
     if scope.seller == UNKNOWN_SELLER {
         return;
     }
-    let (slot, currency) = (slot(row.at_ms()), row.currency());
+    let slot = slot(row.at_ms());
+    let currency = row.currency();
     for party in [scope.seller].into_iter().chain(stored.host) {
-        let (books, mut figures) = (Scope::new(venue, party), row.figures(party == scope.seller));
+        let books = Scope::new(venue, party);
+        let mut figures = row.figures(party == scope.seller);
         add_figures(entries, View::Books, books, &slot, currency, &figures);
         figures.retain(|(figure, _amounts)| figure.is_balance());
         add_figures(entries, View::BookBalances, books, &[], currency, &figures);
@@ -248,8 +254,8 @@ fn add_figures(
     if figures.is_empty() {
         return;
     }
-    let (mut key, mut sums) =
-        (Vec::with_capacity(8 * figures.len()), Vec::with_capacity(1 + 2 * figures.len()));
+    let mut key = Vec::with_capacity(8 * figures.len());
+    let mut sums = Vec::with_capacity(1 + 2 * figures.len());
     sums.push(1_i64);
     for (figure, amounts) in figures {
         figure.write_key(&mut key);

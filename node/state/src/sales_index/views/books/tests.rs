@@ -22,7 +22,8 @@ type Totals = BTreeMap<(Currency, Figure), [i64; 2]>;
 
 /// Returns a row and its seller. The kinds alternate, and the times jump back and forth across eight slots.
 fn journal_row(number: u64) -> (JournalRow, Scope) {
-    let (at_ms, amount) = (number * 7 % 16 * SLOT_MS / 2, number as i64 * 10 - 155);
+    let at_ms = number * 7 % 16 * SLOT_MS / 2;
+    let amount = number as i64 * 10 - 155;
     let currency: Currency = if number < 40 { "EUR" } else { "USD" }.parse().unwrap();
     let line = |account, amount| JournalLine { account, tax: TaxClass::None, amount };
     let entry = JournalRow::Entry(JournalEntry {
@@ -47,7 +48,8 @@ fn journal_row(number: u64) -> (JournalRow, Scope) {
     };
     let mut transaction =
         Transaction::new(at_ms, Seller::default(), TransactionCause::Payment, Initiator::System, currency);
-    (transaction.order, transaction.movements) = (order, vec![Movement::new(tender, amount)]);
+    transaction.order = order;
+    transaction.movements = vec![Movement::new(tender, amount)];
     let mut row = JournalRow::Transaction(transaction);
     row.assume_seller(scope.seller, Some(HOST.seller));
     (row, scope)
@@ -55,7 +57,8 @@ fn journal_row(number: u64) -> (JournalRow, Scope) {
 
 /// Indexes 50 journal rows, and three performances that close at 1, 2 and 3 ms.
 fn with_index(check: impl FnOnce(&SalesIndex)) {
-    let (mut entries, mut batch) = (Entries::default(), Batch::default());
+    let mut entries = Entries::default();
+    let mut batch = Batch::default();
     for number in 0..50 {
         let (row, scope) = journal_row(number);
         add_row(&mut entries, 0, number, &row, Some(Sale { scope, event: EventId(1) }));
@@ -65,7 +68,8 @@ fn with_index(check: impl FnOnce(&SalesIndex)) {
     }
     batch.replace(Entries::default(), entries);
     let database = Database::builder().create_with_backend(redb::backends::InMemoryBackend::new()).unwrap();
-    let (state, name) = (database.begin_write().unwrap(), table_name("test"));
+    let state = database.begin_write().unwrap();
+    let name = table_name("test");
     batch.write(&mut state.open_table(TableDefinition::<Bytes, Bytes>::new(&name)).unwrap()).unwrap();
     state.commit().unwrap();
     check(&SalesIndex::open(&database.begin_read().unwrap(), "test").unwrap());
@@ -79,7 +83,8 @@ fn add_to(totals: &mut Totals, currency: Currency, figures: &[(Figure, [i64; 2])
 }
 
 fn scan(scope: Scope, time: &Range<u64>) -> (Totals, i64) {
-    let (mut totals, mut revenue) = (Totals::new(), 0);
+    let mut totals = Totals::new();
+    let mut revenue = 0;
     for (row, seller) in (0..50).map(journal_row) {
         if time.contains(&row.at_ms()) && (seller == scope || scope == HOST) {
             add_to(&mut totals, row.currency(), &row.figures(seller == scope));
@@ -94,7 +99,9 @@ fn sums_and_balances_equal_a_scan_at_every_slot() {
     with_index(|index| {
         for scope in [HOST, GUEST] {
             for until_ms in (0..9_u64).map(|slots| slots * SLOT_MS).chain([u64::MAX]) {
-                let (time, mut sums, mut balances) = (SLOT_MS..until_ms, Totals::new(), Totals::new());
+                let time = SLOT_MS..until_ms;
+                let mut sums = Totals::new();
+                let mut balances = Totals::new();
                 let mut visit =
                     |_start_ms: u64, found: FigureSums| add_to(&mut sums, found.currency, &found.figures);
                 index.for_each_book_slot(scope, &time, &mut visit).unwrap();
