@@ -6,54 +6,26 @@
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use marquee_ledger::audit::audit;
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::BasketOrder;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardCommand;
-use marquee_ledger::gift_cards::CardTerms;
-use marquee_ledger::gift_cards::ImportedCard;
-use marquee_ledger::gift_cards::MAX_CARDS_PER_IMPORT;
+use marquee_ledger::catalog::layout::{Layout, Row, Seat, SeatKind};
+use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
+use marquee_ledger::checkout::basket::{BasketHold, BasketOrder};
 use marquee_ledger::command::{
     BestAvailable, HoldRequest, Holder, OrderRequest, PaymentChoice, PaymentResult, Secret, Selection,
 };
-use marquee_ledger::catalog::layout::Layout;
-use marquee_ledger::catalog::layout::Row;
-use marquee_ledger::catalog::layout::Seat;
-use marquee_ledger::catalog::layout::SeatKind;
+use marquee_ledger::gift_cards::{
+    CardAction, CardCode, CardCommand, CardTerms, ImportedCard, MAX_CARDS_PER_IMPORT,
+};
 use marquee_ledger::operations::migration;
-use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::operations::migration::RowBatch;
+use marquee_ledger::operations::migration::{Blob, Cutover, MigrationAction, MigrationStep, RowBatch};
 use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::reports::sales_totals::{DaySales, TicketTypeSales, UtcOffsets};
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
-use marquee_ledger::reports::sales_totals::DaySales;
-use marquee_ledger::reports::sales_totals::TicketTypeSales;
-use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
-use marquee_ledger::AccountId;
-use marquee_ledger::Command;
-use marquee_ledger::EventId;
-use marquee_ledger::FatalError;
-use marquee_ledger::HallId;
-use marquee_ledger::Ledger;
+use marquee_ledger::store::record::{decode, encode};
+use marquee_ledger::{
+    AccountId, Command, EventId, FatalError, HallId, Ledger, LogPosition, Options, OrderId, OrganizationId,
+    Outcome, PerformanceId, Request, RequestKey, SalesTotals, levels,
+};
 use marquee_schema::Level;
-use marquee_ledger::LogPosition;
-use marquee_ledger::Options;
-use marquee_ledger::OrderId;
-use marquee_ledger::OrganizationId;
-use marquee_ledger::Outcome;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::Request;
-use marquee_ledger::RequestKey;
-use marquee_ledger::SalesTotals;
-use marquee_ledger::levels;
 use redb::backends::InMemoryBackend;
 use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition};
 

@@ -3,15 +3,14 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::command::PaymentChoice;
-use crate::payments::connected_charge::ConnectedCharge;
-use crate::ids::{AccountId, OrderId, PerformanceId};
 use crate::catalog::layout::SeatIndex;
-use crate::recovery::lost_payments::Purchase;
-use crate::operations::migration::MigrationState;
+use crate::command::PaymentChoice;
+use crate::ids::{AccountId, OrderId, PerformanceId};
 use crate::money::currency::Money;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::RefundId;
+use crate::operations::migration::MigrationState;
+use crate::orders::order::{OrderStatus, RefundId};
+use crate::payments::connected_charge::ConnectedCharge;
+use crate::recovery::lost_payments::Purchase;
 
 /// A change made by a log entry.
 #[derive(Debug, Clone, PartialEq, Eq)]

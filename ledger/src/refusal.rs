@@ -3,26 +3,26 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::tickets::attendees::NamingRefusal;
-use crate::payments::bank_transfer::BankTransferRefusal;
-use crate::checkout::basket::BasketRefusal;
-use crate::catalog::capacity::CapacityRefusal;
-use crate::gift_cards::CardRefusal;
-use crate::accounting::statement::StatementRefusal;
-use crate::customers::contact::InvalidContact;
-use crate::customers::CustomerRefusal;
-use crate::recovery::discarded::DiscardedRefusal;
 use crate::accounting::documents::MissingContent;
+use crate::accounting::statement::StatementRefusal;
+use crate::box_office::OfficeRefusal;
+use crate::catalog::capacity::CapacityRefusal;
+use crate::catalog::layout::SeatIndex;
+use crate::checkout::basket::BasketRefusal;
+use crate::customers::CustomerRefusal;
+use crate::customers::contact::InvalidContact;
 use crate::exchanges::ExchangeRefusal;
+use crate::gift_cards::CardRefusal;
 use crate::ids::{OrderId, PerformanceId};
 use crate::imports::ImportRefusal;
-use crate::catalog::layout::SeatIndex;
-use crate::box_office::OfficeRefusal;
+use crate::orders::eligibility::Prohibition;
 use crate::packages::{PackageRefusal, SeatMoveRefusal};
+use crate::payments::bank_transfer::BankTransferRefusal;
 use crate::plural::counted;
 use crate::pricing::PricingRefusal;
 use crate::pricing::promo_codes::PromoRefusal;
-use crate::orders::eligibility::Prohibition;
+use crate::recovery::discarded::DiscardedRefusal;
+use crate::tickets::attendees::NamingRefusal;
 use crate::waitlist::WaitlistRefusal;
 
 /// The reason a command was rejected. Journals store the encoded value, so every variant must remain

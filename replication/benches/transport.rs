@@ -13,14 +13,9 @@ use bytes::Bytes;
 use divan::Bencher;
 use divan::counter::{BytesCount, ItemsCount};
 use marquee_replication::NodeId;
-use marquee_replication::transport::Dispatcher;
-use marquee_replication::transport::QuicOptions;
-use marquee_replication::transport::QuicTransport;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::Transport;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
-use marquee_replication::transport::serve_call;
+use marquee_replication::transport::{
+    Dispatcher, QuicOptions, QuicTransport, TrafficKind, Transport, call, serve_call,
+};
 use marquee_replication::trust::{ClusterAuthority, IdentityStore, Validity};
 use tokio::runtime::Runtime;
 

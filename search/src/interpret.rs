@@ -12,13 +12,11 @@ use crate::analysis::split_words;
 use crate::audience::Audience;
 use crate::bare_city::BareCity;
 use crate::collector::{ExactFilters, GeoCircle, RankingParams};
-use crate::compounds;
 use crate::constraints::{self, ConstraintSpan, LocaleContext, QueryConstraint, TimeRange};
 use crate::document::Kind;
 use crate::expand::document_frequency;
 use crate::general_words::{could_be_name, is_function_word};
 use crate::index::Snapshot;
-use crate::misspelled_conditions;
 use crate::named_kinds::{kind_mask, named_kind_mask};
 use crate::names::{
     NamesInQuery, WholeName, drop_spans_in_names, drop_times_and_audiences_in_names, folded_words,
@@ -38,6 +36,7 @@ use crate::text::{self, QueryChunk};
 use crate::time_of_day::TimeOfDay;
 use crate::venue_days::{ClockFilter, StartFilter, StartWindow};
 use crate::venue_locations::{IndexGazetteer, grid_cell_tags};
+use crate::{compounds, misspelled_conditions};
 
 /// An interpreted query, ready to run.
 pub(crate) struct InterpretedQuery {

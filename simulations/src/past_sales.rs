@@ -3,7 +3,6 @@
 //! The data directory is filled through the commit pipeline, with the clock set back. A real `marquee serve`
 //! then starts on it. Memory is read from `/proc`, so this needs Linux.
 
-use marquee_state::catalog::example;
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 use std::sync::Arc;
@@ -12,28 +11,16 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use futures_util::future::try_join_all;
+use marquee_cluster::replica::{Clock, Replica};
 use marquee_launcher::{Process, ReservedPort};
 use marquee_ledger::audit::audit;
 use marquee_ledger::catalog::terms::RefundPolicy;
 use marquee_ledger::{AccountId, Command, EventId, HallId, PerformanceId};
-use marquee_state::catalog::command::OfferedPrice;
-use marquee_state::catalog::command::PerformanceOffer;
-use marquee_state::catalog::entity::EventDetails;
-use marquee_state::catalog::entity::HoldTimeouts;
-use marquee_state::catalog::entity::Schedule;
-use marquee_state::catalog::entity::VenueDetails;
-use marquee_state::catalog::seat_map::MapRow;
-use marquee_state::catalog::seat_map::SeatColumns;
-use marquee_state::catalog::seat_map::SeatFlags;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_state::catalog::EventKind;
-use marquee_state::catalog::SeatMap;
-use marquee_state::catalog::VenueKind;
+use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
+use marquee_state::catalog::entity::{EventDetails, HoldTimeouts, Schedule, VenueDetails};
+use marquee_state::catalog::seat_map::{MapRow, SeatColumns, SeatFlags};
+use marquee_state::catalog::{Action, Actor, CreatedEntity, EventKind, SeatMap, VenueKind, example};
 use marquee_state::keys::KeyFolder;
-use marquee_cluster::replica::Clock;
-use marquee_cluster::replica::Replica;
 use serde::Serialize;
 
 use crate::fleet::Executable;
@@ -160,7 +147,9 @@ pub(crate) async fn create_as(
     by: Actor,
     action: Action,
 ) -> anyhow::Result<Option<CreatedEntity>> {
-    let outcome = Box::pin(replica.submit_catalog(None, marquee_state::catalog::ActionRequest { by, action })).await??;
+    let outcome =
+        Box::pin(replica.submit_catalog(None, marquee_state::catalog::ActionRequest { by, action }))
+            .await??;
     let marquee_state::catalog::Outcome::Created(created) = outcome else { return Ok(None) };
     Ok(created.first().copied())
 }

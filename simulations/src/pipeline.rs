@@ -5,24 +5,15 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail};
+use marquee_cluster::context::NodeContext;
+use marquee_cluster::replica::{Clock, Replica, ReplicaOptions};
+use marquee_ledger::catalog::layout::{Layout, Row, Seat, SeatIndex, SeatKind};
+use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::command::{
     BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
-use marquee_ledger::catalog::layout::Layout;
-use marquee_ledger::catalog::layout::Row;
-use marquee_ledger::catalog::layout::Seat;
-use marquee_ledger::catalog::layout::SeatIndex;
-use marquee_ledger::catalog::layout::SeatKind;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::{Command, EventId, HallId, Options, Outcome, PerformanceId, Request, RequestKey};
-use marquee_cluster::context::NodeContext;
-use marquee_cluster::replica::Clock;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::ReplicaOptions;
 use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
 
 /// Seats in a row.

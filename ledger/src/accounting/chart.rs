@@ -4,14 +4,11 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Channel, JournalAccount, PaymentMethod, TaxClass};
-use crate::money::Charge;
-use crate::money::ChargeKind;
-use crate::money::Item;
-use crate::money::Tender;
-use crate::orders::history::Actor;
 use crate::box_office::payments::SPLIT_METHOD;
 use crate::box_office::till;
 use crate::box_office::till::INVOICE_METHOD;
+use crate::money::{Charge, ChargeKind, Item, Tender};
+use crate::orders::history::Actor;
 use crate::orders::order::Order;
 
 /// An amount on one account at one tax rate.

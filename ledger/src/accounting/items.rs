@@ -7,10 +7,8 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Account, JournalRow, Method, TaxClass};
-use crate::money::Charge;
-use crate::money::ChargeKind;
-use crate::money::Item;
 use crate::error::FatalError;
+use crate::money::{Charge, ChargeKind, Item};
 use crate::store::read::Reader;
 
 /// A change to an order's donation, in minor units. Refunds are negative.

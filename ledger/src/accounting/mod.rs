@@ -7,16 +7,16 @@
 //! Entries are numbered consecutively from 1. After a [rollback](crate::recovery::rollback), the numbers continue from
 //! [`series_start`], so no number names two entries. Entries hold no personal data, and nothing changes or deletes them.
 
-pub mod documents;
-pub(crate) mod rules;
-pub mod statement;
 mod chart;
+pub mod documents;
 mod figures;
 mod items;
 pub(crate) mod periods;
 mod position;
 mod queries;
 mod row;
+pub(crate) mod rules;
+pub mod statement;
 
 use marquee_schema::Stored;
 use serde::Deserialize;

@@ -12,8 +12,8 @@ use serde::Deserialize;
 use super::{AccountingPeriod, JournalSelection, PeriodClosing};
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrganizationId, PerformanceId};
-use crate::store::rows::OfficeRows;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// Maximum number of start times in one closing, which bounds the size of its log entry.
 pub(crate) const PERIOD_PERFORMANCES_MAX: usize = 20_000;

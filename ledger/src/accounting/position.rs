@@ -6,15 +6,12 @@
 use std::collections::BTreeMap;
 
 use super::{Channel, JournalAccount, JournalLine, PaymentMethod, TaxClass};
-use crate::orders::history::Actor;
+use crate::box_office::till::{INVOICE_METHOD, Tender};
 use crate::money::currency::PostingAccount;
-use crate::box_office::till::INVOICE_METHOD;
-use crate::box_office::till::Tender;
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
+use crate::orders::history::Actor;
+use crate::orders::order::{Order, TicketStatus};
+use crate::orders::purchase::{TillMethod, TillPayment};
 use crate::pricing::{LineKind, LineRefund, OrderLine, TaxTotal, tax_totals};
-use crate::orders::purchase::TillMethod;
-use crate::orders::purchase::TillPayment;
 
 impl Order {
     /// Returns the order's balances by account and tax rate. They sum to zero, and none is zero.

@@ -5,11 +5,11 @@ use std::ops::{ControlFlow, Range, RangeInclusive};
 use serde::{Deserialize, Serialize};
 
 use super::{AccountingPeriod, DayBoundary, JournalEntry, JournalHead, JournalRow};
-use crate::money::Transaction;
 use crate::error::FatalError;
 use crate::ids::OfficeId;
-use crate::store::rows::OfficeRows;
+use crate::money::Transaction;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// Maximum number of entries that one call of [`Reader::scan_journal_rows`] reads.
 const SCANNED_ENTRIES_MAX: usize = 20_000;

@@ -6,17 +6,9 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Account, AccountLine, Channel, JournalAccount, JournalEntry, JournalLine, Method, TaxClass};
-use crate::money::Amount;
-use crate::money::Initiator;
-use crate::money::Item;
-use crate::money::Movement;
-use crate::money::OrderReference;
-use crate::money::Seller;
-use crate::money::Tender;
-use crate::money::Transaction;
-use crate::money::spread;
 use crate::ids::OrganizationId;
 use crate::money::currency::Currency;
+use crate::money::{Amount, Initiator, Item, Movement, OrderReference, Seller, Tender, Transaction, spread};
 
 /// One numbered row of a venue's journal.
 ///
@@ -362,10 +354,8 @@ impl Lines {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::money::Charge;
-use crate::money::ChargeKind;
-use crate::money::TransactionCause;
     use crate::ids::{EventId, OrderId, PerformanceId};
+    use crate::money::{Charge, ChargeKind, TransactionCause};
     use crate::pricing::Percent;
 
     const RATE: TaxClass = TaxClass::Rate(Percent(7));

@@ -3,21 +3,15 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::money::Amount;
-use crate::money::Charge;
-use crate::money::ChargeKind;
-use crate::money::Initiator;
-use crate::money::Movement;
-use crate::money::Seller;
-use crate::money::Tender;
-use crate::money::Transaction;
-use crate::money::TransactionCause;
 use crate::accounting::TaxClass;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrganizationId};
 use crate::money::currency::Money;
-use crate::store::rows::OfficeRows;
+use crate::money::{
+    Amount, Charge, ChargeKind, Initiator, Movement, Seller, Tender, Transaction, TransactionCause,
+};
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// The largest amount of an item, in minor units.
 const AMOUNT_MAX: u64 = 100_000_000_000_000;
@@ -334,6 +328,7 @@ impl StatementItemKind {
     /// Returns the transaction's cause, the tender that the money leaves, and its destination.
     const fn route(&self) -> (TransactionCause, Tender, Destination) {
         use Destination::{Expense, Transfer};
+
         use crate::money::TransactionCause as Cause;
         match self {
             Self::GatewayFee => (Cause::Fee, Tender::Gateway, Expense(ChargeKind::GatewayFee)),

@@ -2,33 +2,27 @@
 
 use redb::ReadableTable;
 
-use crate::box_office::rules::RESERVATION_HOLDER;
-use crate::privacy::rules::erased_tables::Erased;
 use super::{ApplyError, LedgerEntry};
-use crate::checkout::basket::JoinedHold;
+use crate::box_office::phone_orders::PaymentLink;
+use crate::box_office::rules::RESERVATION_HOLDER;
+use crate::box_office::till::Reservation;
 use crate::change::{Change, OrderNotice, OutboxTask, SeatStatus, SellerEvent, TicketNotice};
+use crate::checkout::basket::JoinedHold;
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::customers::contact::ContactDetails;
 use crate::customers::contact_records::CustomerRecord;
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
+use crate::holds::hold::{CustomerKey, Hold};
+use crate::holds::inventory::{Inventory, NO_OWNER, SeatOwner};
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, pack};
-use crate::holds::inventory::Inventory;
-use crate::holds::inventory::NO_OWNER;
-use crate::holds::inventory::SeatOwner;
 use crate::levels;
-use crate::box_office::phone_orders::PaymentLink;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::Reservation;
 use crate::orders::order::Order;
 use crate::orders::supplement::OrderExtension;
-use crate::store::record;
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
-use crate::store::tables;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::customer_key;
-use crate::store::tables::id_key;
+use crate::store::rows::OfficeRows;
+use crate::store::tables::{PerformanceRecord, customer_key, id_key};
+use crate::store::{record, tables};
 
 /// Status and owner of a free seat.
 pub(crate) const FREE_SEAT: (SeatStatus, SeatOwner) = (SeatStatus::Free, NO_OWNER);

@@ -7,27 +7,18 @@ use redb::ReadableTable;
 
 use super::Findings;
 use crate::accounting::{Account, JournalEntry, JournalRow, Method, TaxClass, series_start};
-use crate::money::Amount;
-use crate::money::Balances;
-use crate::money::Charge;
-use crate::money::ChargeKind;
-use crate::money::Initiator;
-use crate::money::Movement;
-use crate::money::OrderAccount;
-use crate::money::Purchase;
-use crate::money::Seller;
-use crate::money::Tender;
-use crate::money::Transaction;
-use crate::money::TransactionCause;
-use crate::money::read_purchase;
 use crate::error::FatalError;
 use crate::ids::OrderId;
-use crate::operations::migration::venue_from_key;
 use crate::money::currency::PostingAccount;
-use crate::store::rows::OfficeRecord;
+use crate::money::{
+    Amount, Balances, Charge, ChargeKind, Initiator, Movement, OrderAccount, Purchase, Seller, Tender,
+    Transaction, TransactionCause, read_purchase,
+};
+use crate::operations::migration::venue_from_key;
 use crate::orders::order::Order;
 use crate::store::read::Reader;
 use crate::store::record;
+use crate::store::rows::OfficeRecord;
 use crate::store::tables::split_pair;
 
 pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<(), FatalError> {

@@ -1,8 +1,8 @@
 //! Verifies that [customers](crate::customers), their records and their index entries refer to each other.
 
+use crate::customers::Customer;
 use crate::customers::contact::ContactDetails;
 use crate::customers::contact_records::CustomerRecord;
-use crate::customers::Customer;
 use crate::customers::identity::CustomerRows;
 use crate::customers::rows::{CustomerLink, CustomerOfEmail};
 use crate::error::FatalError;

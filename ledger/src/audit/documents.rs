@@ -1,12 +1,9 @@
 //! Verifies the invariants of [`documents`](crate::accounting::documents).
 
-use crate::money::read_purchase;
-use crate::accounting::documents::Document;
-use crate::accounting::documents::DocumentNumber;
-use crate::accounting::documents::amounts;
-use crate::accounting::documents::read_order_documents;
+use crate::accounting::documents::{Document, DocumentNumber, amounts, read_order_documents};
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
+use crate::money::read_purchase;
 use crate::store::read::Reader;
 use crate::store::record;
 

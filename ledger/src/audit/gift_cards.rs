@@ -7,13 +7,13 @@ use redb::ReadableTable;
 use super::Findings;
 use super::accounting::is_sold;
 use crate::accounting::{Account, JournalRow};
+use crate::error::FatalError;
 use crate::gift_cards::Card;
 use crate::money::Transaction;
-use crate::error::FatalError;
 use crate::operations::migration::venue_from_key;
-use crate::store::rows::OfficeRecord;
 use crate::store::read::Reader;
 use crate::store::record;
+use crate::store::rows::OfficeRecord;
 use crate::store::tables::split_pair;
 
 pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<(), FatalError> {

@@ -4,11 +4,9 @@ use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata};
 
 use super::Findings;
 use crate::error::FatalError;
-use crate::store::command_log::chunk;
-use crate::store::command_log::chunk::EntrySeal;
 use crate::store::command_log;
-use crate::store::command_log::ChainLink;
-use crate::store::command_log::GENESIS_HASH;
+use crate::store::command_log::chunk::EntrySeal;
+use crate::store::command_log::{ChainLink, GENESIS_HASH, chunk};
 use crate::store::tables::TableNames;
 
 /// An entry whose chunks have been read only in part.

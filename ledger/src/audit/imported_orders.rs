@@ -3,9 +3,7 @@
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::imports::OldBarcode;
-use crate::imports::records::OrderOrigin;
-use crate::imports::records::ReferencedOrders;
-use crate::imports::records::barcode_key;
+use crate::imports::records::{OrderOrigin, ReferencedOrders, barcode_key};
 use crate::store::read::Reader;
 
 pub(super) fn check_origin(

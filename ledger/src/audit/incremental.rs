@@ -17,14 +17,9 @@ use crate::ids::{OrderId, PerformanceId};
 use crate::orders::order::Order;
 use crate::store::read::Reader;
 use crate::store::tables;
-use crate::store::tables::IdKey;
-use crate::store::tables::PairKey;
-use crate::store::tables::SEATS_PER_BLOCK;
-use crate::store::tables::SeatBlock;
-use crate::store::tables::SeatsKey;
-use crate::store::tables::TableNames;
-use crate::store::tables::block_key;
-use crate::store::tables::order_key;
+use crate::store::tables::{
+    IdKey, PairKey, SEATS_PER_BLOCK, SeatBlock, SeatsKey, TableNames, block_key, order_key,
+};
 
 /// A resumable consistency check of one performance.
 #[derive(Debug, Clone)]

@@ -7,10 +7,7 @@ use redb::{ReadOnlyTable, ReadTransaction, ReadableTable};
 use super::Findings;
 use crate::error::FatalError;
 use crate::ids::OrderId;
-use crate::operations::migration::Conflict;
-use crate::operations::migration::MigrationPhase;
-use crate::operations::migration::MigrationState;
-use crate::operations::migration::RowKey;
+use crate::operations::migration::{Conflict, MigrationPhase, MigrationState, RowKey};
 use crate::store::tables::TableNames;
 
 /// Reads all migration states and reports corrupt records.

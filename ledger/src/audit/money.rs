@@ -1,21 +1,13 @@
 //! Verifies that each order's postings match its payment, tickets and refunds.
 
-use crate::money::Amount;
-use crate::money::Line;
-use crate::money::OrderAccount;
-use crate::money::read_purchase;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
 use crate::money::currency::PostingAccount;
+use crate::money::{Amount, Line, OrderAccount, read_purchase};
+use crate::orders::eligibility::{DisputeState, PaymentState};
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{
+    GatewayRefundState, Order, OrderStatus, PaymentStatus, RefundStatus, TicketStatus,
+};
 use crate::store::rows::OfficeRows;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
-use crate::orders::eligibility::DisputeState;
-use crate::orders::eligibility::PaymentState;
 
 /// Describes each inconsistency in an order's balances and statuses. `rows` is the office table.
 pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> Vec<String> {
@@ -190,10 +182,7 @@ fn is_transfer_open(order: &Order) -> bool {
 
 /// Returns the conditions for an order's stored account, each with a description of its violation.
 fn account_checks(order: &Order, account: &OrderAccount) -> [(bool, &'static str); 5] {
-    use crate::money::currency::PostingAccount::Chargebacks;
-use crate::money::currency::PostingAccount::Fees;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Sales;
+    use crate::money::currency::PostingAccount::{Chargebacks, Fees, Goodwill, Sales};
     let is_within_price = |line: &Line| {
         let amounts = [line.retained, line.reduced, line.open(), line.price - line.open()];
         amounts.iter().all(|amount| amount.net >= 0 && amount.tax >= 0)

@@ -1,30 +1,24 @@
 //! Verifies the till, door and allotment invariants listed in [`office`](crate::box_office).
 
 use super::{Findings, Scope, customers, documents, imported_orders, packages, stock, waitlists};
-use crate::customers::contact_records::CustomerRecord;
+use crate::accounting::documents::{Document, OrderDocuments};
+use crate::box_office::till::{ReceiptEvent, Session, Till};
 use crate::customers::Customer;
+use crate::customers::contact_records::CustomerRecord;
 use crate::customers::rows::{CustomerLink, CustomerOfEmail, ReservationCustomer};
-use crate::accounting::documents::Document;
-use crate::accounting::documents::OrderDocuments;
+use crate::door::Visitors;
 use crate::error::FatalError;
 use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::imports::OldBarcode;
 use crate::imports::records::OrderOrigin;
 use crate::operations::migration::venue_from_key;
-use crate::door::Visitors;
-use crate::store::rows::OfficeRecord;
-use crate::store::rows::OpenAllotment;
-use crate::box_office::till::ReceiptEvent;
-use crate::box_office::till::Session;
-use crate::box_office::till::Till;
 use crate::orders::supplement::OrderExtension;
 use crate::packages::{Package, Renewal};
-use crate::store::read::Reader;
-use crate::store::record;
 use crate::pricing::stock::Stock;
-use crate::store::tables;
-use crate::store::tables::KillRecord;
-use crate::store::tables::split_pair;
+use crate::store::read::Reader;
+use crate::store::rows::{OfficeRecord, OpenAllotment};
+use crate::store::tables::{KillRecord, split_pair};
+use crate::store::{record, tables};
 use crate::waitlist::{PartyEntry, PartyOfPerson, Waitlist};
 
 pub(super) fn check(

@@ -6,18 +6,12 @@ use super::{Findings, Scope, migrations};
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::EventId;
-use crate::operations::migration::MigrationState;
-use crate::operations::migration::venue_from_key;
-use crate::store::rows::OfficeRecord;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
+use crate::operations::migration::{MigrationState, venue_from_key};
+use crate::orders::order::{Order, OrderStatus};
 use crate::pricing::CodeUse;
-use crate::pricing::promo_codes::CodeUsage;
-use crate::pricing::promo_codes::ReturnedUses;
-use crate::pricing::promo_codes::code_key;
-use crate::pricing::promo_codes::event_scope;
+use crate::pricing::promo_codes::{CodeUsage, ReturnedUses, code_key, event_scope};
 use crate::store::record;
+use crate::store::rows::{OfficeRecord, OfficeRows};
 use crate::store::tables::split_pair;
 
 /// The recomputed counters, by the scope and item of their rows.

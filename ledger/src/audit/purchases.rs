@@ -1,12 +1,11 @@
 //! Verifies that the orders of a purchase agree with each other.
 
-use crate::money::read_other_orders;
 use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
+use crate::money::read_other_orders;
+use crate::orders::order::{GatewayRefundState, Order};
 use crate::store::rows::OfficeRows;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
 
 /// Describes each inconsistency between an order and the other orders of its purchase.
 pub(super) fn find_violations(

@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::{Findings, Scope, migrations};
-use crate::reports::campaigns::CampaignOrder;
 use crate::error::FatalError;
 use crate::ids::PerformanceId;
 use crate::operations::migration::MigrationState;
-use crate::store::rows::OfficeRows;
 use crate::orders::order::Order;
-use crate::reports::sales_totals::OrderSales;
-use crate::reports::sales_totals::SalesTotals;
+use crate::reports::campaigns::CampaignOrder;
+use crate::reports::sales_totals::{OrderSales, SalesTotals};
+use crate::store::rows::OfficeRows;
 
 /// Each performance's stored sales totals, paired with the totals recomputed from its orders.
 pub(super) struct SalesTotalsAudit(BTreeMap<PerformanceId, (SalesTotals, SalesTotals)>);

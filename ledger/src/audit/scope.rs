@@ -6,8 +6,7 @@ use crate::change::OutboxTask;
 use crate::error::FatalError;
 use crate::operations::migration::venue_from_key;
 use crate::store::record;
-use crate::store::tables::TableNames;
-use crate::store::tables::id_key;
+use crate::store::tables::{TableNames, id_key};
 
 type Row<const N: usize, V> = (AccessGuard<'static, &'static [u8; N]>, AccessGuard<'static, V>);
 type EncodedTask = (u64, AccessGuard<'static, &'static [u8]>);

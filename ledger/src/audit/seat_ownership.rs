@@ -15,33 +15,22 @@ use redb::{ReadOnlyTable, ReadableTableMetadata, TableError};
 use super::promo_codes::CodeAudit;
 use super::{Findings, Scope, migrations, money, purchases, sales_totals};
 use crate::box_office::rules::RESERVATION_HOLDER;
-use crate::payments::bank_transfer::OpenTransfer;
+use crate::catalog::layout::{Layout, SeatIndex};
+use crate::catalog::terms::PerformanceStatus;
 use crate::change::{OutboxTask, SeatStatus};
 use crate::command::SeatOrArea;
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::{EventId, HallId, OrderId, PerformanceId};
-use crate::catalog::layout::Layout;
-use crate::catalog::layout::SeatIndex;
-use crate::operations::migration::ClaimRecord;
-use crate::operations::migration::MigrationState;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::OpenBalance;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::RefundStatus;
+use crate::operations::migration::{ClaimRecord, MigrationState};
+use crate::orders::order::{Order, OrderStatus, RefundStatus};
+use crate::payments::bank_transfer::OpenTransfer;
+use crate::store::rows::{OfficeRows, OpenBalance};
 use crate::store::tables;
-use crate::store::tables::IdKey;
-use crate::store::tables::InventoryCounts;
-use crate::store::tables::KillRecord;
-use crate::store::tables::PairKey;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::SEATS_PER_BLOCK;
-use crate::store::tables::SeatBlock;
-use crate::store::tables::SeatsKey;
-use crate::store::tables::block_key;
-use crate::catalog::terms::PerformanceStatus;
+use crate::store::tables::{
+    IdKey, InventoryCounts, KillRecord, PairKey, PerformanceRecord, SEATS_PER_BLOCK, SeatBlock, SeatsKey,
+    block_key,
+};
 
 type RecordTable = ReadOnlyTable<&'static IdKey, &'static [u8]>;
 

@@ -6,10 +6,9 @@ use std::collections::BTreeMap;
 
 use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PerformanceId};
-use crate::store::rows::OfficeRows;
+use crate::pricing::stock::{Stock, StockClaim};
 use crate::store::read::Reader;
-use crate::pricing::stock::Stock;
-use crate::pricing::stock::StockClaim;
+use crate::store::rows::OfficeRows;
 
 pub(super) fn check(
     ledger: &Reader<'_>,

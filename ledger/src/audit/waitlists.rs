@@ -2,8 +2,8 @@
 
 use crate::error::FatalError;
 use crate::ids::PerformanceId;
-use crate::store::rows::OfficeRows;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 use crate::waitlist::{OpenOffer, PartyEntry, PartyOfPerson, QueuedParty};
 
 /// Checks that an entry is in the queue or has an offer.

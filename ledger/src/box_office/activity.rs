@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 
 use redb::ReadableTable;
 
-use crate::door::TicketAttendance;
-use crate::store::rows::BranchOrder;
-use crate::store::rows::OfficeRecord;
 use super::till::{Receipt, Reservation};
+use crate::door::TicketAttendance;
 use crate::error::FatalError;
 use crate::ids::{HoldId, OfficeId, PerformanceId, TillId};
 use crate::store::read::Reader;
 use crate::store::record;
+use crate::store::rows::{BranchOrder, OfficeRecord};
 use crate::store::tables::split_pair;
 
 /// A kind of box office activity.

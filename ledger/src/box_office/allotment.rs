@@ -25,27 +25,17 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::till::{COUNTER_GATEWAY, INVOICE_METHOD, Sale, Till};
+use crate::catalog::layout::{SeatIndex, SeatKind};
+use crate::catalog::terms::{RefundPolicy, Terms};
 use crate::command::{PaymentChoice, PricedSeat, Secret};
-use crate::orders::history::Actor;
-use crate::orders::history::AuditRemark;
-use crate::orders::history::OrderAction;
 use crate::ids::{AllotmentId, HallId, HoldId, OfficeId, OrderId, PerformanceId};
-use crate::catalog::layout::SeatIndex;
-use crate::catalog::layout::SeatKind;
 use crate::money::currency::PostingAccount;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::Posting;
-use crate::orders::order::Ticket;
-use crate::orders::order::TicketStatus;
+use crate::money::quote::quote;
+use crate::orders::history::{Actor, AuditRemark, OrderAction};
+use crate::orders::order::{Buyer, Order, OrderStatus, PaymentStatus, Posting, Ticket, TicketStatus};
+use crate::orders::purchase::TillPayment;
 use crate::pricing::Pricing;
 use crate::pricing::promo_codes::PromoCode;
-use crate::orders::purchase::TillPayment;
-use crate::money::quote::quote;
-use crate::catalog::terms::RefundPolicy;
-use crate::catalog::terms::Terms;
 
 /// Maximum number of seats in an allotment. The list of unsold seats is rewritten on every sale, so it must
 /// stay small.

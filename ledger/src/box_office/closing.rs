@@ -3,9 +3,8 @@
 use marquee_schema::Level;
 
 use super::till::LATE_SALE_WINDOW_MS;
+use crate::catalog::terms::{HallOccupancy, Terms};
 use crate::levels;
-use crate::catalog::terms::HallOccupancy;
-use crate::catalog::terms::Terms;
 
 /// Time between a performance's end and its default closing, in milliseconds. It allows for overruns.
 pub(crate) const CLOSING_AFTER_END_MS: u64 = 2 * 3_600_000;

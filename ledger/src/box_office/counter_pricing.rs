@@ -5,27 +5,23 @@ use marquee_schema::Level;
 use super::allotment::{Consignment, CounterSale};
 use super::payments::{MAX_CASH_INCREMENT, SPLIT_METHOD};
 use super::till::{ReceiptLines, Tender};
+use crate::catalog::terms::{PRICE_MAX, Terms};
 use crate::checkout::input::HoldOptions;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId};
+use crate::money::quote::quote;
 use crate::orders::order::Order;
+use crate::orders::purchase::{TillMethod, TillPayment};
+use crate::pricing::promo_codes::{PromoCode, PromoRefusal, normalize_unicode_code};
+use crate::pricing::stock::Replaced;
 use crate::pricing::{
     Basket, CodeAllowance, CodeDiscount, LineKind, MAX_RULES, MAX_TEXT_CHARS, OrderLine, Percent, Pricing,
     PricingRefusal, QuantityLimits, SaleKind,
 };
-use crate::pricing::promo_codes::PromoCode;
-use crate::pricing::promo_codes::PromoRefusal;
-use crate::pricing::promo_codes::normalize_unicode_code;
-use crate::orders::purchase::TillMethod;
-use crate::orders::purchase::TillPayment;
-use crate::money::quote::quote;
-use crate::store::read::Reader;
 use crate::refusal::Refusal;
-use crate::pricing::stock::Replaced;
-use crate::catalog::terms::PRICE_MAX;
-use crate::catalog::terms::Terms;
+use crate::store::read::Reader;
 
 /// Seats with their all-in prices, and their order lines.
 #[derive(Debug, Clone, PartialEq, Eq)]

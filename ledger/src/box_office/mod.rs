@@ -14,7 +14,6 @@
 //! 2. A performance's attendance counts match the entries and exits of its tickets.
 //! 3. Every seat of an open allotment is off sale at the venue, unless the branch has reported it as sold.
 
-pub(crate) mod rules;
 pub mod activity;
 pub mod allotment;
 pub mod closing;
@@ -24,6 +23,7 @@ pub mod payments;
 pub(crate) mod pending_exchange;
 pub mod phone_orders;
 mod queries;
+pub(crate) mod rules;
 pub mod till;
 pub mod till_basket;
 pub mod till_exchange;
@@ -34,10 +34,9 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use self::allotment::{AllotmentCommand, BranchCommand};
-use crate::door::DoorCommand;
-use crate::door::ScanResult;
 use self::member::MemberCommand;
 use self::till::{DeskCommand, TillCommand};
+use crate::door::{DoorCommand, ScanResult};
 use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId};
 
 /// A box office operation. Requires feature level 7.

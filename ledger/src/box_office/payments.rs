@@ -6,9 +6,7 @@
 use super::till::Tender;
 use crate::money::currency::PostingAccount;
 use crate::orders::order::Order;
-use crate::orders::purchase::PurchasePart;
-use crate::orders::purchase::TillMethod;
-use crate::orders::purchase::TillPayment;
+use crate::orders::purchase::{PurchasePart, TillMethod, TillPayment};
 use crate::refusal::Refusal;
 
 /// Payment method of orders that were paid partly in cash and partly by card.

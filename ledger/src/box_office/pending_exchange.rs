@@ -10,15 +10,15 @@ use super::allotment::CounterSale;
 use super::till::ReceiptLines;
 use super::till_exchange::PricedReturn;
 use super::till_tax::TaxShares;
-use crate::legacy::Steps;
-use crate::gift_cards::CardPayment;
-use crate::money::PurchaseState;
 use crate::error::FatalError;
 use crate::exchanges::Replacement;
+use crate::gift_cards::CardPayment;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId};
+use crate::legacy::Steps;
+use crate::money::PurchaseState;
 use crate::orders::order::Order;
-use crate::pricing::Percent;
 use crate::orders::purchase::TillPayment;
+use crate::pricing::Percent;
 use crate::store::read::Reader;
 
 #[derive(Stored, Deserialize)]

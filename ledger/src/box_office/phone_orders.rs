@@ -7,13 +7,13 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::till::Reservation;
+use crate::catalog::terms::PerformanceStatus;
 use crate::command::Secret;
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
 use crate::store::read::Reader;
-use crate::catalog::terms::PerformanceStatus;
 
 /// The longest time to pay: 14 days.
 pub const LINK_MINUTES_MAX: u32 = 14 * 24 * 60;

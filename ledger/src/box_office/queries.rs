@@ -3,34 +3,21 @@
 use std::collections::BTreeSet;
 
 use super::allotment::{Allotment, AllotmentGrant, AllottedSeat, Branch, Consignment, SalesLogEntry};
-use crate::door::AdmissionRules;
-use crate::door::Denial;
-use crate::door::TicketAttendance;
-use crate::door::Visitors;
 use super::member::Member;
-use crate::store::rows::AllottedSeatList;
-use crate::store::rows::BranchOrder;
-use crate::store::rows::HostedBranch;
-use crate::store::rows::MemberCreator;
-use crate::store::rows::OfficeRecord;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::OpenAllotment;
-use crate::store::rows::ReportedOrder;
-use crate::store::rows::SalesLogRecord;
-use crate::store::rows::UnconfirmedSale;
-use crate::store::rows::group_scope;
-use crate::store::rows::sales_log_key;
 use super::till::{DeviceJob, DoorNote, Receipt, ReceiptAnnotations, Reservation, Till};
-use crate::money::Transaction;
+use crate::door::{AdmissionRules, Denial, TicketAttendance, Visitors};
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{
     AccountId, AllotmentId, GROUP_PARTITION_FLAG, HoldId, OfficeId, OrderId, PerformanceId, TicketId, TillId,
 };
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::TicketStatus;
+use crate::money::Transaction;
+use crate::orders::order::{Order, OrderStatus, TicketStatus};
 use crate::store::read::Reader;
+use crate::store::rows::{
+    AllottedSeatList, BranchOrder, HostedBranch, MemberCreator, OfficeRecord, OfficeRows, OpenAllotment,
+    ReportedOrder, SalesLogRecord, UnconfirmedSale, group_scope, sales_log_key,
+};
 use crate::store::snapshot::OfficeTable;
 
 impl Reader<'_> {

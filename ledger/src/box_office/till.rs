@@ -19,8 +19,8 @@ use crate::command::{PricedSeat, Secret, Selection};
 use crate::ids::{HoldId, OrderId, PerformanceId, TicketId};
 use crate::money::currency::Currency;
 use crate::orders::order::Buyer;
-use crate::pricing::OrderLine;
 use crate::orders::purchase::TillPayment;
+use crate::pricing::OrderLine;
 use crate::store::record;
 
 /// Gateway name of orders paid at a box office. Their refunds bypass the gateways and remain owed until a

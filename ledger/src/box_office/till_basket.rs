@@ -9,17 +9,17 @@ use serde::Deserialize;
 
 use super::member::ClerkPermissions;
 use super::till::{DeviceJob, RequestedSeats, Return, Sale, Tender};
-use crate::gift_cards::CardCredential;
 use crate::checkout::input::HoldOptions;
 use crate::command::{Secret, Selection};
 use crate::customers::contact::ContactInput;
 use crate::error::FatalError;
+use crate::gift_cards::CardCredential;
 use crate::ids::{CardId, CustomerId, PackageId, PerformanceId, RenewalId, TillId};
-use crate::store::rows::OfficeRows;
 use crate::orders::order::Buyer;
-use crate::pricing::OrderLine;
 use crate::orders::purchase::TillPayment;
+use crate::pricing::OrderLine;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// Arguments of [`Command::TradeAtTill`](crate::Command::TradeAtTill).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -7,16 +7,13 @@ use serde::Deserialize;
 
 use super::till::{ReceiptEvent, ReceiptLines, Tender};
 use crate::accounting::TaxClass;
-use crate::money::Amount;
-use crate::money::ChargeKind;
-use crate::money::Transaction;
-use crate::money::spread;
 use crate::error::FatalError;
 use crate::ids::{OrderId, TillId};
+use crate::money::{Amount, ChargeKind, Transaction, spread};
+use crate::orders::eligibility::Channel;
 use crate::orders::order::RefundId;
 use crate::pricing::{OrderLine, TaxTotal};
 use crate::store::read::Reader;
-use crate::orders::eligibility::Channel;
 
 /// Amounts by tax rate, in the order of the rates. As a row, it divides the amount that a receipt returned.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]

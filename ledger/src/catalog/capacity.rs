@@ -9,10 +9,9 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::catalog::compiled_layout::AREA_CAPACITY_MAX;
+use crate::catalog::layout::{Area, Layout};
 use crate::error::FatalError;
 use crate::ids::PerformanceId;
-use crate::catalog::layout::Area;
-use crate::catalog::layout::Layout;
 use crate::store::read::Reader;
 use crate::store::tables::AreaCount;
 

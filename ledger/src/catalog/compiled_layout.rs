@@ -1,10 +1,6 @@
 //! Layouts compiled for seat selection: flat per-seat arrays, and rows sorted from best to worst.
 
-use crate::catalog::layout::Layout;
-use crate::catalog::layout::ROW_SEATS_MAX;
-use crate::catalog::layout::SEATS_MAX;
-use crate::catalog::layout::SeatIndex;
-use crate::catalog::layout::SeatKind;
+use crate::catalog::layout::{Layout, ROW_SEATS_MAX, SEATS_MAX, SeatIndex, SeatKind};
 use crate::refusal::Refusal;
 
 /// Maximum number of areas in a layout.

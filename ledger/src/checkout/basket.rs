@@ -8,30 +8,24 @@
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
-use crate::legacy::Steps;
-use crate::reports::campaigns::Campaign;
-use crate::gift_cards::CardCredential;
+use crate::catalog::terms::Terms;
+use crate::checkout::order_input::{OrderPlacement, OrderSeats};
 use crate::command::{PaymentChoice, Secret};
-use crate::money::read_other_orders;
 use crate::error::FatalError;
+use crate::gift_cards::CardCredential;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::legacy::Steps;
 use crate::levels;
-use crate::money::currency::Money;
-use crate::money::currency::PostingAccount;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
+use crate::money::currency::{Money, PostingAccount};
+use crate::money::read_other_orders;
+use crate::orders::order::{Buyer, Order, OrderStatus};
 use crate::orders::supplement::OrderExtension;
-use crate::checkout::order_input::OrderPlacement;
-use crate::checkout::order_input::OrderSeats;
-use crate::pricing::SaleKind;
-use crate::pricing::FeePart;
-use crate::pricing::share_order_fee;
-use crate::store::read::Reader;
+use crate::pricing::{FeePart, SaleKind, share_order_fee};
 use crate::refusal::Refusal;
-use crate::catalog::terms::Terms;
+use crate::reports::campaigns::Campaign;
+use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// Maximum number of holds in a basket.
 pub const MAX_HOLDS: usize = 20;

@@ -5,8 +5,7 @@ use serde::Deserialize;
 
 use crate::command::{Secret, Selection};
 use crate::ids::{AccountId, PerformanceId};
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::orders::order::{Buyer, Order};
 
 /// The [gateway](crate::command::PaymentChoice::gateway) of a complimentary order. It is never called.
 pub(crate) const COMP_GATEWAY: &str = "comp";

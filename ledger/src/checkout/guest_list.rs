@@ -5,8 +5,7 @@ use serde::Deserialize;
 
 use crate::command::Secret;
 use crate::ids::{AccountId, OrderId, PerformanceId};
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::orders::order::{Buyer, Order};
 
 /// Maximum number of guests in one [`GuestAddition`], which bounds the work of its log entry.
 pub const MAX_GUESTS: usize = 200;

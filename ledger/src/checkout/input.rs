@@ -5,8 +5,7 @@ use serde::Deserialize;
 
 use crate::command::Secret;
 use crate::ids::HoldId;
-use crate::money::currency::Currency;
-use crate::money::currency::Money;
+use crate::money::currency::{Currency, Money};
 use crate::pricing::{PricingRefusal, Question};
 
 /// Maximum number of characters in an answer or a billing address.

@@ -3,11 +3,11 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::reports::campaigns::Campaign;
 use crate::command::{Command, HoldRequest, OrderRequest, PaymentChoice, Secret};
 use crate::ids::HoldId;
 use crate::orders::order::Buyer;
 use crate::orders::supplement::OrderExtension;
+use crate::reports::campaigns::Campaign;
 use crate::waiting_room::RoomPass;
 
 /// Everything that is needed to place an order.

@@ -5,18 +5,15 @@ use std::collections::BTreeSet;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::customers::contact::ContactDetails;
-use crate::customers::contact::ContactInput;
+use crate::customers::contact::{ContactDetails, ContactInput};
 use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::orders::order::{Buyer, Order};
 use crate::orders::supplement::OrderExtension;
 use crate::packages::{KeptDate, Package, PackageSale, Renewal, RenewalStatus};
 use crate::store::read::Reader;
+use crate::store::rows::{OfficeRows, group_scope};
 
 /// Maximum number of [records](ContactCorrection::records) in one correction.
 pub const MAX_CORRECTED_RECORDS: usize = 100;

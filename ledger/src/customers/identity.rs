@@ -4,20 +4,17 @@ use std::ops::RangeInclusive;
 
 use super::Customer;
 use super::rows::{CustomerLink, CustomerOfEmail, FormerCustomer, ReservationCustomer};
-use crate::money::Seller;
-use crate::customers::contact::ContactDetails;
-use crate::customers::contact::ContactInput;
+use crate::box_office::phone_orders::PaymentLink;
+use crate::box_office::till::Reservation;
+use crate::customers::contact::{ContactDetails, ContactInput};
 use crate::customers::contact_records::CustomerRecord;
 use crate::error::FatalError;
 use crate::ids::{CustomerId, EventId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId};
-use crate::box_office::phone_orders::PaymentLink;
-use crate::store::rows::OfficeRecord;
-use crate::store::rows::group_scope;
-use crate::box_office::till::Reservation;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::money::Seller;
+use crate::orders::order::{Buyer, Order};
 use crate::orders::supplement::OrderExtension;
 use crate::packages::{Package, Renewal, Subscriber};
+use crate::store::rows::{OfficeRecord, group_scope};
 
 /// The person whom an order, renewal or reservation names.
 #[derive(Debug, Clone)]

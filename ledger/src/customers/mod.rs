@@ -13,14 +13,14 @@
 //!
 //! [`Reader::customer_of`]: crate::store::read::Reader::customer_of
 
+mod command;
 pub mod contact;
 pub mod contact_records;
-pub mod marketing;
-pub(crate) mod rules;
-mod command;
 pub(crate) mod identity;
+pub mod marketing;
 mod queries;
 pub(crate) mod rows;
+pub(crate) mod rules;
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -32,10 +32,8 @@ pub use self::command::{
 pub use self::identity::{RecordPerson, fold_text, is_same_text};
 pub(crate) use self::queries::sole_users_of;
 use crate::command::Secret;
-use crate::customers::contact::ContactDetails;
-use crate::customers::contact::ContactInput;
-use crate::ids::CustomerId;
-use crate::ids::{ImportId, OrderId, OrganizationId};
+use crate::customers::contact::{ContactDetails, ContactInput};
+use crate::ids::{CustomerId, ImportId, OrderId, OrganizationId};
 use crate::imports::MAX_TEXT_BYTES;
 use crate::orders::order::Buyer;
 

@@ -5,19 +5,17 @@ use std::ops::RangeInclusive;
 use super::identity::{CustomerRows, Match, is_same_text};
 use super::rows::{CustomerLink, FormerCustomer};
 use super::{Customer, CustomerChange, RecordPerson};
+use crate::box_office::till::Reservation;
 use crate::customers::contact_records::CustomerRecord;
 use crate::error::FatalError;
 use crate::ids::{CustomerId, EventId, HoldId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId};
-use crate::store::rows::OfficeRecord;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::Reservation;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::orders::order::{Buyer, Order};
 use crate::orders::rows::OrderRows;
 use crate::packages::{Renewal, Subscriber};
-use crate::store::read::Reader;
-use crate::store::tables;
 use crate::recovery::unmerged::UnmergedRecord;
+use crate::store::read::Reader;
+use crate::store::rows::{OfficeRecord, OfficeRows};
+use crate::store::tables;
 
 /// Each query fails on a storage error or a corrupt record. The caller must check the customer's seller.
 impl Reader<'_> {

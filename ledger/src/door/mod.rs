@@ -16,10 +16,8 @@ use serde::Deserialize;
 
 use crate::box_office::till::LATE_SALE_WINDOW_MS;
 use crate::ids::{PerformanceId, TicketId};
+use crate::orders::eligibility::{Action, Party, Prohibition};
 use crate::orders::order::Order;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
-use crate::orders::eligibility::Prohibition;
 
 /// Maximum number of entries and exits stored per ticket. The first and the most recent ones are kept.
 pub(crate) const MAX_PASSAGES_PER_TICKET: usize = 64;

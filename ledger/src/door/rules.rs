@@ -1,35 +1,21 @@
 //! Validating and recording ticket scans.
 
-use crate::box_office::rules::check_same_venue;
-use crate::box_office::rules::invalid_refusal;
-use crate::box_office::rules::not_found_refusal;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::rules::{check_same_venue, invalid_refusal, not_found_refusal};
+use crate::box_office::till::DoorNote;
+use crate::box_office::{OfficeOutcome, OfficeRefusal};
+use crate::catalog::terms::PerformanceStatus;
 use crate::command::Outcome;
+use crate::door::{
+    AdmissionRules, Denial, DoorCommand, GatePassage, MAX_ENTRIES_PER_DAY, MAX_PASSAGES_PER_TICKET,
+    MAX_UNDONE_PER_TICKET, Scan, ScanProperty, ScanResult, ScanUndo, TicketAttendance, UndoneScan, Visitors,
+};
 use crate::error::FatalError;
 use crate::ids::{OfficeId, PerformanceId, TicketId};
-use crate::door::AdmissionRules;
-use crate::door::Denial;
-use crate::door::DoorCommand;
-use crate::door::GatePassage;
-use crate::door::MAX_ENTRIES_PER_DAY;
-use crate::door::MAX_PASSAGES_PER_TICKET;
-use crate::door::MAX_UNDONE_PER_TICKET;
-use crate::door::Scan;
-use crate::door::ScanProperty;
-use crate::door::ScanResult;
-use crate::door::ScanUndo;
-use crate::door::TicketAttendance;
-use crate::door::UndoneScan;
-use crate::door::Visitors;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::UnconfirmedSale;
-use crate::box_office::till::DoorNote;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::OfficeRefusal;
 use crate::orders::order::Order;
 use crate::refusal::Refusal;
+use crate::store::rows::{OfficeRows, UnconfirmedSale};
 use crate::store::tables;
-use crate::catalog::terms::PerformanceStatus;
 
 impl LedgerEntry<'_> {
     pub(crate) fn apply_door_command(&mut self, office: OfficeId, act: &DoorCommand) -> CommandResult {
@@ -57,11 +43,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Rejects tickets that were already used for entry. The buyer can neither cancel nor transfer them.
-    pub(crate) fn check_tickets_unused(
-        &self,
-        order: &Order,
-        tickets: &[usize],
-    ) -> Result<(), ApplyError> {
+    pub(crate) fn check_tickets_unused(&self, order: &Order, tickets: &[usize]) -> Result<(), ApplyError> {
         for index in tickets {
             // The cast is safe: an order has at most 200 tickets.
             let ticket = order.id.ticket(*index as u8);

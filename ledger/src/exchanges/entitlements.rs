@@ -2,23 +2,16 @@
 
 use super::ReplacedTicket;
 use super::source::{ExchangeSource, ExchangeTarget};
-use crate::legacy::Steps;
-use crate::gift_cards::Card;
-use crate::gift_cards::PassTerms;
-use crate::money::Item;
-use crate::money::Line;
-use crate::money::OrderAccount;
-use crate::money::PurchaseState;
-use crate::error::FatalError;
-use crate::ids::EventId;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::pricing::{LineKind, LineRefund, OrderLine};
-use crate::pricing::promo_codes::PromoCode;
-use crate::pricing::promo_codes::code_key;
-use crate::pricing::promo_codes::event_scope;
-use crate::pricing::promo_codes::find_code;
 use crate::catalog::terms::Terms;
+use crate::error::FatalError;
+use crate::gift_cards::{Card, PassTerms};
+use crate::ids::EventId;
+use crate::legacy::Steps;
+use crate::money::{Item, Line, OrderAccount, PurchaseState};
+use crate::orders::order::Order;
+use crate::pricing::promo_codes::{PromoCode, code_key, event_scope, find_code};
+use crate::pricing::{LineKind, LineRefund, OrderLine};
+use crate::store::rows::OfficeRows;
 
 pub(super) struct Entitlements {
     pub(super) tickets: Vec<OldTicket>,

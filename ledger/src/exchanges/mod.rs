@@ -10,33 +10,28 @@
 //! | old | | −credit | +price | −fee | −already returned | −refund |
 //! | new | +amount due | +credit | −total | | | |
 
-mod rules;
 mod entitlements;
 pub(crate) mod lines;
 pub(crate) mod pricing;
 mod refusal;
+mod rules;
 pub(crate) mod source;
 
 use marquee_schema::{Level, Stored};
 pub use refusal::ExchangeRefusal;
 use serde::Deserialize;
 
-use crate::legacy::Steps;
 use crate::command::HoldRequest;
-use crate::orders::history::Actor;
 use crate::holds::hold::Hold;
 use crate::ids::{AccountId, EventId, OrderId, TicketId};
+use crate::legacy::Steps;
 use crate::levels;
 use crate::money::currency::PostingAccount;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
+use crate::orders::eligibility::{Action, Party, PaymentState, Prohibition};
+use crate::orders::history::Actor;
+use crate::orders::order::{Order, OrderStatus, PaymentStatus};
 use crate::pricing::SalesRules;
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
-use crate::orders::eligibility::PaymentState;
-use crate::orders::eligibility::Prohibition;
 use crate::waiting_room::RoomPass;
 
 /// Arguments of [`Command::Exchange`](crate::Command::Exchange).

@@ -18,9 +18,9 @@ use super::Replacement;
 use super::entitlements::{Entitlements, GroupPart, OldTicket, PurchaseCode};
 use super::lines::{renumber, set_amount, waive};
 use super::source::{ExchangeSource, ExchangeTerms};
+use crate::box_office::counter_pricing::at_configured_price;
 use crate::command::PricedSeat;
 use crate::orders::history::Actor;
-use crate::box_office::counter_pricing::at_configured_price;
 use crate::pricing::{
     Basket, CodeUse, Fee, FeeScope, InheritedPrice, LineKind, LineRefund, OrderLine, Pricing, PricingRefusal,
 };

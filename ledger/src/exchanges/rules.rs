@@ -3,45 +3,34 @@
 //! Every channel takes the same steps: `check_exchange`, [`ExchangeSource::price`], `join_purchase` for the new order,
 //! and `book_sale` once that order has its seats.
 
-use crate::orders::rules::history::Cause;
-use crate::refunds::rules::cancellations::resolve_ticket_indices;
-use crate::money::commit::SeatRelease;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::till::{DoorNote, Till};
+use crate::catalog::terms::PerformanceStatus;
+use crate::change::OrderNotice;
+use crate::checkout::order_input::OrderPlacement;
+use crate::command::{CancellingParty, HoldRequest, PaymentChoice, PricedSeat, Secret};
+use crate::customers::contact_records::CustomerRecord;
+use crate::error::FatalError;
+use crate::exchanges::source::{ExchangeSource, ExchangeTarget, ExchangeTerms};
+use crate::exchanges::{ExchangeRefusal, ExchangeRequest, ReplacedTicket, Replacement};
 use crate::gift_cards::rules::checkout::HoldCards;
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::holds::rules::lifecycle::ValidatedHold;
 use crate::holds::rules::seat_selection;
 use crate::holds::rules::ticket_limits::key_difference;
-use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::payments::bank_transfer::BankTransferRefusal;
-use crate::change::OrderNotice;
-use crate::command::{CancellingParty, HoldRequest, PaymentChoice, PricedSeat, Secret};
-use crate::money::PurchaseChange;
-use crate::customers::contact_records::CustomerRecord;
-use crate::error::FatalError;
-use crate::exchanges::source::ExchangeSource;
-use crate::exchanges::source::ExchangeTarget;
-use crate::exchanges::source::ExchangeTerms;
-use crate::exchanges::ExchangeRefusal;
-use crate::exchanges::ExchangeRequest;
-use crate::exchanges::ReplacedTicket;
-use crate::exchanges::Replacement;
-use crate::orders::history::Actor;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
 use crate::ids::{HoldId, PerformanceId, TicketId};
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::DoorNote;
-use crate::box_office::till::Till;
-use crate::orders::order::BANK_TRANSFER_GATEWAY;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::checkout::order_input::OrderPlacement;
+use crate::money::PurchaseChange;
+use crate::money::commit::SeatRelease;
+use crate::orders::eligibility::{Action, Party, Prohibition};
+use crate::orders::history::Actor;
+use crate::orders::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
+use crate::orders::rules::history::Cause;
+use crate::payments::bank_transfer::BankTransferRefusal;
 use crate::pricing::{OrderLine, Pricing, PricingRefusal, SaleKind};
+use crate::refunds::rules::cancellations::resolve_ticket_indices;
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
-use crate::orders::eligibility::Prohibition;
-use crate::catalog::terms::PerformanceStatus;
+use crate::store::rows::OfficeRows;
 
 const CHANGED_REASON: &str = "The tickets could no longer be exchanged when the payment arrived.";
 const STRANDED_REASON: &str = "The add-on ended with the last ticket for its performance.";
@@ -314,11 +303,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Copies the door note to the new order. Otherwise an exchange would lift a block by staff.
-    pub(crate) fn inherit_door_note(
-        &mut self,
-        old: &Order,
-        order: &Order,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn inherit_door_note(&mut self, old: &Order, order: &Order) -> Result<(), FatalError> {
         if let Some(note) = self.tables.offices.one::<DoorNote>(old.performance.0, old.id.0)? {
             self.tables.offices.put_record(order.performance.0, order.id.0, &note)?;
         }

@@ -7,19 +7,19 @@ use marquee_schema::Level;
 use super::entitlements::Entitlements;
 use super::pricing::ExchangePricer;
 use super::{ReplacedTicket, Replacement};
-use crate::legacy::Steps;
+use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
-use crate::money::PurchaseState;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
 use crate::ids::{OrderId, PerformanceId};
+use crate::legacy::Steps;
 use crate::levels;
-use crate::store::rows::OfficeRows;
+use crate::money::PurchaseState;
+use crate::orders::history::Actor;
 use crate::orders::order::Order;
+use crate::pricing::stock::Replaced;
 use crate::pricing::{OrderLine, Pricing, PricingRefusal, QuantityLimits, SaleKind};
 use crate::refusal::Refusal;
-use crate::pricing::stock::Replaced;
-use crate::catalog::terms::Terms;
+use crate::store::rows::OfficeRows;
 
 /// Tickets that may be exchanged.
 pub(crate) struct ExchangeSource {

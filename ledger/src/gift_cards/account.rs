@@ -2,11 +2,10 @@
 //! erasure or a change of the buyer ends them too.
 
 use super::{Card, CardCredential, CardEntry, CardEvent, CardState, history_key};
-use crate::money::Purchase;
-use crate::money::read_purchase;
 use crate::error::FatalError;
-use crate::orders::history::OrderAction;
 use crate::ids::{AccountId, OfficeId, OrderId};
+use crate::money::{Purchase, read_purchase};
+use crate::orders::history::OrderAction;
 use crate::orders::order::Order;
 use crate::store::read::Reader;
 

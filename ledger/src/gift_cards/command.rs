@@ -4,11 +4,11 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{CardCredential, CardStatus, MAX_VISITS, PassTerms};
+use crate::catalog::terms::PRICE_MAX;
 use crate::command::{Cancellation, Secret};
-use crate::refunds::command::RefundCommand;
 use crate::ids::{AccountId, CardId, OrderId, OrganizationId};
 use crate::money::currency::Currency;
-use crate::catalog::terms::PRICE_MAX;
+use crate::refunds::command::RefundCommand;
 
 /// Arguments of [`Command::Card`](crate::Command::Card).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

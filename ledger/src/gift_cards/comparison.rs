@@ -6,8 +6,8 @@ use serde::Deserialize;
 use super::{Card, CardEvent, CardOrigin, CardRefusal, CardRows, ImportedCard};
 use crate::error::FatalError;
 use crate::ids::OrganizationId;
-use crate::store::rows::OfficeRows;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// The relation of an imported row to the venue's cards.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

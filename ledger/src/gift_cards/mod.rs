@@ -7,14 +7,14 @@
 //! A card's [status](CardStatus) and reserved amount are derived from orders when it is read. A decline, an expired hold
 //! or a dispute therefore needs no write to the card.
 
-pub mod products;
-pub(crate) mod rules;
 mod account;
 mod code;
 mod command;
 mod comparison;
 mod payment;
+pub mod products;
 mod read;
+pub(crate) mod rules;
 mod split;
 
 use marquee_schema::Stored;
@@ -33,9 +33,9 @@ pub(crate) use self::read::{CardOfCode, CardRows, history_key};
 pub use self::split::CardSplit;
 pub(crate) use self::split::{SaleItem, SplitRules};
 use crate::command::Secret;
-use crate::money::Initiator;
 use crate::exchanges::lines::set_amount;
 use crate::ids::{CardId, OrderId, OrganizationId};
+use crate::money::Initiator;
 use crate::money::currency::Currency;
 use crate::named_enum::named;
 use crate::pricing::OrderLine;

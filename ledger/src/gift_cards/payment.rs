@@ -7,16 +7,13 @@ use serde::Deserialize;
 
 use super::CardEvent;
 use crate::accounting::Method;
-use crate::money::Item;
-use crate::money::Purchase;
-use crate::money::Tender;
+use crate::catalog::terms::PRICE_MAX;
 use crate::error::FatalError;
 use crate::ids::{CardId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
 use crate::money::currency::PostingAccount;
+use crate::money::{Item, Purchase, Tender};
+use crate::orders::order::{Order, RefundId};
 use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
-use crate::catalog::terms::PRICE_MAX;
 
 /// The most that one order can cost, in minor units.
 const AMOUNT_MAX: i64 = PRICE_MAX * TICKETS_PER_ORDER_MAX as i64;

@@ -4,17 +4,14 @@ use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use super::{Card, CardCredential, CardEntry, CardEvent, CardOrigin, CardRefusal, CardState, CardStatus};
-use crate::money::read_purchase;
 use crate::error::FatalError;
 use crate::ids::{CardId, OfficeId, OrderId, TicketId};
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::UnconfirmedSale;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::TicketStatus;
-use crate::store::read::Reader;
+use crate::money::read_purchase;
 use crate::orders::eligibility::DisputeState;
+use crate::orders::order::{Order, OrderStatus, TicketStatus};
+use crate::store::read::Reader;
+use crate::store::rows::{OfficeRows, UnconfirmedSale};
 use crate::store::snapshot::OfficeTable;
 
 /// The card that has or had a code. The row outlives a replacement, so that an import cannot add the code again.

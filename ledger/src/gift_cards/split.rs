@@ -15,19 +15,19 @@ use super::{
     CardCredential, CardPayment, CardRefusal, CardRows, CardState, CardStatus, MAX_CARDS_PER_PAYMENT,
     PassTerms,
 };
-use crate::legacy::Steps;
+use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::exchanges::lines::set_amount;
 use crate::holds::hold::Hold;
 use crate::ids::{CardId, EventId, OrderId, PerformanceId};
+use crate::legacy::Steps;
 use crate::levels;
 use crate::money::currency::Currency;
-use crate::store::rows::OfficeRows;
 use crate::pricing::{LineKind, Pricing};
-use crate::store::read::Reader;
 use crate::refusal::Refusal;
-use crate::catalog::terms::Terms;
+use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// The parts that cards pay of a sale. Amounts are in minor units.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]

@@ -26,9 +26,8 @@
 //! the party costs one `AND`; only the remaining rows are scanned seat by seat.
 
 use crate::catalog::compiled_layout::CompiledRow;
+use crate::catalog::layout::{SeatIndex, SeatKind};
 use crate::holds::inventory::Inventory;
-use crate::catalog::layout::SeatIndex;
-use crate::catalog::layout::SeatKind;
 
 /// Maximum number of rows compared, which bounds the cost of a hold. Around a stadium's focal point, hundreds
 /// of rows are partly sold at once. All replicas and the seat map (`proposal.js`) must use the same value.

@@ -7,16 +7,15 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::change::{Change, SeatStatus};
-use crate::catalog::compiled_layout::CompiledLayout;
-use crate::catalog::compiled_layout::CompiledSeat;
-use crate::error::FatalError;
-use crate::ids::{HallId, PerformanceId};
-use crate::holds::inventory::Inventory;
+use crate::catalog::compiled_layout::{CompiledLayout, CompiledSeat};
 use crate::catalog::layout::SeatKind;
+use crate::catalog::terms::Terms;
+use crate::change::{Change, SeatStatus};
+use crate::error::FatalError;
+use crate::holds::inventory::Inventory;
+use crate::ids::{HallId, PerformanceId};
 use crate::store::read::Reader;
 use crate::store::tables::AreaCount;
-use crate::catalog::terms::Terms;
 
 /// Maximum number of performances whose counts are cached. A further one replaces the oldest.
 const PERFORMANCES_MAX: usize = 200_000;

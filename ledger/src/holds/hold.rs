@@ -7,13 +7,12 @@ use crate::box_office::rules::RESERVATION_HOLDER;
 use crate::checkout::input::HoldOptions;
 use crate::command::{Holder, Outcome, PlacedHold, PricedSeat, Secret};
 use crate::exchanges::Replacement;
-use crate::orders::history::Actor;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::levels;
-use crate::money::currency::Currency;
-use crate::money::currency::Money;
-use crate::pricing::{LineKind, Pricing, SaleKind};
+use crate::money::currency::{Currency, Money};
 use crate::money::quote::quote;
+use crate::orders::history::Actor;
+use crate::pricing::{LineKind, Pricing, SaleKind};
 
 /// The extension of an exchange that staff started. They send its payment link to a buyer who is not waiting for it.
 const LINK_EXTENSION_MS: u64 = 24 * 3_600_000;

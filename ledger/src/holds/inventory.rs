@@ -7,29 +7,20 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::holds::category_counts::CategoryCount;
-use crate::holds::category_counts::CategoryCounts;
-use crate::holds::category_counts::count_numbered_seats;
+use crate::catalog::compiled_layout::{CompiledArea, CompiledLayout, CompiledSeat};
+use crate::catalog::layout::{SeatIndex, SeatKind};
 use crate::change::{SeatChange, SeatStatus};
 use crate::command::{PricedSeat, SeatOrArea};
-use crate::catalog::compiled_layout::CompiledArea;
-use crate::catalog::compiled_layout::CompiledLayout;
-use crate::catalog::compiled_layout::CompiledSeat;
 use crate::error::FatalError;
+use crate::holds::category_counts::{CategoryCount, CategoryCounts, count_numbered_seats};
 use crate::ids::{OrderId, PerformanceId};
-use crate::catalog::layout::SeatIndex;
-use crate::catalog::layout::SeatKind;
 use crate::operations::migration::ClaimRecord;
-use crate::store::rows::OfficeRows;
-use crate::store::record;
 use crate::pricing::stock::Stock;
-use crate::store::tables;
-use crate::store::tables::AreaCount;
-use crate::store::tables::InventoryCounts;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::SEATS_PER_BLOCK;
-use crate::store::tables::SeatBlock;
-use crate::store::tables::Tables;
+use crate::store::rows::OfficeRows;
+use crate::store::tables::{
+    AreaCount, InventoryCounts, PerformanceRecord, SEATS_PER_BLOCK, SeatBlock, Tables,
+};
+use crate::store::{record, tables};
 use crate::waitlist::{Waitlist, read_waitlist};
 
 /// Owner of a seat: the id of a hold, order or kill, or [`NO_OWNER`].

@@ -11,9 +11,9 @@
 //! An old barcode is unique within a performance. It stands for its ticket's [first code](OLD_BARCODE_SERIAL), so both
 //! share one admission and stop working together.
 
-mod rules;
 mod queries;
 pub(crate) mod records;
+mod rules;
 pub(crate) mod verdicts;
 
 use marquee_schema::Stored;
@@ -22,11 +22,9 @@ use serde::Deserialize;
 pub use self::verdicts::EarlierOrder;
 use crate::command::{SeatOrArea, Secret};
 use crate::customers::contact::ContactInput;
-use crate::ids::ImportId;
-use crate::ids::{AccountId, OrganizationId, PerformanceId, TicketId};
+use crate::ids::{AccountId, ImportId, OrganizationId, PerformanceId, TicketId};
 use crate::money::currency::Currency;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::orders::order::{Buyer, Order};
 
 /// Maximum number of orders in a batch, and in one step of an undo.
 pub const MAX_BATCH_ORDERS: usize = 100;

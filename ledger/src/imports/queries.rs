@@ -5,18 +5,13 @@ use std::collections::btree_map::Entry;
 
 use super::records::{ReferencedOrders, UndoableOrder, barcode_key, is_touched, seller_scope};
 use super::verdicts::{EarlierOrder, ImportTarget, KnownTicket, PendingRows};
-use crate::ids::ImportId;
-use super::ImportKey;
-use super::ImportRecord;
-use super::ImportedOrder;
-use super::OldBarcode;
-use super::RowVerdict;
+use super::{ImportKey, ImportRecord, ImportedOrder, OldBarcode, RowVerdict};
 use crate::change::SeatStatus;
 use crate::command::SeatOrArea;
 use crate::error::FatalError;
-use crate::ids::{OrderId, OrganizationId, PerformanceId, TicketId};
-use crate::store::rows::OfficeRows;
+use crate::ids::{ImportId, OrderId, OrganizationId, PerformanceId, TicketId};
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 impl Reader<'_> {
     /// Returns the verdict for each row of each order, if they were imported now and in this sequence. Performances do

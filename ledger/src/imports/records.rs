@@ -4,14 +4,12 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{ImportKey, OLD_BARCODE_SERIAL};
-use crate::error::FatalError;
-use crate::ids::{OrderId, OrganizationId, PerformanceId, pack};
 use crate::door::TicketAttendance;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
+use crate::error::FatalError;
 use crate::holds::person;
+use crate::ids::{OrderId, OrganizationId, PerformanceId, pack};
+use crate::orders::order::{Order, RefundStatus, TicketStatus};
+use crate::store::rows::OfficeRows;
 
 /// The [scan key](crate::door::Scan::key) of an imported check-in.
 pub(crate) const CHECK_IN_KEY: u128 = u128::from_be_bytes(*b"imported checkin");

@@ -7,16 +7,14 @@ use serde::Deserialize;
 
 use super::records::{OrderOrigin, ReferencedOrders, barcode_key, reference_key};
 use super::{ImportedOrder, ImportedTicket, MAX_BATCH_TICKETS, MAX_TEXT_BYTES, OldBarcode, RowVerdict};
+use crate::catalog::terms::{PRICE_MAX, PerformanceStatus};
 use crate::command::SeatOrArea;
+use crate::door::TicketAttendance;
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId, TicketId};
-use crate::door::TicketAttendance;
+use crate::orders::order::{Order, TicketStatus};
 use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
 use crate::store::tables::PerformanceRecord;
-use crate::catalog::terms::PRICE_MAX;
-use crate::catalog::terms::PerformanceStatus;
 
 /// The stored state of one performance, against which rows are checked.
 pub(crate) struct ImportTarget<'t, R> {

@@ -6,42 +6,29 @@
 //! | followed by | +amount | −total | | −overpayment |
 //! | payment recorded, seats unavailable | +amount | | | −amount |
 
-use crate::orders::rules::history::Cause;
-use crate::payments::rules::debts::INVOICE_MAX;
-use crate::payments::rules::debts::invalid_payment;
-use crate::payments::rules::payment_results::CaptureTiming;
-use crate::payments::rules::payment_results::SeatAvailability;
 use crate::apply::state_updates::{FREE_SEAT, held_by};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::payments::bank_transfer::BankTransferRefusal;
-use crate::payments::bank_transfer::DUE_BEFORE_START_MS;
-use crate::payments::bank_transfer::EXPIRED_CODE;
-use crate::payments::bank_transfer::MIN_PAYMENT_PERIOD_MS;
-use crate::payments::bank_transfer::OpenTransfer;
-use crate::payments::bank_transfer::WITHDRAWN_CODE;
 use crate::change::OrderNotice;
 use crate::command::{Outcome, PricedSeat};
-use crate::payments::debts::OVERPAID_REASON;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
 use crate::ids::{OrderId, PerformanceId};
 use crate::money::currency::Money;
-use crate::money::currency::PostingAccount::Bank;
-use crate::money::currency::PostingAccount::Owed;
-use crate::money::currency::PostingAccount::Receivable;
+use crate::money::currency::PostingAccount::{Bank, Owed, Receivable};
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
+use crate::orders::rules::history::Cause;
+use crate::payments::bank_transfer::{
+    BankTransferRefusal, DUE_BEFORE_START_MS, EXPIRED_CODE, MIN_PAYMENT_PERIOD_MS, OpenTransfer,
+    WITHDRAWN_CODE,
+};
+use crate::payments::debts::OVERPAID_REASON;
+use crate::payments::rules::debts::{INVOICE_MAX, invalid_payment};
+use crate::payments::rules::payment_results::{CaptureTiming, SeatAvailability};
 use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::TicketStatus;
 use crate::store::tables;
 
 impl LedgerEntry<'_> {
-    pub(crate) fn post_transfer_request(
-        &mut self,
-        order: &mut Order,
-    ) -> Result<Option<u64>, FatalError> {
+    pub(crate) fn post_transfer_request(&mut self, order: &mut Order) -> Result<Option<u64>, FatalError> {
         if !order.is_paid_by_transfer() {
             return Ok(None);
         }

@@ -7,32 +7,19 @@
 //! | invoice paid | +amount | −open part | −part that was written off | −overpayment |
 //! | invoice written off | | −amount | +amount | |
 
-use crate::orders::rules::history::Cause;
-use crate::payments::rules::debts::INVOICE_MAX;
-use crate::payments::rules::debts::find_debt;
-use crate::payments::rules::debts::invalid_payment;
-use crate::payments::rules::payment_results::CaptureTiming;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::Outcome;
-use crate::payments::debts::OVERPAID_REASON;
-use crate::payments::debts::Debt;
-use crate::payments::debts::DebtAction;
-use crate::payments::debts::DebtKind;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::MAX_REMARKS;
-use crate::orders::history::OrderAction;
-use crate::money::currency::PostingAccount::Bank;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Owed;
-use crate::money::currency::PostingAccount::Receivable;
-use crate::orders::order::REFUNDS_MAX;
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
-use crate::refusal::Refusal;
+use crate::money::currency::PostingAccount::{Bank, Goodwill, Owed, Receivable};
 use crate::orders::eligibility::DisputeState;
+use crate::orders::history::{Actor, MAX_REMARKS, OrderAction};
+use crate::orders::order::{Order, REFUNDS_MAX, RefundId, RefundStatus};
+use crate::orders::rules::history::Cause;
+use crate::payments::debts::{Debt, DebtAction, DebtKind, OVERPAID_REASON};
+use crate::payments::rules::debts::{INVOICE_MAX, find_debt, invalid_payment};
+use crate::payments::rules::payment_results::CaptureTiming;
+use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
     pub(super) fn post_debt_action(

@@ -1,24 +1,21 @@
 //! Chooses between the [frozen](super) and the current rules for money. Each `by_level!` line defines a method
 //! that calls the first of two others below feature level 15, and the second from then on.
 
-use crate::orders::rules::history::Cause;
-use crate::refunds::rules::cancellations::Refunded;
-use crate::money::commit::SeatRelease;
-use crate::payments::rules::gateway_updates::GatewayUpdate;
-use crate::payments::rules::payment_results::CaptureTiming;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::till_exchange::RefundSource;
 use crate::command::CancellingParty;
-use crate::payments::debts::Debt;
-use crate::payments::debts::DebtAction;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
 use crate::ids::{OrderId, PerformanceId};
 use crate::levels;
-use crate::recovery::lost_payments::GatewayRefund;
-use crate::recovery::lost_payments::PaymentRecovery;
-use crate::box_office::till_exchange::RefundSource;
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
+use crate::money::commit::SeatRelease;
+use crate::orders::history::Actor;
+use crate::orders::order::{Order, RefundId};
+use crate::orders::rules::history::Cause;
+use crate::payments::debts::{Debt, DebtAction};
+use crate::payments::rules::gateway_updates::GatewayUpdate;
+use crate::payments::rules::payment_results::CaptureTiming;
+use crate::recovery::lost_payments::{GatewayRefund, PaymentRecovery};
+use crate::refunds::rules::cancellations::Refunded;
 
 macro_rules! by_level {
     ($($(#[$doc:meta])* $name:ident($($argument:ident: $type:ty),*) -> $result:ty = $legacy:ident | $current:ident;)*) => {

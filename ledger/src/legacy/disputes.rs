@@ -14,21 +14,16 @@
 //! | negative balance refunded | | +balance | | −balance |
 
 use crate::apply::LedgerEntry;
-use crate::orders::rules::history::Cause;
+use crate::catalog::terms::PerformanceStatus;
 use crate::change::{OrderNotice, TicketNotice};
 use crate::command::PricedSeat;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::money::currency::PostingAccount::Chargebacks;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Owed;
-use crate::money::currency::PostingAccount::Sales;
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
 use crate::legacy::quotes::full_refund_quote;
+use crate::money::currency::PostingAccount::{Chargebacks, Goodwill, Owed, Sales};
 use crate::orders::eligibility::DisputeState;
-use crate::catalog::terms::PerformanceStatus;
+use crate::orders::history::Actor;
+use crate::orders::order::{Order, RefundId, RefundStatus};
+use crate::orders::rules::history::Cause;
 
 const REMAINDER_REASON: &str = "Owed after the bank's decision on a dispute.";
 

@@ -1,24 +1,15 @@
 //! The amounts of documents, derived from an order's postings.
 
-use crate::apply::LedgerEntry;
+use crate::accounting::documents::amounts::{
+    GOODWILL_POSITION, RETAINED_POSITION, line_of, negate, original_lines, sold_lines, total,
+};
+use crate::accounting::documents::{DocumentItem, DocumentLine, TicketLabel, read_order_documents};
 use crate::accounting::rules::documents::is_plain_sale;
-use crate::accounting::documents::amounts::GOODWILL_POSITION;
-use crate::accounting::documents::amounts::RETAINED_POSITION;
-use crate::accounting::documents::amounts::line_of;
-use crate::accounting::documents::amounts::negate;
-use crate::accounting::documents::amounts::original_lines;
-use crate::accounting::documents::amounts::sold_lines;
-use crate::accounting::documents::amounts::total;
-use crate::accounting::documents::DocumentItem;
-use crate::accounting::documents::DocumentLine;
-use crate::accounting::documents::TicketLabel;
-use crate::accounting::documents::read_order_documents;
+use crate::apply::LedgerEntry;
 use crate::error::FatalError;
 use crate::levels;
 use crate::money::currency::PostingAccount;
-use crate::orders::order::Order;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
+use crate::orders::order::{Order, RefundStatus, TicketStatus};
 
 impl Order {
     /// Returns the amount that the order's documents sum to, in minor units: its sold items and retained amounts,

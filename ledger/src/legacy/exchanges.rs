@@ -6,16 +6,13 @@
 //! 4. The replaced tickets pay for the new ones, up to the money that the old order still holds.
 //! 5. Any surplus is refunded: in full for the seller, and as in a cancellation for the buyer.
 
+use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
 use crate::exchanges::Replacement;
-use crate::exchanges::lines::renumber;
-use crate::exchanges::lines::set_amount;
-use crate::exchanges::lines::waive;
-use crate::exchanges::source::ExchangeSource;
-use crate::exchanges::source::ExchangeTerms;
+use crate::exchanges::lines::{renumber, set_amount, waive};
+use crate::exchanges::source::{ExchangeSource, ExchangeTerms};
 use crate::orders::history::Actor;
 use crate::pricing::{Basket, LineKind, LineRefund, OrderLine, Pricing, PricingRefusal};
-use crate::catalog::terms::Terms;
 
 impl ExchangeSource {
     /// Returns the tickets' price, and the part of it that the order still holds.

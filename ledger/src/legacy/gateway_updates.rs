@@ -18,26 +18,16 @@
 //! Below feature level 9, amounts are capped at the gateway balance, a lost dispute is final and only blocks the
 //! tickets, and a failed refund is not owed. Reporting such a lost dispute again at level 9 corrects it.
 
-use crate::orders::rules::history::Cause;
-use crate::payments::rules::gateway_updates::GatewayUpdate;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, SellerEvent, TicketNotice};
 use crate::command::Outcome;
 use crate::error::FatalError;
+use crate::money::currency::PostingAccount::{Chargebacks, Gateway, Goodwill, Owed};
 use crate::orders::history::Actor;
-use crate::money::currency::PostingAccount::Chargebacks;
-use crate::money::currency::PostingAccount::Gateway;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Owed;
-use crate::orders::order::GatewayRefundState::DisputeLost;
-use crate::orders::order::GatewayRefundState::DisputeWon;
-use crate::orders::order::GatewayRefundState::Disputed;
-use crate::orders::order::GatewayRefundState::RefundFailed;
-use crate::orders::order::GatewayRefundState::Refunded;
-use crate::orders::order::Order;
-use crate::orders::order::Refund;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
+use crate::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded};
+use crate::orders::order::{Order, Refund, RefundId, RefundStatus};
+use crate::orders::rules::history::Cause;
+use crate::payments::rules::gateway_updates::GatewayUpdate;
 
 const FAILED_REFUND_MESSAGE: &str = "A refund issued at the gateway failed.";
 

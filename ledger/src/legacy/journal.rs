@@ -3,12 +3,11 @@
 use crate::accounting::{self, JournalEntry, JournalLine, PaymentMethod};
 use crate::apply::LedgerEntry;
 use crate::error::FatalError;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::store::order_progress::decode_progress;
-use crate::store::tables::id_key;
 use crate::levels;
+use crate::orders::order::{Order, OrderStatus};
+use crate::store::order_progress::decode_progress;
 use crate::store::record;
+use crate::store::tables::id_key;
 
 impl LedgerEntry<'_> {
     /// Stores an order, and journals the change in its position.

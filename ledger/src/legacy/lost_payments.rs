@@ -8,28 +8,16 @@
 
 use std::collections::BTreeSet;
 
-use crate::orders::rules::history::Cause;
-use crate::recovery::rules::lost_payments::LOST_ORDER_REASON;
-use crate::recovery::rules::lost_payments::LOST_REFUND_REASON;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{Outcome, PricedSeat};
 use crate::ids::OrderId;
-use crate::recovery::lost_payments::GatewayRefund;
-use crate::recovery::lost_payments::PaymentRecovery;
-use crate::recovery::lost_payments::UNSENT_REFUND_MESSAGE;
-use crate::money::currency::PostingAccount::Fees;
-use crate::money::currency::PostingAccount::Gateway;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Owed;
-use crate::money::currency::PostingAccount::Sales;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
 use crate::legacy::quotes::full_refund_quote;
+use crate::money::currency::PostingAccount::{Fees, Gateway, Goodwill, Owed, Sales};
+use crate::orders::order::{GatewayRefundState, Order, OrderStatus, RefundId, RefundStatus, TicketStatus};
+use crate::orders::rules::history::Cause;
+use crate::recovery::lost_payments::{GatewayRefund, PaymentRecovery, UNSENT_REFUND_MESSAGE};
+use crate::recovery::rules::lost_payments::{LOST_ORDER_REASON, LOST_REFUND_REASON};
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {

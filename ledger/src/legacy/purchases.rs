@@ -13,18 +13,14 @@
 //! second order of the purchase in memory.
 
 use crate::apply::LedgerEntry;
-use crate::orders::rules::history::Cause;
 use crate::change::{OrderNotice, TicketNotice};
 use crate::error::FatalError;
-use crate::orders::history::OrderAction;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
-use crate::money::currency::PostingAccount::Chargebacks;
-use crate::money::currency::PostingAccount::Exchange;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Owed;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
+use crate::money::currency::PostingAccount::{Chargebacks, Exchange, Goodwill, Owed};
+use crate::orders::history::OrderAction;
+use crate::orders::order::{GatewayRefundState, Order};
+use crate::orders::rules::history::Cause;
 
 impl LedgerEntry<'_> {
     /// Moves the part of a refund that the order's own payment cannot cover to the other payments of its purchase, and

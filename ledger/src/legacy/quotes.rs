@@ -1,13 +1,12 @@
 //! Refund quotes from the postings of one order. Current code uses [`PurchaseView`](crate::money::PurchaseView), except
 //! at a branch, which has no purchases.
 
+use crate::box_office::payments::SPLIT_METHOD;
 use crate::command::CancellingParty;
 use crate::money::currency::PostingAccount;
-use crate::box_office::payments::SPLIT_METHOD;
+use crate::money::quote::{Payout, RefundQuote};
 use crate::orders::order::Order;
 use crate::pricing::{LineRefund, OrderLine};
-use crate::money::quote::Payout;
-use crate::money::quote::RefundQuote;
 
 /// Returns the refund for canceling the tickets at the indices `tickets` at `now_ms`. It does not check whether
 /// the cancellation is allowed.

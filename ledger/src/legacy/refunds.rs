@@ -15,24 +15,18 @@
 //!
 //! A failed refund stays owed; see `debts`. Below feature level 9, it moved from Owed to Goodwill instead.
 
-use crate::apply::ApplyError;
-use crate::orders::rules::history::Cause;
-use crate::refunds::rules::cancellations::Refunded;
-use crate::money::commit::SeatRelease;
-use crate::apply::{CommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{CancellingParty, Outcome};
 use crate::error::FatalError;
 use crate::ids::OrderId;
-use crate::money::currency::PostingAccount;
-use crate::orders::order::REFUNDS_MAX;
-use crate::orders::order::Order;
-use crate::orders::order::Refund;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
-use crate::money::quote::Payout;
-use crate::money::quote::RefundQuote;
 use crate::legacy::quotes::refund_quote;
+use crate::money::commit::SeatRelease;
+use crate::money::currency::PostingAccount;
+use crate::money::quote::{Payout, RefundQuote};
+use crate::orders::order::{Order, REFUNDS_MAX, Refund, RefundId, RefundStatus};
+use crate::orders::rules::history::Cause;
+use crate::refunds::rules::cancellations::Refunded;
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
@@ -104,19 +98,10 @@ impl LedgerEntry<'_> {
         refund: RefundId,
         result: &Result<(), String>,
     ) -> CommandResult {
-        use crate::money::currency::PostingAccount::Gateway;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Owed;
-        use crate::orders::order::RefundStatus::AtGateway;
-use crate::orders::order::RefundStatus::Dropped;
-use crate::orders::order::RefundStatus::Failed;
-use crate::orders::order::RefundStatus::Held;
-use crate::orders::order::RefundStatus::PaidOtherwise;
-use crate::orders::order::RefundStatus::Requested;
-use crate::orders::order::RefundStatus::Retried;
-use crate::orders::order::RefundStatus::Settled;
-use crate::orders::order::RefundStatus::Unpaid;
-use crate::orders::order::RefundStatus::WrittenOff;
+        use crate::money::currency::PostingAccount::{Gateway, Goodwill, Owed};
+        use crate::orders::order::RefundStatus::{
+            AtGateway, Dropped, Failed, Held, PaidOtherwise, Requested, Retried, Settled, Unpaid, WrittenOff,
+        };
         let mut order = self.load_order(id)?;
         let known = order.refunds.get_mut(usize::from(refund.0)).ok_or(Refusal::UnknownRefund)?;
         // All checks passed; no rejection past this point.

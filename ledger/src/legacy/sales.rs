@@ -1,22 +1,14 @@
 //! Sales and exchanges.
 
 use crate::apply::LedgerEntry;
-use crate::orders::rules::history::Cause;
 use crate::change::OrderNotice;
-use crate::money::EXCHANGE_REFUND_REASON;
 use crate::error::FatalError;
-use crate::exchanges::Replacement;
-use crate::exchanges::Successor;
+use crate::exchanges::{Replacement, Successor};
+use crate::money::EXCHANGE_REFUND_REASON;
+use crate::money::currency::PostingAccount::{Exchange, Fees, Gateway, Goodwill, Owed, Receivable, Sales};
 use crate::orders::history::OrderAction;
-use crate::money::currency::PostingAccount::Exchange;
-use crate::money::currency::PostingAccount::Fees;
-use crate::money::currency::PostingAccount::Gateway;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Owed;
-use crate::money::currency::PostingAccount::Receivable;
-use crate::money::currency::PostingAccount::Sales;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
+use crate::orders::order::{Order, PaymentStatus};
+use crate::orders::rules::history::Cause;
 
 impl LedgerEntry<'_> {
     pub(crate) fn post_sale(

@@ -2,8 +2,7 @@
 
 use crate::apply::LedgerEntry;
 use crate::error::FatalError;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
+use crate::orders::order::{Order, OrderStatus};
 use crate::store::order_progress::read_order_progress;
 use crate::store::tables;
 

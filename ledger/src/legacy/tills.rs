@@ -1,15 +1,13 @@
 //! Returns and payouts at a box office.
 
 use crate::apply::LedgerEntry;
-use crate::orders::rules::history::Cause;
+use crate::box_office::till_exchange::RefundSource;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
-use crate::box_office::till_exchange::RefundSource;
-use crate::orders::order::Order;
-use crate::orders::order::RefundStatus;
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{Order, RefundStatus};
+use crate::orders::rules::history::Cause;
 
 impl LedgerEntry<'_> {
     pub(super) fn refund_by_postings(&self, order: &Order) -> Result<RefundSource, FatalError> {

@@ -2,33 +2,20 @@
 //!
 //! A commit saves the other orders of the purchase, so callers must not keep a second one in memory.
 
-use crate::orders::rules::history::Cause;
-use crate::apply::state_updates::FREE_SEAT;
-use crate::apply::state_updates::booked_by;
-use crate::apply::state_updates::without_prices;
-use crate::apply::ApplyError;
-use crate::apply::LedgerEntry;
+use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
+use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::{OrderNotice, SellerEvent, TicketNotice};
 use crate::command::CancellingParty;
-use crate::money;
-use crate::money::ChangeContext;
-use crate::money::Effect;
-use crate::money::OrderAccount;
-use crate::money::Plan;
-use crate::money::PurchaseChange;
-use crate::money::PurchaseState;
-use crate::money::Transaction;
-use crate::money::TransactionCause;
-use crate::money::plan;
-use crate::money::plan;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
 use crate::ids::OrderId;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
+use crate::money;
+use crate::money::{
+    ChangeContext, Effect, OrderAccount, Plan, PurchaseChange, PurchaseState, Transaction, TransactionCause,
+    plan,
+};
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{Order, OrderStatus, RefundStatus, TicketStatus};
+use crate::orders::rules::history::Cause;
 use crate::store::tables;
 
 /// The treatment of the seats of the tickets that a plan cancels or replaces.

@@ -8,21 +8,12 @@ use super::{
     Amount, Charge, ChargeKind, Item, Line, Movement, OrderAccount, Payment, Purchase, Seller, Tender,
 };
 use crate::accounting::{JournalAccount, TaxClass};
+use crate::money::currency::PostingAccount::{Bank, Chargebacks, Fees, Gateway, Goodwill, Sales};
 use crate::orders::history::Actor;
-use crate::money::currency::PostingAccount::Bank;
-use crate::money::currency::PostingAccount::Chargebacks;
-use crate::money::currency::PostingAccount::Fees;
-use crate::money::currency::PostingAccount::Gateway;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Sales;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
 use crate::orders::kind::OrderKind;
+use crate::orders::order::{Order, OrderStatus, RefundStatus, TicketStatus};
+use crate::orders::purchase::{TillMethod, TillPayment};
 use crate::pricing::{LineKind, TaxTotal};
-use crate::orders::purchase::TillMethod;
-use crate::orders::purchase::TillPayment;
 
 impl Purchase {
     /// Derives the purchase of these orders, of which the first identifies it.

@@ -7,8 +7,7 @@ use super::{
     Payment, Purchase, Tender, Transaction, TransactionCause,
 };
 use crate::accounting::TaxClass;
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
+use crate::orders::order::{Order, TicketStatus};
 
 /// Maximum of an imported amount in minor units, so that the sums over a purchase cannot overflow.
 const AMOUNT_MAX: i64 = 10_000_000_000_000_000;

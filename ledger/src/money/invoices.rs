@@ -6,8 +6,7 @@
 
 use super::{OrderAccount, Payment, PurchaseState};
 use crate::money::currency::PostingAccount;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
+use crate::orders::order::{Order, PaymentStatus};
 
 impl Order {
     /// Returns whether the order is a member of a basket, but is invoiced and paid by itself.

@@ -4,11 +4,10 @@
 //! owes, and movements, which are money through one tender. A [`Purchase`] holds their running totals by line and by
 //! payment. One pure function, [`plan`](fn@plan), decides every change.
 
-pub(crate) mod commit;
-pub mod currency;
-pub mod quote;
 pub(crate) mod amount;
+pub(crate) mod commit;
 mod conversion;
+pub mod currency;
 mod import;
 mod imported_tax;
 mod invoices;
@@ -16,6 +15,7 @@ pub mod owed_refunds;
 mod payments;
 pub mod plan;
 mod purchase;
+pub mod quote;
 mod settlement;
 mod state;
 mod transaction;
@@ -25,9 +25,8 @@ pub use self::amount::Amount;
 pub(crate) use self::amount::spread;
 pub use self::owed_refunds::{OwedRefund, granting_orders, owed_refunds};
 pub(crate) use self::payments::read_amount_due;
-pub(crate) use self::plan::PlannedRefund;
 pub use self::plan::{ChangeContext, EXCHANGE_REFUND_REASON, Plan, PurchaseChange, plan};
-pub(crate) use self::plan::{Draft, Effect, LineId, TicketIndex};
+pub(crate) use self::plan::{Draft, Effect, LineId, PlannedRefund, TicketIndex};
 pub use self::purchase::{Line, OrderAccount, Payment, Purchase};
 pub use self::settlement::{PaymentReversal, RefundsPayment, TillSettlement};
 pub use self::state::PurchaseState;

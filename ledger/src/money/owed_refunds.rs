@@ -7,13 +7,10 @@ use std::collections::VecDeque;
 
 use super::read_other_orders;
 use crate::error::FatalError;
-use crate::orders::history::AuditRemark;
-use crate::orders::history::OrderAction;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
+use crate::orders::history::{AuditRemark, OrderAction};
+use crate::orders::order::{Order, RefundId, RefundStatus};
 use crate::store::read::Reader;
 
 /// A refund that is granted and not yet paid.

@@ -1,13 +1,12 @@
 //! The amounts that a purchase's payments must collect and can refund, by tender.
 
 use super::{Payment, Purchase, PurchaseState, Tender, read_purchase};
-use crate::gift_cards::ReservedCards;
 use crate::error::FatalError;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
+use crate::gift_cards::ReservedCards;
 use crate::money::quote::Payout;
+use crate::orders::order::{Order, PaymentStatus};
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 impl Purchase {
     /// Returns the sum that the checkout of `order` asks of its payments besides cards, in minor units.

@@ -5,11 +5,10 @@ use serde::Deserialize;
 
 use super::{Amount, Item, Seller, Tender};
 use crate::accounting::TaxClass;
-use crate::gift_cards::CardPayment;
-use crate::gift_cards::CardRefund;
+use crate::gift_cards::{CardPayment, CardRefund};
 use crate::ids::OrderId;
-use crate::recovery::lost_payments::extra_marker;
 use crate::orders::order::Order;
+use crate::recovery::lost_payments::extra_marker;
 
 /// The lines and payments of one buyer's orders, within one venue, seller and currency. Any payment can pay for any
 /// line.

@@ -3,14 +3,11 @@
 //! Quote a refund with [`PurchaseView`](crate::money::PurchaseView). [`refund_quote`](crate::legacy::quotes::refund_quote) and [`full_refund_quote`](crate::legacy::quotes::full_refund_quote) are the
 //! rules below feature level 15, which see only one order.
 
+use crate::catalog::terms::{Rescheduling, Terms};
 use crate::command::PricedSeat;
+use crate::orders::eligibility::{Action, DisputeState, Party};
 use crate::orders::order::Order;
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::DisputeState;
-use crate::orders::eligibility::Party;
-use crate::catalog::terms::Rescheduling;
-use crate::catalog::terms::Terms;
 
 /// The cost of some seats.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -5,18 +5,15 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::PurchaseState;
-use crate::legacy::Steps;
-use crate::payments::debts::Debt;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
-use crate::ids::{AccountId, OrderId, TillId};
 use crate::box_office::member::ClerkPermissions;
-use crate::box_office::till::DeviceJob;
-use crate::box_office::till::Tender;
-use crate::orders::order::Order;
-use crate::orders::order::RefundStatus;
+use crate::box_office::till::{DeviceJob, Tender};
+use crate::ids::{AccountId, OrderId, TillId};
+use crate::legacy::Steps;
 use crate::money::quote::Payout;
 use crate::orders::eligibility::DisputeState;
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{Order, RefundStatus};
+use crate::payments::debts::Debt;
 
 /// Arguments of [`Command::ReversePayment`](crate::Command::ReversePayment).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

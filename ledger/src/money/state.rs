@@ -4,13 +4,13 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Item, OrderAccount, Purchase, Seller};
-use crate::gift_cards::ReservedCards;
 use crate::error::FatalError;
+use crate::gift_cards::ReservedCards;
 use crate::ids::{OrderId, TicketId};
-use crate::store::rows::OfficeRows;
 use crate::orders::order::Order;
 use crate::pricing::CodeUse;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// A purchase and its orders.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

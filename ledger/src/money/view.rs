@@ -5,32 +5,23 @@ use marquee_schema::Level;
 
 use super::amount::add_to;
 use super::plan::quote_change;
-use super::ChangeContext;
-use super::ChargeKind;
-use super::Item;
-use super::OrderAccount;
-use super::Plan;
-use super::Purchase;
-use super::PurchaseChange;
-use super::PurchaseState;
-use super::Seller;
-use super::plan;
-use super::plan;
-use crate::legacy::Steps;
-use crate::gift_cards::CardRefund;
+use super::{
+    ChangeContext, ChargeKind, Item, OrderAccount, Plan, Purchase, PurchaseChange, PurchaseState, Seller,
+    plan,
+};
 use crate::command::CancellingParty;
 use crate::error::FatalError;
+use crate::gift_cards::CardRefund;
 use crate::holds::hold::Hold;
-use crate::levels;
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
-use crate::pricing::{LineRefund, OrderLine};
-use crate::money::quote::Payout;
-use crate::money::quote::RefundQuote;
+use crate::legacy::Steps;
 use crate::legacy::quotes::refund_quote;
-use crate::store::read::Reader;
-use crate::refusal::Refusal;
+use crate::levels;
+use crate::money::quote::{Payout, RefundQuote};
 use crate::orders::eligibility::Party;
+use crate::orders::order::{Order, TicketStatus};
+use crate::pricing::{LineRefund, OrderLine};
+use crate::refusal::Refusal;
+use crate::store::read::Reader;
 
 /// An order within its purchase. Amounts are in minor units, and tickets are indices in the order.
 #[derive(Debug)]

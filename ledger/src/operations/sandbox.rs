@@ -17,28 +17,20 @@ use marquee_schema::Stored;
 use redb::{ReadableTable, ReadableTableMetadata};
 use serde::Deserialize;
 
-use crate::gift_cards::Card;
-use crate::gift_cards::CardEvent;
-use crate::gift_cards::CardOfCode;
-use crate::gift_cards::CardOrigin;
-use crate::gift_cards::history_key;
-use crate::money::Transaction;
-use crate::customers::Customer;
 use crate::accounting::documents::Document;
+use crate::box_office::till::Receipt;
+use crate::customers::Customer;
 use crate::error::FatalError;
+use crate::gift_cards::{Card, CardEvent, CardOfCode, CardOrigin, history_key};
 use crate::ids::{CardId, CustomerId, OrderId, PerformanceId, TicketId};
 use crate::imports::records::is_touched;
-use crate::store::rows::BranchOrder;
-use crate::store::rows::OfficeRecord;
-use crate::store::rows::at_go_live;
-use crate::box_office::till::Receipt;
+use crate::money::Transaction;
 use crate::orders::order::Order;
+use crate::recovery::rollback::{Rollback, RollbackCause};
 use crate::store::read::Reader;
 use crate::store::record;
-use crate::recovery::rollback::Rollback;
-use crate::recovery::rollback::RollbackCause;
-use crate::store::tables::KillRecord;
-use crate::store::tables::split_pair;
+use crate::store::rows::{BranchOrder, OfficeRecord, at_go_live};
+use crate::store::tables::{KillRecord, split_pair};
 
 /// The number of rows that one step deletes from a table.
 const STEP_ROWS: u32 = 64;

@@ -6,8 +6,7 @@ use serde::Deserialize;
 use crate::checkout::input::AnsweredQuestion;
 use crate::error::FatalError;
 use crate::ids::{AccountId, OfficeId, OrderId};
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
+use crate::orders::order::{Order, OrderStatus};
 use crate::pricing::Question;
 use crate::store::read::Reader;
 

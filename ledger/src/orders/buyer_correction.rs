@@ -2,11 +2,10 @@
 //! [`Command::CorrectBuyer`](crate::Command::CorrectBuyer).
 
 use crate::command::Secret;
-use crate::orders::history::OrderAction;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::refusal::Refusal;
 use crate::orders::eligibility::Prohibition;
+use crate::orders::history::OrderAction;
+use crate::orders::order::{Order, OrderStatus};
+use crate::refusal::Refusal;
 
 /// Maximum number of corrections per order.
 pub(crate) const MAX_BUYER_CORRECTIONS: usize = 2;

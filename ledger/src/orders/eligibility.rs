@@ -11,17 +11,12 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::orders::history::Actor;
-use crate::money::currency::PostingAccount;
 use crate::box_office::OfficeRefusal;
-use crate::box_office::member::ClerkPermission;
-use crate::box_office::member::ClerkPermissions;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::Refund;
-use crate::orders::order::TicketStatus;
+use crate::box_office::member::{ClerkPermission, ClerkPermissions};
+use crate::money::currency::PostingAccount;
+use crate::orders::history::Actor;
 use crate::orders::kind::OrderKind;
+use crate::orders::order::{GatewayRefundState, Order, PaymentStatus, Refund, TicketStatus};
 use crate::refusal::Refusal;
 
 /// Something that can be done with a ticket, or with the money of its order.

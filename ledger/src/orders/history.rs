@@ -9,8 +9,7 @@ use serde::Deserialize;
 
 use crate::command::Secret;
 use crate::ids::{AccountId, OrderId, TillId};
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
+use crate::orders::order::{Order, RefundId};
 
 /// Maximum number of times that an order's buyer can be changed.
 pub const MAX_BUYER_CHANGES: usize = 50;

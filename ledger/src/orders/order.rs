@@ -6,23 +6,20 @@
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
+use crate::box_office::till::COUNTER_GATEWAY;
+use crate::catalog::terms::RefundPolicy;
 use crate::checkout::input::OrderDetails;
 use crate::command::{PaymentChoice, PricedSeat, Secret};
-use crate::orders::history::Actor;
-use crate::orders::history::AuditRemark;
 use crate::holds::hold::CustomerKey;
 use crate::ids::{AccountId, EventId, HoldId, OrderId, PerformanceId};
-use crate::imports::IMPORT_GATEWAY;
-use crate::imports::UNDONE_GATEWAY;
+use crate::imports::{IMPORT_GATEWAY, UNDONE_GATEWAY};
 use crate::levels;
-use crate::money::currency::Currency;
-use crate::money::currency::PostingAccount;
-use crate::box_office::till::COUNTER_GATEWAY;
+use crate::money::currency::{Currency, PostingAccount};
+use crate::orders::eligibility::DisputeState;
+use crate::orders::history::{Actor, AuditRemark};
+use crate::orders::purchase::PurchasePart;
 use crate::packages::SEAT_MOVE_GATEWAY;
 use crate::pricing::Pricing;
-use crate::orders::purchase::PurchasePart;
-use crate::orders::eligibility::DisputeState;
-use crate::catalog::terms::RefundPolicy;
 
 /// The [gateway](PaymentChoice::gateway) of an online order that is paid by bank transfer.
 pub const BANK_TRANSFER_GATEWAY: &str = "bank_transfer";

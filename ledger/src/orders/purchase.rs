@@ -7,17 +7,12 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::Secret;
-use crate::money::Purchase;
-use crate::money::Tender;
-use crate::money::read_other_orders;
-use crate::money::read_purchase;
 use crate::error::FatalError;
-use crate::exchanges::Replacement;
-use crate::exchanges::Successor;
+use crate::exchanges::{Replacement, Successor};
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
-use crate::orders::order::BANK_TRANSFER_GATEWAY;
-use crate::orders::order::Order;
+use crate::money::{Purchase, Tender, read_other_orders, read_purchase};
+use crate::orders::order::{BANK_TRANSFER_GATEWAY, Order};
 use crate::store::read::Reader;
 
 /// Maximum number of orders in a purchase: the first one, and one for each exchange.

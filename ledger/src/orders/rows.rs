@@ -6,28 +6,24 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::orders::answers::AnswerChange;
-use crate::tickets::attendees::Attendees;
-use crate::payments::bank_transfer::PaymentEvent;
-use crate::payments::bank_transfer::PaymentEvents;
-use crate::reports::campaigns::Campaign;
-use crate::gift_cards::Card;
-use crate::customers::contact::ContactDetails;
+use crate::accounting::documents::{InvoiceRequest, WaitingInvoice};
+use crate::box_office::till_tax::{RefundTax, TaxShares};
 use crate::customers::Customer;
+use crate::customers::contact::ContactDetails;
 use crate::customers::identity::CustomerRows;
-use crate::accounting::documents::InvoiceRequest;
-use crate::accounting::documents::WaitingInvoice;
 use crate::error::FatalError;
+use crate::gift_cards::Card;
 use crate::ids::{OfficeId, OrderId};
 use crate::imports::records::OrderOrigin;
-use crate::recovery::lost_payments::PurchaseHistory;
-use crate::recovery::lost_payments::TaskHistories;
-use crate::box_office::till_tax::RefundTax;
-use crate::box_office::till_tax::TaxShares;
+use crate::orders::answers::AnswerChange;
 use crate::orders::order::RefundId;
 use crate::orders::supplement::OrderExtension;
+use crate::payments::bank_transfer::{PaymentEvent, PaymentEvents};
 use crate::pricing::promo_codes::ReturnedUses;
+use crate::recovery::lost_payments::{PurchaseHistory, TaskHistories};
+use crate::reports::campaigns::Campaign;
 use crate::store::read::Reader;
+use crate::tickets::attendees::Attendees;
 
 /// The records that a ledger stores beside an order. A plain order has the default value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]

@@ -6,15 +6,15 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::tickets::attendees::Attendees;
-use crate::refunds::remaining_dates::PurchaseCancellation;
 use crate::customers::contact::ContactDetails;
 use crate::customers::identity::CustomerRows;
+use crate::customers::marketing::EndedConsent;
 use crate::error::FatalError;
 use crate::ids::{CustomerId, OrderId};
-use crate::customers::marketing::EndedConsent;
 use crate::packages::{MovedSeats, PackageSale};
+use crate::refunds::remaining_dates::PurchaseCancellation;
 use crate::store::read::Reader;
+use crate::tickets::attendees::Attendees;
 
 /// An order's further fields. An order for which all have their default values has no row.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]

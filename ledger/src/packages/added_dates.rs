@@ -7,10 +7,10 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::KeptSeats;
+use crate::catalog::terms::PerformanceStatus;
 use crate::command::Secret;
 use crate::ids::{AccountId, HoldId, OrderId, PerformanceId, RenewalId};
 use crate::store::tables::PerformanceRecord;
-use crate::catalog::terms::PerformanceStatus;
 
 /// Arguments of [`PackageAction::TakeAddedDate`](super::PackageAction::TakeAddedDate).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -7,12 +7,12 @@
 //!
 //! A [`Renewal`] keeps a subscriber's seats in the next season as killed seats.
 
-pub(crate) mod rules;
 mod added_dates;
 mod command;
 mod pricing;
 mod queries;
 mod renewal;
+pub(crate) mod rules;
 mod sale;
 mod seat_move;
 mod subscribers;
@@ -25,9 +25,8 @@ pub(crate) use pricing::{PackageDate, PricedSet, SetSeat};
 pub use queries::{OfferPrice, PackageOffer};
 pub(crate) use renewal::{KeptSeats, RenewalPhase, select_typed_seats};
 pub use renewal::{Renewal, RenewalStatus, RenewalTerms, Subscriber};
-pub(crate) use sale::PackageHold;
+pub(crate) use sale::{PackageHold, Subscription, derive_bits};
 pub use sale::{PackageSale, SeriesTicket};
-pub(crate) use sale::{Subscription, derive_bits};
 pub use seat_move::{MovableSeries, SeatMoveRefusal, SeatMoveRequest};
 pub(crate) use seat_move::{MovedSeats, SEAT_MOVE_GATEWAY};
 use serde::Deserialize;

@@ -3,20 +3,16 @@
 use super::{
     MAX_SERIES_DATES, Package, PackageDefinition, PackageKind, PackagePrice, PackageRefusal, count_distinct,
 };
-use crate::legacy::Steps;
-use crate::checkout::basket::BasketRefusal;
-use crate::checkout::basket::MAX_TICKETS;
+use crate::box_office::counter_pricing::{PricedSale, at_configured_price};
+use crate::catalog::terms::{PRICE_MAX, PerformanceStatus, Terms};
+use crate::checkout::basket::{BasketRefusal, MAX_TICKETS};
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::ids::{HallId, PerformanceId};
-use crate::box_office::counter_pricing::PricedSale;
-use crate::box_office::counter_pricing::at_configured_price;
+use crate::legacy::Steps;
+use crate::pricing::stock::Stock;
 use crate::pricing::{Basket, SaleKind, split_price};
 use crate::refusal::Refusal;
-use crate::pricing::stock::Stock;
 use crate::store::tables::PerformanceRecord;
-use crate::catalog::terms::PRICE_MAX;
-use crate::catalog::terms::PerformanceStatus;
-use crate::catalog::terms::Terms;
 
 /// A performance of a package.
 pub(crate) struct PackageDate {

@@ -8,18 +8,17 @@ use serde::Deserialize;
 
 use super::pricing::check_one_seat_map;
 use super::{Package, PackageDate, PackageDefinition, PackageHold, PackageKind, Renewal, SeriesTicket};
-use crate::legacy::Steps;
+use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
+use crate::legacy::Steps;
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
 use crate::orders::order::Order;
 use crate::pricing::{Basket, SaleKind};
 use crate::store::read::Reader;
-use crate::catalog::terms::Terms;
+use crate::store::rows::{OfficeRows, group_scope};
 
 /// A package as a new subscriber can buy it at one time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -4,11 +4,10 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{MAX_RENEWAL_SEATS, Package, PackageRefusal, count_distinct, derive_bits};
-use crate::command::{AreaRequest, SeatOrArea, Secret, Selection};
-use crate::customers::contact::ContactDetails;
-use crate::customers::contact::ContactInput;
-use crate::ids::{CustomerId, HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::catalog::layout::SeatIndex;
+use crate::command::{AreaRequest, SeatOrArea, Secret, Selection};
+use crate::customers::contact::{ContactDetails, ContactInput};
+use crate::ids::{CustomerId, HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::orders::order::Buyer;
 use crate::store::record;
 

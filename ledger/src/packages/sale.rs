@@ -3,13 +3,12 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::catalog::terms::{RefundPolicy, Terms};
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId, TicketId};
+use crate::orders::eligibility::TicketState;
 use crate::orders::order::Order;
 use crate::pricing::{LineKind, LineRefund, Pricing};
-use crate::orders::eligibility::TicketState;
-use crate::catalog::terms::RefundPolicy;
-use crate::catalog::terms::Terms;
 
 /// The set that an open hold belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

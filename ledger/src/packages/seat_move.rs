@@ -7,21 +7,19 @@ use redb::ReadableTable;
 use serde::Deserialize;
 
 use super::{KeptDate, Package, RenewalStatus, SeatMap, SubscribedSeats, is_upcoming};
+use crate::catalog::layout::SeatIndex;
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::error::FatalError;
-use crate::orders::history::Actor;
 use crate::ids::{HallId, OfficeId, OrderId, PackageId, PerformanceId, TicketId};
-use crate::catalog::layout::SeatIndex;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
+use crate::orders::eligibility::TicketState;
+use crate::orders::history::Actor;
 use crate::orders::order::Order;
 use crate::orders::supplement::OrderExtension;
-use crate::store::read::Reader;
 use crate::refusal::Refusal;
-use crate::orders::eligibility::TicketState;
+use crate::store::read::Reader;
+use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;
-use crate::store::tables::IdKey;
-use crate::store::tables::PerformanceRecord;
+use crate::store::tables::{IdKey, PerformanceRecord};
 
 /// The gateway name of the orders that a seat move creates. They have no payment of their own.
 pub(crate) const SEAT_MOVE_GATEWAY: &str = "seat_move";

@@ -3,20 +3,19 @@
 use redb::ReadableTable;
 
 use super::{AddedDate, KeptDate, Package, PackageSale, RenewalStatus, Subscription};
+use crate::catalog::terms::Terms;
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::customers::contact::ContactDetails;
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
 use crate::ids::{CustomerId, HallId, OrderId, PerformanceId, RenewalId};
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::orders::order::{Buyer, Order};
 use crate::orders::supplement::OrderExtension;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 use crate::store::tables::IdKey;
-use crate::catalog::terms::Terms;
 
 /// A hall and a version of its layout.
 pub(crate) type SeatMap = (HallId, u32);

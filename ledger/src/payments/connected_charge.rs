@@ -7,10 +7,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::PaymentChoice;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
-use crate::orders::order::Refund;
-use crate::orders::order::RefundStatus;
+use crate::orders::order::{GatewayRefundState, Order, Refund, RefundStatus};
 
 /// The seller's gateway account and the operator's fee. Neither changes once the order is placed.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]

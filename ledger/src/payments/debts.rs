@@ -7,25 +7,17 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::catalog::terms::PerformanceStatus;
+use crate::door::TicketAttendance;
 use crate::error::FatalError;
-use crate::orders::history::OrderAction;
 use crate::ids::{AccountId, OfficeId, OrderId};
 use crate::money::currency::PostingAccount;
-use crate::door::TicketAttendance;
-use crate::store::rows::OfficeRecord;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::OpenBalance;
-use crate::store::rows::UsedReturn;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::Posting;
-use crate::orders::order::Refund;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
+use crate::orders::history::OrderAction;
+use crate::orders::order::{
+    GatewayRefundState, Order, PaymentStatus, Posting, Refund, RefundId, RefundStatus, TicketStatus,
+};
 use crate::store::read::Reader;
-use crate::catalog::terms::PerformanceStatus;
+use crate::store::rows::{OfficeRecord, OfficeRows, OpenBalance, UsedReturn};
 
 /// The start of the failure message of a refund that the gateway may have paid. It is stored, so it must not change.
 pub const UNCONFIRMED_REFUND: &str = "Check at the gateway whether this refund was paid";
@@ -279,11 +271,7 @@ impl Posting {
     /// Returns the posting's part of its order's [revenue](Order::net_revenue).
     #[must_use]
     pub fn net_revenue(&self) -> i64 {
-        use crate::money::currency::PostingAccount::Bank;
-use crate::money::currency::PostingAccount::Exchange;
-use crate::money::currency::PostingAccount::Gateway;
-use crate::money::currency::PostingAccount::Owed;
-use crate::money::currency::PostingAccount::Receivable;
+        use crate::money::currency::PostingAccount::{Bank, Exchange, Gateway, Owed, Receivable};
         let lines =
             self.lines.iter().filter(|line| [Gateway, Bank, Owed, Exchange, Receivable].contains(&line.0));
         lines.map(|line| line.1).sum()

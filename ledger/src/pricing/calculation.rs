@@ -10,21 +10,13 @@ use super::lines::{CodeUse, LineKind, OrderLine, Pricing, are_within_limits};
 use super::percent::{Percent, scale};
 use super::quantity_limits::QuantityLimits;
 use super::refusal::PricingRefusal;
-use super::sales_rules::AddOn;
-use super::sales_rules::Fee;
-use super::sales_rules::FeeScope;
-use super::sales_rules::LineRefund;
-use super::sales_rules::Reduction;
-use super::sales_rules::SalesRules;
-use super::sales_rules::TaxRounding;
-use super::sales_rules::Tier;
-use super::sales_rules::TierEnd;
-use super::sales_rules::is_amount;
-use crate::legacy;
+use super::sales_rules::{
+    AddOn, Fee, FeeScope, LineRefund, Reduction, SalesRules, TaxRounding, Tier, TierEnd, is_amount,
+};
 use crate::command::{PricedSeat, SeatOrArea};
-use crate::levels;
 use crate::money::currency::Currency;
 use crate::pricing::stock::StockKind;
+use crate::{legacy, levels};
 
 /// The part of a performance's terms that turns configured prices into all-in prices.
 #[derive(Debug, Clone, Copy)]

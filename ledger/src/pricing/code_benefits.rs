@@ -3,8 +3,7 @@
 use std::cmp::Reverse;
 
 use super::calculation::{Basket, CodeDiscount, PriceList, SaleKind, TicketPrice};
-use super::sales_rules::Fee;
-use super::sales_rules::FeeScope;
+use super::sales_rules::{Fee, FeeScope};
 
 /// The part of a promo code's limits that one sale may take.
 #[derive(Debug, Clone, Copy)]

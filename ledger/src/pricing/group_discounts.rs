@@ -4,9 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::calculation::{PriceList, SaleKind, TicketPrice};
-use super::sales_rules::FeeScope;
-use super::sales_rules::GroupDiscount;
-use super::sales_rules::Reduction;
+use super::sales_rules::{FeeScope, GroupDiscount, Reduction};
 use crate::money::spread;
 
 /// Amounts with tax, by the ticket's index and the position of its fee. The ticket's own line has no position.

@@ -10,13 +10,11 @@ use serde::Deserialize;
 
 use super::calculation::split_line;
 use super::percent::Percent;
-use super::sales_rules::LineRefund;
-use super::sales_rules::Tax;
+use super::sales_rules::{LineRefund, Tax};
+use crate::catalog::terms::PRICE_MAX;
 use crate::command::PricedSeat;
 use crate::ids::TICKETS_PER_ORDER_MAX;
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
-use crate::catalog::terms::PRICE_MAX;
+use crate::orders::order::{Order, TicketStatus};
 
 /// Maximum sum of an order's list prices. It leaves room to add up many orders without overflow.
 const LIST_TOTAL_MAX: i64 = PRICE_MAX * TICKETS_PER_ORDER_MAX as i64;

@@ -15,20 +15,20 @@
 //! Amounts are in minor units. Halves round up, and a computed price is a multiple of
 //! [`Currency::price_step`](crate::Currency::price_step).
 
-pub mod promo_codes;
-pub(crate) mod rules;
-mod sales_rules;
-pub mod stock;
 mod calculation;
 mod code_benefits;
 mod group_discounts;
 mod lines;
 mod package_shares;
 mod percent;
+pub mod promo_codes;
 mod quantity_limits;
 mod refusal;
 mod replacements;
+pub(crate) mod rules;
+mod sales_rules;
 mod shared_fee;
+pub mod stock;
 
 pub(crate) use calculation::TicketPrice;
 pub use calculation::{Basket, CodeDiscount, PriceList, SaleKind};
@@ -39,20 +39,8 @@ pub use percent::{NotAPercent, Percent};
 pub use quantity_limits::QuantityLimits;
 pub use refusal::PricingRefusal;
 pub(crate) use replacements::InheritedPrice;
-pub use sales_rules::AddOn;
-pub use sales_rules::Donation;
-pub use sales_rules::Fee;
-pub use sales_rules::FeeScope;
-pub use sales_rules::GroupDiscount;
-pub use sales_rules::LineRefund;
-pub use sales_rules::MAX_RULES;
-pub use sales_rules::MAX_TEXT_CHARS;
-pub use sales_rules::PayLater;
-pub use sales_rules::Question;
-pub use sales_rules::Reduction;
-pub use sales_rules::SalesRules;
-pub use sales_rules::Tax;
-pub use sales_rules::TaxRounding;
-pub use sales_rules::Tier;
-pub use sales_rules::TierEnd;
+pub use sales_rules::{
+    AddOn, Donation, Fee, FeeScope, GroupDiscount, LineRefund, MAX_RULES, MAX_TEXT_CHARS, PayLater, Question,
+    Reduction, SalesRules, Tax, TaxRounding, Tier, TierEnd,
+};
 pub(crate) use shared_fee::{FeePart, FeeSplit, highest_fixed_fees, share_order_fee};

@@ -11,24 +11,22 @@
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
+use crate::catalog::layout::SeatIndex;
+use crate::catalog::terms::{PRICE_MAX, Terms};
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{EventId, HoldId, PerformanceId, VenueId, pack};
-use crate::catalog::layout::SeatIndex;
 use crate::money::currency::Currency;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
 use crate::orders::order::Order;
 use crate::plural::counted;
 use crate::pricing::{
     Basket, CodeAllowance, CodeDiscount, CodeUse, LineKind, Pricing, QuantityLimits, Reduction,
 };
-use crate::store::read::Reader;
 use crate::refusal::Refusal;
+use crate::store::read::Reader;
+use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables::KillRecord;
-use crate::catalog::terms::PRICE_MAX;
-use crate::catalog::terms::Terms;
 
 /// Maximum number of characters in a code.
 pub const MAX_CODE_CHARS: usize = 40;

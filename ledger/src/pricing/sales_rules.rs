@@ -9,8 +9,8 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::percent::Percent;
-use crate::refusal::Refusal;
 use crate::catalog::terms::PRICE_MAX;
+use crate::refusal::Refusal;
 
 /// Maximum length of each list in [`SalesRules`].
 pub const MAX_RULES: usize = 20;

@@ -1,15 +1,13 @@
 //! The order fees of a [basket](crate::checkout::basket). Each performance has its own percentage, and one has the fixed part.
 
 use super::{CodeDiscount, FeeScope, LineKind, OrderLine, Pricing, SaleKind};
-use crate::legacy::Steps;
+use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::ids::PerformanceId;
+use crate::legacy::Steps;
+use crate::pricing::promo_codes::{PromoCode, code_key, event_scope};
 use crate::store::rows::OfficeRows;
-use crate::pricing::promo_codes::PromoCode;
-use crate::pricing::promo_codes::code_key;
-use crate::pricing::promo_codes::event_scope;
-use crate::catalog::terms::Terms;
 
 /// One sale of a basket, priced by itself.
 pub(crate) struct FeePart<'p> {

@@ -10,23 +10,19 @@ use std::collections::BTreeSet;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::money::Purchase;
-use crate::accounting::documents::read_document;
-use crate::accounting::documents::read_order_documents;
-use crate::error::FatalError;
-use crate::orders::history::OrderAction;
-use crate::ids::{AccountId, GROUP_PARTITION_FLAG, OfficeId, OrderId, PerformanceId, TillId};
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::INVOICE_METHOD;
-use crate::box_office::till::Receipt;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::store::read::Reader;
-use crate::recovery::rollback::office_partitions;
-use crate::orders::eligibility::DisputeState;
-use crate::store::tables::PerformanceRecord;
+use crate::accounting::documents::{read_document, read_order_documents};
+use crate::box_office::till::{INVOICE_METHOD, Receipt};
 use crate::catalog::terms::PerformanceStatus;
+use crate::error::FatalError;
+use crate::ids::{AccountId, GROUP_PARTITION_FLAG, OfficeId, OrderId, PerformanceId, TillId};
+use crate::money::Purchase;
+use crate::orders::eligibility::DisputeState;
+use crate::orders::history::OrderAction;
+use crate::orders::order::{Buyer, Order, OrderStatus};
+use crate::recovery::rollback::office_partitions;
+use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
+use crate::store::tables::PerformanceRecord;
 
 /// The shortest retention period, in milliseconds. No order that is younger can have expired.
 pub(crate) const RETENTION_MIN_MS: u64 = 24 * 3_600_000;

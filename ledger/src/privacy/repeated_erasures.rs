@@ -1,12 +1,11 @@
 //! The commands that erase personal data, in the form in which a restore repeats them.
 
-use crate::command::Command;
-use crate::customers::CustomerAction;
-use crate::privacy::erasure::Erasure;
-use crate::privacy::erasure::ErasureScope;
 use crate::box_office::OfficeCommand;
 use crate::box_office::till::TillCommand;
+use crate::command::Command;
+use crate::customers::CustomerAction;
 use crate::packages::PackageAction;
+use crate::privacy::erasure::{Erasure, ErasureScope};
 
 impl Command {
     /// If the command erases personal data, returns the command that repeats the erasure after a restore. Archives

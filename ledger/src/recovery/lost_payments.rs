@@ -11,21 +11,16 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::{PricedSeat, Secret};
-use crate::money::Item;
-use crate::payments::connected_charge::ConnectedCharge;
 use crate::error::FatalError;
 use crate::exchanges::Replacement;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId};
-use crate::money::currency::Money;
-use crate::money::currency::PostingAccount;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::Refund;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
+use crate::money::Item;
+use crate::money::currency::{Money, PostingAccount};
+use crate::orders::order::{Buyer, Order, Refund, RefundId, RefundStatus};
+use crate::payments::connected_charge::ConnectedCharge;
 use crate::pricing::Pricing;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 pub(crate) const UNSENT_REFUND_MESSAGE: &str = "the refund was lost in a system failure before it was paid";
 

@@ -32,16 +32,12 @@ use serde::Deserialize;
 use crate::error::FatalError;
 use crate::ids::{COUNTER_MAX, GROUP_PARTITION_FLAG, OrderId, PerformanceId, pack};
 use crate::operations::migration::venue_from_key;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
+use crate::operations::sandbox::LastSandboxCounter;
 use crate::orders::order::TicketStatus;
 use crate::store::read::Reader;
+use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::rows_read::count_key;
-use crate::operations::sandbox::LastSandboxCounter;
-use crate::store::tables::PairKey;
-use crate::store::tables::order_key;
-use crate::store::tables::pair_key;
-use crate::store::tables::split_pair;
+use crate::store::tables::{PairKey, order_key, pair_key, split_pair};
 
 /// The time at which [`counter_at`] is zero: 2024-01-01, in Unix milliseconds.
 const COUNTER_ORIGIN_MS: u64 = 1_704_067_200_000;

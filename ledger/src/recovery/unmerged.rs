@@ -6,10 +6,9 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::gift_cards::Card;
-use crate::gift_cards::CardEvent;
 use crate::customers::CustomerChange;
 use crate::error::FatalError;
+use crate::gift_cards::{Card, CardEvent};
 use crate::ids::{CardId, CustomerId, OfficeId, PackageId, RenewalId};
 use crate::money::currency::Money;
 use crate::store::read::Reader;

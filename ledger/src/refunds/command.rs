@@ -5,9 +5,8 @@ use serde::Deserialize;
 
 use crate::command::Cancellation;
 use crate::ids::{AccountId, OrderId, TicketId};
+use crate::orders::eligibility::{Party, Prohibition};
 use crate::orders::order::Order;
-use crate::orders::eligibility::Party;
-use crate::orders::eligibility::Prohibition;
 
 /// Arguments of [`Command::Refund`](crate::Command::Refund). Amounts are in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

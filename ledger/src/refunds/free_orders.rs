@@ -2,11 +2,11 @@
 
 use marquee_schema::Level;
 
+use crate::catalog::terms::RefundPolicy;
 use crate::holds::hold::Hold;
 use crate::levels;
-use crate::orders::order::Order;
 use crate::orders::kind::OrderKind;
-use crate::catalog::terms::RefundPolicy;
+use crate::orders::order::Order;
 
 impl Hold {
     /// Returns the policy that the hold's order gets instead of the `offered` one, if the order is free.

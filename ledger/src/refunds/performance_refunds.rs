@@ -7,18 +7,13 @@ use std::collections::BTreeMap;
 
 use marquee_schema::Level;
 
-use crate::money::ChangeContext;
-use crate::money::PurchaseChange;
-use crate::money::PurchaseState;
-use crate::money::PurchaseView;
-use crate::money::plan;
-use crate::money::plan;
-use crate::legacy::Steps;
 use crate::command::CancellingParty;
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
+use crate::legacy::Steps;
 use crate::levels;
 use crate::money::currency::Currency;
+use crate::money::{ChangeContext, PurchaseChange, PurchaseState, PurchaseView, plan};
 use crate::orders::order::Order;
 use crate::store::read::Reader;
 

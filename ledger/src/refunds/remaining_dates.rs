@@ -3,24 +3,17 @@
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
-use crate::money::amount::add_to;
-use crate::money::ChangeContext;
-use crate::money::PurchaseChange;
-use crate::money::PurchaseState;
-use crate::money::RefundPreview;
-use crate::money::plan;
-use crate::money::plan;
-use crate::legacy::Steps;
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
 use crate::error::FatalError;
 use crate::ids::{OrderId, TicketId};
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
+use crate::legacy::Steps;
+use crate::money::amount::add_to;
+use crate::money::{ChangeContext, PurchaseChange, PurchaseState, RefundPreview, plan};
+use crate::orders::eligibility::{Action, Party};
 use crate::orders::kind::OrderKind;
+use crate::orders::order::{Order, RefundId};
 use crate::store::read::Reader;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
 
 /// The contents of the buyer's one e-mail about the cancellation. Webhooks need a notice for each order, so the ledger
 /// still queues those, and this record identifies the one that becomes the e-mail.

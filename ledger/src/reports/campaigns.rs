@@ -12,8 +12,8 @@ use serde::Deserialize;
 use crate::error::FatalError;
 use crate::ids::{EventId, OfficeId, OrderId, PerformanceId};
 use crate::money::currency::Currency;
-use crate::store::read::Reader;
 use crate::reports::sales_totals::Day;
+use crate::store::read::Reader;
 
 /// The URL parameters of a campaign, in the order of [`Campaign::values`].
 pub const CAMPAIGN_PARAMETERS: [&str; 5] =

@@ -8,26 +8,23 @@ use std::sync::{Arc, Weak};
 use redb::ReadableTable;
 
 use crate::accounting::JournalHead;
-use crate::command::Holder;
-use crate::money::Seller;
 use crate::catalog::compiled_layout::CompiledLayout;
-use crate::error::FatalError;
 use crate::catalog::hall_schedule::HallSchedule;
+use crate::catalog::terms::PerformanceStatus;
+use crate::command::Holder;
+use crate::error::FatalError;
 use crate::holds::hold::Hold;
-use crate::ids::{EventId, HallId, HoldId, PerformanceId};
 use crate::holds::inventory::Inventory;
+use crate::ids::{EventId, HallId, HoldId, PerformanceId};
 use crate::log_position::LogPosition;
-use crate::operations::migration::CleanupCursors;
-use crate::operations::migration::MigrationState;
-use crate::store::record;
-use crate::refusal::Refusal;
+use crate::money::Seller;
+use crate::operations::migration::{CleanupCursors, MigrationState};
 use crate::recovery::rollback;
 use crate::recovery::rollback::Rollback;
+use crate::refusal::Refusal;
 use crate::reports::sales_totals::SalesTotals;
-use crate::store::tables;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::Tables;
-use crate::catalog::terms::PerformanceStatus;
+use crate::store::tables::{PerformanceRecord, Tables};
+use crate::store::{record, tables};
 
 /// Fixed memory overhead of an inventory, expressed as a number of seats.
 const INVENTORY_OVERHEAD_SEATS: usize = 256;

@@ -7,10 +7,9 @@ use marquee_schema::Stored;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize, Serializer};
 
-use crate::store::record::append_checksum;
-use crate::store::record::decode_without_checksum;
-use crate::store::record::encode_without_checksum;
-use crate::store::record::verify_checksum;
+use crate::store::record::{
+    append_checksum, decode_without_checksum, encode_without_checksum, verify_checksum,
+};
 use crate::{Command, FatalError, Outcome, Refusal};
 
 /// No `MessagePack` value starts with this byte.

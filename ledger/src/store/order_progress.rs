@@ -6,13 +6,10 @@ use serde::de::IgnoredAny;
 
 use crate::error::FatalError;
 use crate::ids::OrderId;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
+use crate::orders::order::{Order, OrderStatus, PaymentStatus};
 use crate::store::read::Reader;
 use crate::store::record;
-use crate::store::tables::IdKey;
-use crate::store::tables::id_key;
+use crate::store::tables::{IdKey, id_key};
 
 /// The MessagePack marker of an array with a 16-bit length, which is how an order is stored.
 const ARRAY_16: u8 = 0xdc;

@@ -8,42 +8,30 @@ use std::sync::Arc;
 
 use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata};
 
-use crate::orders::booking_number::BookingNumber;
+use crate::catalog::layout::{Layout, SeatIndex};
+use crate::catalog::terms::{PerformanceStatus, Terms};
 use crate::change::{OutboxTask, SeatStatus};
-use crate::store::codec;
-use crate::store::codec::AsLogged;
 use crate::command::{Command, RequestKey};
-use crate::money::Seller;
 use crate::error::FatalError;
-use crate::payments::gateway_calls::GatewayCall;
 use crate::holds::hold::Hold;
 use crate::ids::{AllotmentId, EventId, HallId, HoldId, OrderId, PerformanceId};
-use crate::store::command_log;
-use crate::store::command_log::ChainLink;
-use crate::catalog::layout::Layout;
-use crate::catalog::layout::SeatIndex;
 use crate::limits::{self, Limits};
-use crate::store::rows::OfficeRows;
+use crate::money::Seller;
+use crate::orders::booking_number::BookingNumber;
 use crate::orders::order::Order;
-use crate::store::record;
-use crate::store::rows_read::count_key;
+use crate::payments::gateway_calls::GatewayCall;
 use crate::reports::sales_totals;
 use crate::reports::sales_totals::SalesTotals;
-use crate::store::snapshot::IdTable;
-use crate::store::snapshot::ReadCache;
-use crate::store::tables;
-use crate::store::tables::IdKey;
-use crate::store::tables::InventoryCounts;
-use crate::store::tables::KillRecord;
-use crate::store::tables::PairKey;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::SEATS_PER_BLOCK;
-use crate::store::tables::TableNames;
-use crate::store::tables::id_key;
-use crate::store::tables::order_key;
-use crate::store::tables::split_pair;
-use crate::catalog::terms::PerformanceStatus;
-use crate::catalog::terms::Terms;
+use crate::store::codec::AsLogged;
+use crate::store::command_log::ChainLink;
+use crate::store::rows::OfficeRows;
+use crate::store::rows_read::count_key;
+use crate::store::snapshot::{IdTable, ReadCache};
+use crate::store::tables::{
+    IdKey, InventoryCounts, KillRecord, PairKey, PerformanceRecord, SEATS_PER_BLOCK, TableNames, id_key,
+    order_key, split_pair,
+};
+use crate::store::{codec, command_log, record, tables};
 
 /// Number of outbox tasks read at a time to find the oldest one with a time.
 const TASK_BATCH_SIZE: usize = 100;

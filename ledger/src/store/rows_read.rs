@@ -123,8 +123,7 @@ pub fn unattributed() -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::record::decode;
-use crate::store::record::encode;
+    use crate::store::record::{decode, encode};
 
     fn decode_rows(rows: u64) {
         (0..rows).for_each(|row| assert_eq!(decode::<u64>(&encode(&row)).unwrap(), row));

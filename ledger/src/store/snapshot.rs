@@ -9,17 +9,11 @@ use redb::{Key, ReadOnlyTable, ReadTransaction, TableDefinition, TableError};
 
 use crate::error::FatalError;
 use crate::ids::PerformanceId;
-use crate::store::command_log;
 use crate::store::command_log::ChainLink;
-use crate::store::rows::OfficeRecord;
-use crate::store::rows::OfficeRows;
 use crate::store::read::Reader;
-use crate::store::tables;
-use crate::store::tables::IdKey;
-use crate::store::tables::InventoryCounts;
-use crate::store::tables::PairKey;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::TableNames;
+use crate::store::rows::{OfficeRecord, OfficeRows};
+use crate::store::tables::{IdKey, InventoryCounts, PairKey, PerformanceRecord, TableNames};
+use crate::store::{command_log, tables};
 
 /// Maximum number of cached records of one kind. Further ones are decoded on every read.
 const CACHED_RECORDS_MAX: usize = 256;
@@ -181,7 +175,9 @@ impl<'t> Reader<'t> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn chain_link_at(&self, index: u64) -> Result<Option<ChainLink>, FatalError> {
-        self.cache.chain_links.get_or_read(index, || command_log::link_at(self.state, &self.names.journal, index))
+        self.cache
+            .chain_links
+            .get_or_read(index, || command_log::link_at(self.state, &self.names.journal, index))
     }
 }
 

@@ -8,8 +8,7 @@ use serde::Deserialize;
 
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId, TicketId};
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
+use crate::orders::order::{Order, TicketStatus};
 use crate::store::read::Reader;
 
 /// The attendees of one order. The record stays when its last name is removed, so that an older history cannot bring

@@ -2,20 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::tickets::attendees::Attendees;
-use crate::tickets::attendees::NameChange;
-use crate::tickets::attendees::NamingRefusal;
 use crate::change::Change;
 use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::orders::order::{Buyer, Order};
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
+use crate::tickets::attendees::{Attendees, NameChange, NamingRefusal};
 
 impl LedgerEntry<'_> {
     pub(crate) fn name_tickets(&mut self, change: &NameChange) -> CommandResult {
@@ -53,11 +50,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Stores a checkout's names, which have passed [`check_name_count`], with its new order.
-    pub(crate) fn name_new_order(
-        &mut self,
-        id: OrderId,
-        names: &[String],
-    ) -> Result<(), FatalError> {
+    pub(crate) fn name_new_order(&mut self, id: OrderId, names: &[String]) -> Result<(), FatalError> {
         if names.is_empty() {
             return Ok(());
         }

@@ -3,25 +3,18 @@
 //! Each step increments the ticket's serial and so changes its code. The sender has seen the original code,
 //! the code during the offer is shown to nobody, and the final code is shown only to the resulting holder.
 
-use crate::orders::rules::history::Cause;
-use crate::refunds::rules::cancellations::resolve_ticket_indices;
-use crate::checkout::rules::orders::check_buyer;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::{OutboxTask, SellerEvent, TicketNotice};
+use crate::checkout::rules::orders::check_buyer;
 use crate::command::{Outcome, Secret};
-use crate::orders::history::Actor;
-use crate::orders::history::MAX_REMARKS_FOR_TRANSFERS;
-use crate::orders::history::OrderAction;
 use crate::ids::TicketId;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::TicketStatus;
-use crate::orders::order::TicketTransfer;
+use crate::orders::eligibility::{Action, Party};
+use crate::orders::history::{Actor, MAX_REMARKS_FOR_TRANSFERS, OrderAction};
+use crate::orders::order::{Buyer, Order, OrderStatus, TicketStatus, TicketTransfer};
+use crate::orders::rules::history::Cause;
+use crate::privacy::rules::erased_tables::Erased;
+use crate::refunds::rules::cancellations::resolve_ticket_indices;
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
 use crate::transfers::staff_transfer::StaffTransfer;
 
 impl LedgerEntry<'_> {

@@ -16,10 +16,9 @@ use crate::command::Secret;
 use crate::error::FatalError;
 use crate::holds::hold::CustomerKey;
 use crate::ids::{HoldId, PerformanceId};
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::store::read::Reader;
 use crate::recovery::rollback;
+use crate::store::read::Reader;
+use crate::store::rows::{OfficeRows, group_scope};
 
 /// Delay between the start of the sale and the draw. It covers clock differences between nodes, so that nobody can
 /// enter the draw after seeing its seed.

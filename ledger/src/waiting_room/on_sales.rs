@@ -8,10 +8,9 @@ use serde::Deserialize;
 
 use crate::error::FatalError;
 use crate::ids::{EventId, PerformanceId};
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::store::read::Reader;
 use crate::recovery::rollback;
+use crate::store::read::Reader;
+use crate::store::rows::{OfficeRows, group_scope};
 
 /// Maximum number of records per venue. The on-sales that opened first are deleted first.
 pub const RECORDS_PER_VENUE_MAX: usize = 100;

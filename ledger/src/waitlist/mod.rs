@@ -17,18 +17,16 @@ use std::collections::BTreeMap;
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
+use crate::catalog::terms::Terms;
 use crate::command::Secret;
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, PerformanceId};
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::orders::order::Buyer;
-use crate::store::read::Reader;
-use crate::catalog::terms::Terms;
 use crate::levels;
+use crate::orders::order::Buyer;
 use crate::recovery::rollback;
+use crate::store::read::Reader;
+use crate::store::rows::{OfficeRows, group_scope};
 
 /// Maximum number of people in a party.
 pub const PARTY_SIZE_MAX: u8 = 10;

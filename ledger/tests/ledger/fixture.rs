@@ -3,37 +3,18 @@
 use std::cell::Cell;
 
 use marquee_ledger::audit::{Report, audit};
-use marquee_ledger::holds::category_counts::SeatCounter;
+use marquee_ledger::catalog::layout::{Area, Layout, Row, Seat, SeatIndex, SeatKind, Sightlines};
+use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::change::Change;
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
-use marquee_ledger::catalog::layout::Area;
-use marquee_ledger::catalog::layout::Layout;
-use marquee_ledger::catalog::layout::Row;
-use marquee_ledger::catalog::layout::Seat;
-use marquee_ledger::catalog::layout::SeatIndex;
-use marquee_ledger::catalog::layout::SeatKind;
-use marquee_ledger::catalog::layout::Sightlines;
+use marquee_ledger::holds::category_counts::SeatCounter;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
-use marquee_ledger::Answer;
-use marquee_ledger::Command;
-use marquee_ledger::EventId;
-use marquee_ledger::HallId;
-use marquee_ledger::Ledger;
-use marquee_ledger::LedgerEntry;
+use marquee_ledger::{
+    Answer, Command, EventId, HallId, Ledger, LedgerEntry, LogPosition, Options, OrderId, Outcome,
+    PerformanceId, Refusal, Request, RequestKey, levels,
+};
 use marquee_schema::Level;
-use marquee_ledger::LogPosition;
-use marquee_ledger::Options;
-use marquee_ledger::OrderId;
-use marquee_ledger::Outcome;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::Refusal;
-use marquee_ledger::Request;
-use marquee_ledger::RequestKey;
-use marquee_ledger::levels;
 use redb::backends::InMemoryBackend;
 use redb::{Database, Durability, ReadTransaction, ReadableDatabase};
 

@@ -3,19 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::catalog::capacity::AreaChange;
-use marquee_ledger::catalog::capacity::CapacityChange;
+use marquee_ledger::catalog::capacity::{AreaChange, CapacityChange};
+use marquee_ledger::catalog::terms::{RefundPolicy, Terms};
 use marquee_ledger::change::{Change, SeatStatus};
 use marquee_ledger::command::{
     AreaRequest, BestAvailable, CancellingParty, OrderRequest, PaymentResult, SeatOrArea, Selection,
 };
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{OrderStatus, RefundId, RefundStatus, TicketStatus};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, HoldId, Order, OrderId, Outcome, Refusal, Request, RequestKey, SalesTotals};
 use proptest::prelude::*;
 use proptest::test_runner::TestCaseError;

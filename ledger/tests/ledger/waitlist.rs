@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
+use marquee_ledger::catalog::layout::{Layout, SeatKind};
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::{Change, SeatStatus};
 use marquee_ledger::command::{
     AreaRequest, BestAvailable, OrderRequest, PaymentChoice, SeatOrArea, Selection,
 };
 use marquee_ledger::holds::hold::CustomerKey;
-use marquee_ledger::catalog::layout::Layout;
-use marquee_ledger::catalog::layout::SeatKind;
 use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::pricing::{PayLater, SalesRules};
 use marquee_ledger::recovery::rollback::RollbackCause;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::waitlist::{OFFER_STEPS_MAX, Party, PartyEntry, WaitlistCommand, WaitlistRefusal};
 use marquee_ledger::{Command, Hold, HoldId, Outcome, Refusal, levels};
 use redb::Durability;

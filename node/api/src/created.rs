@@ -4,9 +4,8 @@ use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::Response;
 use marquee_ledger::store::record::EncodingBuffer;
-use serde::Serialize;
-
 use marquee_services::problem::Problem;
+use serde::Serialize;
 
 /// Fits an order with a few tickets.
 const BODY_BYTES_TYPICAL: usize = 2_048;

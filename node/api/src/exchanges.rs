@@ -3,32 +3,27 @@
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::waiting_room::passes::pass_from;
+use marquee_http::{App, routes};
 use marquee_ledger::command::{PricedSeat, Selection};
 use marquee_ledger::exchanges::Replacement;
 use marquee_ledger::{Currency, OrderId, PerformanceId, TicketId};
 use marquee_services::RequestContext;
-use marquee_services::orders::access::ActingAs;
 use marquee_services::holds::use_cases::ExchangeInput;
+use marquee_services::orders::access::ActingAs;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::entity::Performance;
+use marquee_views::holds::body::HoldBody;
+use marquee_views::holds::selection::{SeatResolver, SeatSelectionBody};
+use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_views::holds::body::HoldBody;
-use marquee_http::waiting_room::passes::pass_from;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_views::holds::selection::SeatSelectionBody;
 use crate::created::created_response;
-use marquee_views::references::MoneyBody;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
-use marquee_http::credentials::guest_tokens;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::BOOKING_EXCHANGES, routes!(start_exchange))
@@ -53,8 +48,6 @@ struct ExchangeForm {
     #[serde(default)]
     as_seller: bool,
 }
-
-
 
 /// Start an exchange
 ///
@@ -124,7 +117,3 @@ fn replaced_seats(
     }
     Ok(seats)
 }
-
-
-
-

@@ -3,18 +3,16 @@
 //! Each handler documents its own parameters and responses. This module adds what they have in common: the
 //! default problem response, the authentication scheme, and the `Idempotency-Key` header.
 
+use marquee_http::extract::KEY_BYTES_MAX;
+use marquee_http::routes;
+use marquee_http::routing::RouteFlag;
+use marquee_services::problem::{FieldError, PROBLEM_JSON, ProblemBody};
 use serde::ser::Error;
 use serde_json::{Value, json};
 use utoipa::OpenApi;
 
-use crate::docs::descriptions;
-use marquee_http::extract::KEY_BYTES_MAX;
-use marquee_services::problem::FieldError;
-use marquee_services::problem::PROBLEM_JSON;
-use marquee_services::problem::ProblemBody;
-use marquee_http::routing::RouteFlag;
 use crate::constraints;
-use marquee_http::routes;
+use crate::docs::descriptions;
 
 const DESCRIPTION: &str = include_str!("../../http/src/api/docs/introduction.md");
 

@@ -1,19 +1,15 @@
 //! Erasure of guests' personal data, by the guests themselves or by support.
 
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::privacy::erasure::ErasureObstacle;
 use marquee_ledger::{OrderId, TicketId, VenueId};
 use marquee_services::RequestContext;
+use marquee_services::problem::Problem;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -144,7 +140,12 @@ async fn erase_guest(
     _harmless_twice: IdempotencyKey,
     Json(form): Json<GuestErasureForm>,
 ) -> Result<axum::Json<GuestErasureBody>, Problem> {
-    let report = marquee_services::privacy::use_cases::erase_guest_and_attendee(&context, &form.email, &form.attendee_name).await?;
+    let report = marquee_services::privacy::use_cases::erase_guest_and_attendee(
+        &context,
+        &form.email,
+        &form.attendee_name,
+    )
+    .await?;
     let result = report.erasure;
     let unavailable_venues = report.unavailable_venues;
     let erased = result.erased.iter().map(|order| ErasureBody::new(*order, None));

@@ -1,21 +1,17 @@
 //! Canceling all remaining dates of a booking's purchase.
 
 use axum::extract::State;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
-use marquee_services::refunds::use_cases::RefundInput;
-use marquee_services::refunds::use_cases::RefundScope;
+use marquee_services::problem::Problem;
+use marquee_services::refunds::use_cases::{RefundInput, RefundScope};
+use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use marquee_views::orders::body::OrderBody;
 use crate::orders::order_response;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
 
 /// The options for canceling a purchase's remaining performances.
 #[derive(Debug, Deserialize, ToSchema)]

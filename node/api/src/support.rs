@@ -1,41 +1,30 @@
 //! Support conversations. Any node handles these requests, and reads or writes each conversation on the
 //! leader of its shard.
 
-use marquee_views::support::bodies::ConversationBody;
 use axum::Extension;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use marquee_services::support::queries::ConversationSearchQuery;
-use marquee_services::support::queries::ConversationThread;
-use marquee_services::orders::search::keywords::Keywords;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Caller, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{ConversationId, OrderId};
+use marquee_services::orders::search::keywords::Keywords;
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::support::identity::RequesterIdentity;
 use marquee_services::support::open_count::OpenCountCache;
-use marquee_services::support::use_cases::SupportRequest;
-use marquee_services::support::use_cases::{self, Side};
+use marquee_services::support::queries::{ConversationSearchQuery, ConversationThread};
+use marquee_services::support::use_cases::{self, Side, SupportRequest};
 use marquee_services::{RequestContext, support as service};
 use marquee_state::support::{
     Author, Conversation, ConversationStatus as Standing, QueueCursor, SupportMessage,
 };
+use marquee_views::support::bodies::ConversationBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -47,14 +36,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::CONVERSATION_MESSAGES, routes!(add_message))
         .with_extension(OpenCountCache::default())
 }
-
-
-
-
-
-
-
-
 
 /// A new support request.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -301,7 +282,3 @@ fn parse_state(word: &str) -> Result<Standing, Problem> {
     let known = Standing::ALL.into_iter().find(|state| state.as_str() == word);
     known.ok_or_else(|| Problem::invalid("/state", "must be \"open\", \"answered\" or \"closed\""))
 }
-
-
-
-

@@ -6,12 +6,11 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::store::tables::AreaCount;
-use marquee_ledger::holds::category_counts::CategoryCount;
-use marquee_ledger::holds::category_counts::CategoryCounts;
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::HallId;
+use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::holds::category_counts::{CategoryCount, CategoryCounts};
 use marquee_ledger::store::read;
+use marquee_ledger::store::tables::AreaCount;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use serde::{Deserialize, Serialize};

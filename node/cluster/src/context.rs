@@ -27,32 +27,29 @@ use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::rpc::leader_client::LeaderClient;
-use super::rpc::leader_client::RpcError;
 use super::migration::progress::MoveTracker;
 use super::public_cache::PublicCache;
 use super::queries::accounts::{
     AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
 };
-use super::queries::stored_orders::OrderedPerformancesQuery;
-use super::queries::stored_orders::OrdersByIdQuery;
+use super::queries::stored_orders::{OrderedPerformancesQuery, OrdersByIdQuery};
 use super::queries::venues::VenueStateQuery;
 use super::queries::{Query, RemoteQuery};
+use super::rpc::leader_client::{LeaderClient, RpcError};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
 use crate::box_office::admission;
 use crate::box_office::assignments::Assignments;
 use crate::load::LoadShedder;
-use crate::payments::merchant_signals::MerchantSignals;
-use crate::rpc::move_retry;
-use crate::rpc::move_retry::AttemptOutcome;
-use crate::rpc::move_retry::retry_while_moving;
 use crate::load::pacing::Pacer;
-use crate::placement::planning::repair::Wait;
-use crate::payments::provider_lookup::KnownProviders;
-use crate::replica::{Clock, Failure, Replica};
 use crate::load::sales_rush::RushDetector;
-use crate::settings::SettingsStore;
+use crate::payments::merchant_signals::MerchantSignals;
+use crate::payments::provider_lookup::KnownProviders;
+use crate::placement::planning::repair::Wait;
 use crate::placement::shard_moves::DeliveriesInFlight;
+use crate::replica::{Clock, Failure, Replica};
+use crate::rpc::move_retry;
+use crate::rpc::move_retry::{AttemptOutcome, retry_while_moving};
+use crate::settings::SettingsStore;
 use crate::trace::OrderTraces;
 use crate::waiting_room::LeaderRooms;
 use crate::workers::Workers;
@@ -468,9 +465,17 @@ impl NodeContext {
         self.trusted_answer::<Q>(group, &reply)
     }
 
-    pub(crate) fn trusted_answer<Q: RemoteQuery>(&self, group: GroupId, reply: &Reply) -> Result<Q::Answer, Failure> {
+    pub(crate) fn trusted_answer<Q: RemoteQuery>(
+        &self,
+        group: GroupId,
+        reply: &Reply,
+    ) -> Result<Q::Answer, Failure> {
         let answer = Q::decode_answer(reply)?;
-        if Q::is_answer_trusted(&answer, &self.views.current(), group) { Ok(answer) } else { Err(reject_untrusted(group)) }
+        if Q::is_answer_trusted(&answer, &self.views.current(), group) {
+            Ok(answer)
+        } else {
+            Err(reject_untrusted(group))
+        }
     }
 
     #[compile_once]

@@ -19,10 +19,7 @@ use ed25519_dalek::SigningKey;
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_replication::NodeId;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
-use marquee_replication::transport::serve_call;
+use marquee_replication::transport::{TrafficKind, call, serve_call};
 use marquee_state::directory::{Command, DIRECTORY_GROUP, KeyKind, SharedDirectoryView, SigningKeyRecord};
 use marquee_state::key_ring::{KeyRing, public_key_of};
 use marquee_state::keys::{KeyError, SecretKey};
@@ -31,10 +28,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 use zeroize::Zeroizing;
 
+use crate::box_office::certificates::{OrderReply, OrderRequest, handle_order};
 use crate::membership::net::ClusterNetwork;
-use crate::box_office::certificates::OrderReply;
-use crate::box_office::certificates::OrderRequest;
-use crate::box_office::certificates::handle_order;
 use crate::replica::Replica;
 use crate::rpc;
 

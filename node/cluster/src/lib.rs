@@ -55,14 +55,10 @@
 //! **Architecture invariants**: only the log decides which node is a group's leader; membership and gossip
 //! are hints. This crate knows nothing about HTTP: a forwarded request is opaque bytes.
 
-pub mod box_office;
-pub mod membership;
-pub mod payments;
-pub mod placement;
-pub mod recovery;
 pub mod audit_notes;
 pub mod availability;
 pub mod blocking;
+pub mod box_office;
 pub mod context;
 pub mod geo;
 pub mod images;
@@ -70,11 +66,15 @@ pub mod key_rotation;
 pub mod limits;
 pub mod load;
 pub mod local_records;
+pub mod membership;
 pub mod migration;
 mod named_records;
 pub mod opaque_arc;
+pub mod payments;
+pub mod placement;
 pub mod public_cache;
 pub mod queries;
+pub mod recovery;
 pub mod replica;
 pub mod rpc;
 pub mod settings;

@@ -8,12 +8,7 @@ use marquee_config::SalesDefaults;
 use super::{calendar, csv_table, jsonld, pretix};
 use crate::forms::TermsForm;
 use crate::import::builder::{FilePosition, ImportBuilder, ImportContext};
-use crate::import::CheckedImport;
-use crate::import::Diagnostic;
-use crate::import::SourceFile;
-use crate::import::check;
-use crate::import::check;
-use crate::import::pointer_line_column;
+use crate::import::{CheckedImport, Diagnostic, SourceFile, check, pointer_line_column};
 use crate::json_document::{JsonDocument, JsonLimits};
 
 /// An import format.

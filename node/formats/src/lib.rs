@@ -18,13 +18,12 @@
 //! Files, web pages and the API share the parsers for typed input: [`datetime`] for dates and times,
 //! [`forms::amount`] for money and [`numbers`] for integers.
 
-pub mod datetime;
-pub mod timestamps;
 pub mod amount;
 pub mod calendar;
 pub mod csv_escape;
 pub mod csv_table;
 pub mod csv_writer;
+pub mod datetime;
 pub mod drawing;
 pub mod file_format;
 pub mod forms;
@@ -37,4 +36,5 @@ pub mod pretix;
 mod sale_status;
 pub mod table;
 mod time_zones;
+pub mod timestamps;
 pub mod workbook;

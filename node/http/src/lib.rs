@@ -10,34 +10,36 @@
 //! **Architecture invariant**: decisions about seats and money belong to the ledger, never to this crate. The route
 //! table only rejects early: the services and the state machine check permissions and ownership.
 
+pub mod audit;
 pub mod box_office;
 pub mod caches;
 pub mod catalog;
 pub mod credentials;
+pub mod edge;
+pub mod extract;
 pub mod holds;
 pub mod limits;
 pub mod listener;
+pub mod monitor;
 pub mod pipeline;
 pub mod responses;
-pub mod waiting_room;
-pub mod audit;
-pub mod edge;
-pub mod extract;
-pub mod monitor;
 pub mod routes;
 pub mod routing;
+pub mod waiting_room;
 
-use box_office::devices;
-use credentials::api_keys;
-use listener::tls;
-use monitor::conditions;
-use marquee_services::tickets::wallets::PassComposer;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use box_office::devices;
+use caches::page_cache::PageCache;
 use catalog::layout_cache::HallLayoutCache;
+use credentials::api_keys;
+use holds::remote_seat_maps::RemoteSeatMapCache;
+use holds::seat_map_cache::SeatMapCache;
+use limits::rate_limits::RateLimiter;
+use listener::tls;
 use marquee_cluster::geo::GeoRouter;
 use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::opaque_arc::OpaqueArc;
@@ -48,24 +50,21 @@ use marquee_replication::membership::Liveness;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::accounts::AccountService;
 use marquee_services::catalog::images::ImageService;
+use marquee_services::holds::live::StreamPacer;
+use marquee_services::holds::mirror::SeatMirror;
 use marquee_services::operations::forecast::scaling::DemandPeaks;
 use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
-use marquee_services::search::SearchService;
-use marquee_services::sales::SalesService;
-use marquee_services::holds::live::StreamPacer;
-use marquee_services::holds::mirror::SeatMirror;
 use marquee_services::reports::view_counts::ViewCounter;
+use marquee_services::sales::SalesService;
+use marquee_services::search::SearchService;
+use marquee_services::tickets::wallets::PassComposer;
 use marquee_state::accounts::{AccessTokens, PasswordHasher};
 use marquee_state::keys::SecretKey;
-use monitor::ResponseCounters;
-use holds::remote_seat_maps::RemoteSeatMapCache;
-use holds::seat_map_cache::SeatMapCache;
-use tokio_util::sync::CancellationToken;
-use caches::page_cache::PageCache;
-use limits::rate_limits::RateLimiter;
+use monitor::{ResponseCounters, conditions};
 use pipeline::siblings::PeerOrigins;
 use pipeline::staleness::StalenessTracker;
+use tokio_util::sync::CancellationToken;
 
 /// State available to every handler: the node-wide state, plus the replica and services of one Raft group.
 /// Cheap to clone.
@@ -231,7 +230,12 @@ impl App {
     pub fn is_remote_box_office(&self, group: GroupId) -> bool {
         let view = self.replica.context().views.current();
         let membership = self.net.as_ref().map(|net| &*net.belonging);
-        marquee_cluster::box_office::confinement::is_remote_box_office(&view, membership, self.geo.local_node_id(), group)
+        marquee_cluster::box_office::confinement::is_remote_box_office(
+            &view,
+            membership,
+            self.geo.local_node_id(),
+            group,
+        )
     }
 
     /// Returns whether `node` is a live peer. A peer that is only suspected of having failed counts as live.

@@ -6,8 +6,8 @@ use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
 use jiff::tz::TimeZone;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
+use marquee_services::problem::Problem;
 use marquee_services::webhooks::use_cases::{self, AttributedEndpoint, parse_endpoint_id};
 use marquee_state::webhooks::{
     Attempt, Delivery, DeliveryCursor, DeliveryStatus, EndpointId, EndpointStatus, Secret, WebhookEventType,
@@ -16,16 +16,12 @@ use marquee_texts::FormattedTime;
 use marquee_webhooks::format_secret;
 use serde::Deserialize;
 
-use crate::organizations::credentials::describe_creator;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FormValues;
 use crate::back_office::view_models::Breadcrumb;
+use crate::organizations::credentials::describe_creator;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 /// Deliveries per page.
 const DELIVERIES_PER_PAGE: usize = 50;

@@ -3,21 +3,12 @@
 use axum::http::HeaderMap;
 use bytes::Bytes;
 use jiff::{SignedDuration, Timestamp};
-
-use super::ChargeRequest;
-use super::EventKind;
-use super::FailureOutcome;
-use super::GatewayError;
-use super::Intent;
-use super::IntentId;
-use super::IntentStatus;
-use super::Money;
-use super::PaymentGateway;
-use super::Refund;
-use super::RefundId;
-use super::RefundRequest;
-use super::RefundStatus;
 use marquee_outbound::WebhookError;
+
+use super::{
+    ChargeRequest, EventKind, FailureOutcome, GatewayError, Intent, IntentId, IntentStatus, Money,
+    PaymentGateway, Refund, RefundId, RefundRequest, RefundStatus,
+};
 
 /// An adapter connected to a test gateway that has no payments yet.
 pub(super) trait GatewayFixture {

@@ -1,56 +1,29 @@
 //! A gateway wrapper that keeps the node and the gateway from overloading each other. It limits concurrent
 //! and queued calls, adapts the call rate of each endpoint, and adds a circuit breaker.
 
-use std::{
-    collections::BTreeMap,
-    ops::Range,
-    sync::{
-        Arc, OnceLock,
-        atomic::{AtomicBool, Ordering},
-    },
-    time::Duration,
-};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use axum::http::HeaderMap;
 use jiff::Timestamp;
+use marquee_outbound::WebhookError;
 use marquee_retry::{Backoff, Breaker, BreakerPolicy, CallOutcome, Permit};
 use parking_lot::Mutex;
-use tokio::{sync::Semaphore, time::Instant};
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
 
-use super::AccountOptions;
-use super::AccountPage;
-use super::AccountRequest;
-use super::AccountScope;
-use super::BalancePage;
-use super::ChargeRequest;
-use super::ConnectedAccount;
-use super::DatedEventPage;
-use super::Dispute;
-use super::DisputeId;
-use super::DomainStatus;
-use super::EventId;
-use super::EventPage;
-use super::GatewayError;
-use super::GatewayEvent;
-use super::GatewayFuture;
-use super::HOSTED_PAGE_METHOD;
-use super::Intent;
-use super::IntentId;
-use super::Money;
-use super::OnboardingRequest;
-use super::PaymentForm;
-use super::PaymentGateway;
-use super::PaymentRecord;
-use super::PollSubject;
-use super::PurchaseDetails;
-use super::Refund;
-use super::RefundId;
-use super::RefundRequest;
-use super::WebhookDelivery;
-use marquee_outbound::WebhookError;
 use super::call_metrics::CallMetrics;
-use super::rate_limiter::AdaptiveRateLimiter;
-use super::rate_limiter::Demand;
+use super::rate_limiter::{AdaptiveRateLimiter, Demand};
+use super::{
+    AccountOptions, AccountPage, AccountRequest, AccountScope, BalancePage, ChargeRequest, ConnectedAccount,
+    DatedEventPage, Dispute, DisputeId, DomainStatus, EventId, EventPage, GatewayError, GatewayEvent,
+    GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, Money, OnboardingRequest, PaymentForm,
+    PaymentGateway, PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest,
+    WebhookDelivery,
+};
 
 /// Consecutive failures are an outage once there are this many, and they span [`OUTAGE_DURATION_MIN`].
 const OUTAGE_FAILURES_MIN: u32 = 3;
@@ -524,7 +497,8 @@ mod tests {
     use tokio::sync::mpsc;
 
     use super::*;
-    use crate::{FailureOutcome, IntentStatus, contract_tests::charge_request};
+    use crate::contract_tests::charge_request;
+    use crate::{FailureOutcome, IntentStatus};
 
     /// A gateway whose `intent` returns the results that the test sends it, and whose `charge` succeeds.
     struct ScriptedGateway(tokio::sync::Mutex<mpsc::Receiver<Result<Intent, GatewayError>>>);

@@ -7,17 +7,12 @@ use axum::http::{HeaderMap, HeaderValue, Request, StatusCode, Uri, header};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper_rustls::HttpsConnector;
-use hyper_util::{
-    client::legacy::{Client, connect::HttpConnector},
-    rt::{TokioExecutor, TokioTimer},
-};
-use marquee_outbound::connector;
-use marquee_outbound::connector;
-use marquee_outbound::format_error_chain;
+use hyper_util::client::legacy::Client;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::{TokioExecutor, TokioTimer};
+use marquee_outbound::{Secret, connector, format_error_chain};
 
-use super::GatewayError;
-use marquee_outbound::Secret;
-use super::TraceHeaders;
+use super::{GatewayError, TraceHeaders};
 
 /// The maximum response size, far above any documented gateway response.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;

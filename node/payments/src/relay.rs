@@ -3,26 +3,20 @@
 //! The sender is not trusted. A relay is limited to one order, and [`RelayedCall::execute`] touches and returns only
 //! the payments that name that order.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
+use std::time::Duration;
 
 use axum::http::HeaderMap;
 use jiff::Timestamp;
-use marquee_retry::Backoff;
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
-
-use crate::ChargeRequest;
-use crate::GatewayError;
-use crate::GatewayEvent;
-use crate::GatewayFuture;
-use crate::Intent;
-use crate::IntentId;
-use crate::PaymentGateway;
-use crate::PollSubject;
-use crate::PurchaseDetails;
-use crate::Refund;
-use crate::RefundId;
-use crate::RefundRequest;
 use marquee_outbound::WebhookError;
+use marquee_retry::Backoff;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    ChargeRequest, GatewayError, GatewayEvent, GatewayFuture, Intent, IntentId, PaymentGateway, PollSubject,
+    PurchaseDetails, Refund, RefundId, RefundRequest,
+};
 
 /// Sends an encoded [`RelayedCall`] to the node with the key, and returns that node's response.
 pub type RelayTransport = Box<dyn Fn(Vec<u8>) -> GatewayFuture<'static, Vec<u8>> + Send + Sync>;

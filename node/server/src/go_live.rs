@@ -8,9 +8,7 @@ use std::sync::Arc;
 
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::membership::identity::ClusterMembership;
-use marquee_cluster::payments::payment_mode::GATEWAY_IN_USE;
-use marquee_cluster::payments::payment_mode::PaymentMode;
-use marquee_cluster::payments::payment_mode::has_gateway_payments;
+use marquee_cluster::payments::payment_mode::{GATEWAY_IN_USE, PaymentMode, has_gateway_payments};
 use marquee_cluster::replica::{Clock, Failure, Replica, ReplicaOptions};
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::Settings;

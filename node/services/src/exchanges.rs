@@ -1,19 +1,16 @@
 //! Exchanges of tickets, and the purchases that they create. Ordering its hold completes an exchange.
 
-use crate::orders::queries::order_records::has_purchase_record;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::{Holder, PlacedHold};
-use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::exchanges::ExchangeRequest;
+use marquee_ledger::exchanges::{ExchangeRefusal, ExchangeRequest};
 use marquee_ledger::orders::purchase::PurchaseRecord;
 use marquee_ledger::{AccountId, Command, Order, Outcome, PerformanceId, Refusal, RequestKey};
 use marquee_state::catalog::entity::Performance;
 
 use crate::holds::unpaid_limit::ClientNetwork;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
-use crate::sales::unexpected_outcome;
+use crate::orders::queries::order_records::has_purchase_record;
+use crate::sales::{SalesError, SalesService, unexpected_outcome};
 
 impl SalesService {
     /// Holds the new seats of an exchange. They count toward the unpaid-seat limit of the client's network; `from` is

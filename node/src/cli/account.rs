@@ -6,13 +6,12 @@ use std::process::ExitCode;
 
 use marquee_cluster::payments::payment_mode::PaymentMode;
 use marquee_config::Settings;
-use marquee_services::accounts::NewAccount;
-use marquee_services::accounts::{create_account, second_factor};
+use marquee_server::node::Node;
+use marquee_services::accounts::{NewAccount, create_account, second_factor};
 use marquee_state::accounts::{Account, EmailAddress, Password, PersonName, Role, Roles};
 use serde::Serialize;
 
 use super::{CliError, build_runtime, output};
-use marquee_server::node::Node;
 
 /// Maximum bytes read from standard input. Longer than any valid password.
 const PASSWORD_BYTES_MAX: u64 = 4_096;

@@ -12,33 +12,20 @@ use clap::Args;
 use marquee_cluster::membership::identity::ClusterMembership;
 use marquee_config::Settings;
 use marquee_ledger::plural::counted;
+use marquee_server::backup::{
+    ArchiveSource, ArchiveStore, BackupFolders, BackupManifest, BackupWriter, DecisionList, DecisionReport,
+    FolderError, KeyFile, RestorePoint, RestoreSource, RestoreSummary, RestoredPositions, StaleCopy,
+    WithDecisions, read_manifest,
+};
+use marquee_server::generated_files::NodeUser;
+use marquee_server::node::{Node, backup_source};
+use marquee_server::{backup, control};
+use marquee_state::backup::GroupAudits;
 use serde::Serialize;
 
 use super::cluster::table::Table;
 use super::deadline::Deadline;
 use super::{CliError, build_runtime, output};
-use marquee_server::backup;
-use marquee_server::backup::ArchiveSource;
-use marquee_server::backup::ArchiveStore;
-use marquee_server::backup::BackupFolders;
-use marquee_server::backup::BackupManifest;
-use marquee_server::backup::BackupWriter;
-use marquee_server::backup::DecisionList;
-use marquee_server::backup::DecisionReport;
-use marquee_server::backup::FolderError;
-use marquee_state::backup::GroupAudits;
-use marquee_server::backup::KeyFile;
-use marquee_server::backup::RestorePoint;
-use marquee_server::backup::RestoreSource;
-use marquee_server::backup::RestoreSummary;
-use marquee_server::backup::RestoredPositions;
-use marquee_server::backup::StaleCopy;
-use marquee_server::backup::WithDecisions;
-use marquee_server::backup::read_manifest;
-use marquee_server::control;
-use marquee_server::generated_files::NodeUser;
-use marquee_server::node::Node;
-use marquee_server::node::backup_source;
 
 /// Timeout and polling interval when waiting for a node to open its groups.
 const GROUP_OPEN_TIMEOUT: Duration = Duration::from_secs(30);

@@ -6,13 +6,11 @@ use std::time::Duration;
 
 use marquee_config::Settings;
 use marquee_ledger::plural::counted;
+use marquee_server::control;
+use marquee_server::node::{ClockCorrection, Node, confirm_clock};
 
 use super::deadline::Deadline;
 use super::{CliError, build_runtime, output};
-use marquee_server::control;
-use marquee_server::node::ClockCorrection;
-use marquee_server::node::Node;
-use marquee_server::node::confirm_clock;
 
 pub(super) fn confirm(settings: Settings, json: bool) -> Result<ExitCode, CliError> {
     let set = build_runtime()?.block_on(request_confirmation(settings))?;

@@ -3,11 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
-use marquee_api::recovery::discarded::ChangeResolutionBody;
-use marquee_api::recovery::discarded::DiscardedChangeBody;
-use marquee_api::recovery::discarded::DiscardedChangesBody;
-use marquee_ledger::recovery::discarded::DiscardedRefusal;
-use marquee_ledger::recovery::discarded::PARTNERS_MAX;
+use marquee_api::recovery::discarded::{ChangeResolutionBody, DiscardedChangeBody, DiscardedChangesBody};
+use marquee_ledger::recovery::discarded::{DiscardedRefusal, PARTNERS_MAX};
 use marquee_ledger::{BookingNumber, OrderId};
 use serde::Serialize;
 use serde_json::json;

@@ -13,16 +13,16 @@ use marquee_formats::drawing::to_drawing;
 use marquee_formats::jsonld::{DetailLevel, build_graph_with_availability};
 use marquee_formats::pretix::{self, LostFeatures};
 use marquee_formats::{calendar, csv_table};
-use marquee_views::catalog::availability::tickets_left;
 use marquee_ledger::HallId;
+use marquee_server::node::Node;
 use marquee_state::catalog::EntityKind;
 use marquee_state::catalog::entity::{Event, Performance};
 use marquee_state::quoted::QuotedText;
+use marquee_views::catalog::availability::tickets_left;
 
 use super::import::find_organizer;
 use super::seller_export::{self, SellerArgs};
 use super::{CliError, DataDirArgs, build_runtime, output};
-use marquee_server::node::Node;
 
 const BATCH_SIZE: usize = 100;
 const CALENDAR_FOOTER: &str = "END:VCALENDAR\r\n";

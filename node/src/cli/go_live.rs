@@ -9,19 +9,15 @@ use marquee_config::Settings;
 use marquee_http::monitor::forget_backups;
 use marquee_ledger::BookingNumber;
 use marquee_replication::{Store, StoreOptions};
+use marquee_server::backup::probe_archive;
+use marquee_server::generated_files::NodeUser;
+use marquee_server::go_live::{GoLiveError, RemovalPlan, StoppedNode};
+use marquee_server::node::{
+    check_providers, inline_secrets, is_replicated_elsewhere, load_membership, store_options,
+};
 use marquee_state::secret_files::SecretFiles;
 
 use super::{CliError, build_runtime, format_error_chain, load_settings, output};
-use marquee_server::backup::probe_archive;
-use marquee_server::generated_files::NodeUser;
-use marquee_server::go_live::GoLiveError;
-use marquee_server::go_live::RemovalPlan;
-use marquee_server::go_live::StoppedNode;
-use marquee_server::node::check_providers;
-use marquee_server::node::inline_secrets;
-use marquee_server::node::is_replicated_elsewhere;
-use marquee_server::node::load_membership;
-use marquee_server::node::store_options;
 
 const TOUCHED_WARNING: &str = "These imported orders were scanned or changed in Marquee, and old barcodes that stopped \
     working stay invalid. Their scans, transfers, cancellations and refunds stay. Exchanges are deleted with their \

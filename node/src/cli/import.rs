@@ -9,35 +9,25 @@ use clap::Args;
 use marquee_cluster::replica::Replica;
 use marquee_config::Settings;
 use marquee_formats::file_format::{ImportFormat, ImportParams};
-use marquee_formats::import::CheckedImport;
-use marquee_services::imports::schedule::importer::Confirmation;
-use marquee_formats::import::Diagnostic;
-use marquee_formats::import::Encoding;
-use marquee_services::imports::schedule::importer::ImportFailure;
-use marquee_formats::import::ImportField;
-use marquee_formats::import::ImportInput;
-use marquee_services::imports::schedule::importer::ImportOptions;
-use marquee_services::imports::schedule::importer::ImportOutcome;
-use marquee_services::imports::schedule::importer::Importer;
-use marquee_services::imports::schedule::plan::ObjectCounts;
-use marquee_services::imports::schedule::plan::PerformanceChange;
-use marquee_services::imports::schedule::plan::PerformancePreview;
-use marquee_services::imports::schedule::plan::Plan;
-use marquee_services::imports::schedule::plan::PlannedAction;
-use marquee_services::imports::schedule::plan::Report;
-use marquee_formats::import::SourceFile;
-use marquee_formats::import::check;
-use marquee_formats::import::check;
+use marquee_formats::import::{
+    CheckedImport, Diagnostic, Encoding, ImportField, ImportInput, SourceFile, check,
+};
 use marquee_formats::jsonld::parse_terms;
 use marquee_ledger::plural::counted;
 use marquee_ledger::{AccountId, OrganizationId};
+use marquee_server::node::Node;
 use marquee_services::catalog::CatalogWriter;
+use marquee_services::imports::schedule::importer::{
+    Confirmation, ImportFailure, ImportOptions, ImportOutcome, Importer,
+};
+use marquee_services::imports::schedule::plan::{
+    ObjectCounts, PerformanceChange, PerformancePreview, Plan, PlannedAction, Report,
+};
 use marquee_state::accounts::{EmailAddress, Role};
 use marquee_state::quoted::QuotedText;
 use serde::Serialize;
 
 use super::{CliError, build_runtime, output};
-use marquee_server::node::Node;
 
 /// Maximum number of steps listed in a dry run.
 const LISTED_STEPS_MAX: usize = 50;

@@ -9,11 +9,11 @@ use marquee_config::Settings;
 use marquee_ledger::audit::{self, MAX_REPORTED_VIOLATIONS, Progress, Report};
 use marquee_ledger::plural::counted;
 use marquee_replication::{GroupId, inspect_state};
+use marquee_server::node::store_options;
 use redb::{ReadTransaction, ReadableTableMetadata, TableHandle};
 use serde::Serialize;
 
 use super::{CliError, output};
-use marquee_server::node::store_options;
 
 /// Exit status if the ledger has violations.
 const VIOLATIONS_EXIT_CODE: u8 = 3;

@@ -1,8 +1,7 @@
 //! The part of `marquee payments reconcile` that lists, rebooks and refunds payments whose orders were lost.
 
 use clap::Args;
-use marquee_api::recovery::lost_payments::LostPaymentBody;
-use marquee_api::recovery::lost_payments::PaymentRecoveryBody;
+use marquee_api::recovery::lost_payments::{LostPaymentBody, PaymentRecoveryBody};
 use marquee_ledger::OrderId;
 use serde::Serialize;
 use serde_json::json;

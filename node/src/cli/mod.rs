@@ -58,10 +58,10 @@ use marquee_config::{ListenAddress, NotAListenAddress, Settings, SettingsSource}
 use marquee_formats::file_format::ImportFormat;
 use marquee_formats::import::Encoding;
 use marquee_outbound::trust;
+use marquee_server::generated_files::Handover;
 use marquee_state::secret_files::SecretFiles;
 
 use self::cluster::printed_commands::ConnectionOptions;
-use marquee_server::generated_files::Handover;
 
 /// A ticketing platform in one binary.
 ///

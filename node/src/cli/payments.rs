@@ -6,22 +6,19 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use marquee_api::recovery::paused_sales::SalesPausesBody;
-use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_api::payments::debts::LegacyFaultBody;
-use marquee_api::payments::debts::OpenChargebackBody;
-use marquee_api::payments::debts::UnpaidRefundBody;
+use marquee_api::payments::debts::{LegacyFaultBody, OpenChargebackBody, UnpaidRefundBody};
+use marquee_api::payments::gateway::{
+    DiscrepancyBody, LISTED_PAYMENTS_MAX, PaymentListBody, PendingPaymentsBody, ReconciliationBody,
+    WalletDomainBody,
+};
 use marquee_api::recovery::discarded::OPEN_CHANGES;
 use marquee_api::recovery::lost_payments::LostPaymentBody;
-use marquee_api::payments::gateway::DiscrepancyBody;
-use marquee_api::payments::gateway::LISTED_PAYMENTS_MAX;
-use marquee_api::payments::gateway::PaymentListBody;
-use marquee_api::payments::gateway::PendingPaymentsBody;
-use marquee_api::payments::gateway::ReconciliationBody;
-use marquee_api::payments::gateway::WalletDomainBody;
+use marquee_api::recovery::paused_sales::SalesPausesBody;
 use marquee_ledger::OrderId;
 use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
 use marquee_ledger::plural::counted;
+use marquee_server::workers::health_monitor::STUCK_AFTER_MINUTES;
+use marquee_services::operations::status_types::ClusterStatusBody;
 use serde::Serialize;
 use serde_json::json;
 
@@ -35,7 +32,6 @@ use super::discarded::DiscardedReport;
 use super::lost_payments::{Recovery, RecoveryArgs, format_lost_payments};
 use super::payment_rehearsal::{RehearsalArgs, rehearse};
 use super::{CliError, build_runtime, output};
-use marquee_server::workers::health_monitor::STUCK_AFTER_MINUTES;
 
 /// The period that a reconciliation compares by default.
 pub(super) const DEFAULT_DAYS: u32 = 7;

@@ -7,6 +7,9 @@ use clap::Args;
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::Settings;
 use marquee_ledger::plural::counted;
+use marquee_server::backup::{DecisionReport, RestoreOptions, RestoreSummary};
+use marquee_server::node::store_options;
+use marquee_server::{backup, control};
 use marquee_state::secret_files::SecretFiles;
 use serde::Serialize;
 
@@ -17,12 +20,6 @@ use super::cluster::printed_commands::ConnectionOptions;
 use super::cluster::recovery_steps::{FIRST_STEP, REENROLLMENT_STEP, number_steps};
 use super::deadline::Deadline;
 use super::{CliError, DataDirArgs, build_runtime, output, prompt};
-use marquee_server::backup;
-use marquee_server::backup::DecisionReport;
-use marquee_server::backup::RestoreOptions;
-use marquee_server::backup::RestoreSummary;
-use marquee_server::control;
-use marquee_server::node::store_options;
 
 const QUESTION: &str = "Does this node replace the old cluster? It then resumes payments, refunds, messages and continuous \
     backup when it starts. For a rehearsal, answer no.";

@@ -11,6 +11,8 @@ use marquee_config::{
     ByteSize, Encryption, FailoverMode, GatewayKind, NodeNetwork, Settings, SettingsSource,
 };
 use marquee_replication::{QuarantinedFile, StoreOptions, quarantine_corrupt_state};
+use marquee_server::node::{Node, is_replicated_elsewhere, store_options, with_replicated_settings};
+use marquee_server::shutdown::leave_service;
 use marquee_state::secret_files::SecretFiles;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
@@ -20,11 +22,6 @@ use super::cluster::rollback_report;
 use super::{
     CliError, allocator, build_runtime, load_file_settings, load_settings, logging, output, signals,
 };
-use marquee_server::node::Node;
-use marquee_server::node::is_replicated_elsewhere;
-use marquee_server::node::store_options;
-use marquee_server::node::with_replicated_settings;
-use marquee_server::shutdown::leave_service;
 
 /// Replaces the default of `storage.cache` on a box office, which often has little memory.
 const BOX_OFFICE_CACHE: ByteSize = ByteSize::mib(16);

@@ -8,11 +8,11 @@ use clap::Subcommand;
 use marquee_cluster::images::encrypt_images;
 use marquee_config::Encryption;
 use marquee_replication::{StoreOptions, compact_store, encrypt_store, inspect_log};
+use marquee_server::node::store_options;
 use marquee_state::secret_files::SecretFiles;
 
 use super::setup::files::generate_storage_key;
 use super::{CliError, load_file_settings, output};
-use marquee_server::node::store_options;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum StorageCommand {

@@ -3,8 +3,7 @@
 //! A restore or recovery writes this entry to the log of a stopped node. The node applies it before it accepts any
 //! command, so nothing is issued under the old epoch. [`marquee_ledger::recovery::rollback`] describes the effects.
 
-use marquee_ledger::recovery::rollback::RollbackCause;
-use marquee_ledger::recovery::rollback::series_start;
+use marquee_ledger::recovery::rollback::{RollbackCause, series_start};
 use marquee_ledger::{Options, Request};
 use marquee_replication::{GroupId, Level, NodeId, OfflineEntry};
 

@@ -4,10 +4,9 @@
 //! from the remaining rows.
 
 use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::store::read::Reader;
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
 use marquee_ledger::operations::sandbox::SandboxSales;
+use marquee_ledger::store::read::Reader;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{FatalError, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, TableDefinition, WriteTransaction};

@@ -7,8 +7,8 @@
 //! Text is cleaned on input. Text in the log stays as it was written, so this module must never be used while
 //! applying a command.
 
-use marquee_ledger::pricing::{NotAPercent, Percent};
 use marquee_ledger::pricing::promo_codes::normalize_unicode_code;
+use marquee_ledger::pricing::{NotAPercent, Percent};
 use unicode_normalization::UnicodeNormalization;
 
 /// Returns the text without invisible characters, with line breaks normalized to `\n` and tabs replaced by

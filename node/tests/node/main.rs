@@ -5,19 +5,31 @@
 #![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
 mod accounting;
+mod accounts;
 mod back_office;
+mod backward_compatibility;
+mod box_office;
+mod catalog;
 mod checkout;
+mod crate_layers;
 mod customers;
+mod decisions;
 mod door;
 mod exchanges;
+mod fixtures;
+mod gift_cards;
 mod holds;
 mod imports;
+mod messaging;
+mod openapi_conformance;
 mod operations;
 mod orders;
 mod organizations;
 mod packages;
+mod payments;
 mod pricing;
 mod privacy;
+mod purchase_actions;
 mod recovery;
 mod refunds;
 mod reports;
@@ -27,20 +39,8 @@ mod tickets;
 mod transfers;
 mod waiting_room;
 mod waitlist;
-mod webhooks;
-mod accounts;
-mod backward_compatibility;
-mod box_office;
-mod catalog;
-mod crate_layers;
-mod decisions;
-mod fixtures;
-mod gift_cards;
-mod messaging;
-mod openapi_conformance;
-mod payments;
-mod purchase_actions;
 mod web;
+mod webhooks;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -2,23 +2,20 @@
 
 use marquee_config::Settings;
 use marquee_mail::MailCatcher;
-use marquee_state::accounts::Role;
-use marquee_state::catalog::entity::EventDetails;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::waitlist::offers::process_waitlists;
-use marquee_state::catalog::ActionRequest;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::entity::EventDetails;
 use marquee_state::catalog::seat_map::SeatFlags;
+use marquee_state::catalog::{Action, ActionRequest, Actor, CreatedEntity};
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
+use crate::back_office::organizer_browser;
 use crate::fixtures::sales_fixture::{self, HoldTerms, ORGANIZER, SalesFixture, create_in_catalog};
 use crate::messaging::transactional_email::{
     first_link, start_with_mail, start_with_mail_settings, wait_for_email,
 };
-use crate::back_office::organizer_browser;
 use crate::payments::without_gateway::turn_gateway_off;
 use crate::web::pages::{Browser, assert_page, body_text, field_value};
 

@@ -8,14 +8,13 @@ use axum::body::Bytes;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64;
+use marquee_cluster::replica::Replica;
 use marquee_config::{AllowedEndpoints, Settings};
 use marquee_ledger::AccountId;
-use marquee_state::accounts::Role;
-use marquee_services::outbox::Gateways;
-use marquee_services::outbox::Outbox;
-use marquee_cluster::replica::Replica;
+use marquee_services::outbox::{Gateways, Outbox};
 use marquee_services::webhooks::WebhookEndpoints;
 use marquee_services::webhooks::delivery::run_webhook_worker;
+use marquee_state::accounts::Role;
 use marquee_state::webhooks::{DeliveryStatus, EndpointId, Secret, WebhookEventType};
 use marquee_webhooks::{DestinationPolicy, WebhookClient};
 use parking_lot::Mutex;
@@ -25,10 +24,9 @@ use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
+use crate::back_office::{expect_redirect, signed_in_browser};
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
 use crate::messaging::notifications::ReplicaFixture;
-use crate::back_office::expect_redirect;
-use crate::back_office::signed_in_browser;
 use crate::web::pages::{Browser, body_text};
 
 /// Timeout for any step, long enough for a busy machine.

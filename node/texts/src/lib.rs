@@ -31,12 +31,11 @@ mod used_keys;
 use std::borrow::Cow;
 use std::fmt::Display;
 
-use fluent_bundle::FluentArgs as MessageArguments;
-
 pub use check::Finding;
 pub use coverage::{Coverage, LanguageReport, built_in_source, check_languages};
 pub use date_time::FormattedTime;
 pub use editor::editor_translation_modules;
+use fluent_bundle::FluentArgs as MessageArguments;
 pub use language::Language;
 pub use locale::Locale;
 pub use message_files::message_files;

@@ -7,7 +7,6 @@ use marquee_texts::{Language, Texts};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-
 /// An amount of money.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[schema(as = Money)]

@@ -13,7 +13,6 @@ use rand::{RngExt, SeedableRng};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep_until};
 
-use super::anti_entropy;
 use super::box_offices::DirectPings;
 use super::identity::MemberIdentity;
 use super::neighbors::{NeighborMonitor, PING_INTERVAL};
@@ -23,7 +22,7 @@ use super::runtime::{
 };
 use super::settings::{HEADER_BYTES, foca_config, suspicion_timeout};
 use super::timers::TimerQueue;
-use super::{Liveness, Members, MembershipCounters, MembershipOptions};
+use super::{Liveness, Members, MembershipCounters, MembershipOptions, anti_entropy};
 use crate::identity::NodeId;
 use crate::transport::Transport;
 

@@ -10,13 +10,9 @@ use bytes::Bytes;
 use marquee_replication::feed::{
     FeedObject, FeedOptions, FeedState, FeedStore, FeedStoreOptions, FeedVersion,
 };
-use marquee_replication::transport::LinkConditions;
-use marquee_replication::transport::MemoryNetwork;
-use marquee_replication::transport::NetworkConditions;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::Transport as _;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
+use marquee_replication::transport::{
+    LinkConditions, MemoryNetwork, NetworkConditions, TrafficKind, Transport as _, call,
+};
 use marquee_replication::{GroupId, NodeId, StorageKey};
 use tokio::time::sleep;
 

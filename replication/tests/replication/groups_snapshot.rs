@@ -6,10 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_replication::testing::{PowerSupply, SeededRng, SimulatedDisk};
-use marquee_replication::transport::Dispatcher;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
+use marquee_replication::transport::{Dispatcher, TrafficKind, call};
 use marquee_replication::{Group, GroupNetwork, NodeId, Store, StoreOptions};
 use serde::Serialize;
 

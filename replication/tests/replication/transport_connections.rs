@@ -5,13 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use marquee_replication::NodeId;
-use marquee_replication::transport::Dispatcher;
-use marquee_replication::transport::QuicOptions;
-use marquee_replication::transport::QuicTransport;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::Transport;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
+use marquee_replication::transport::{Dispatcher, QuicOptions, QuicTransport, TrafficKind, Transport, call};
 use marquee_replication::trust::Validity;
 
 use crate::transport_networks::{QuicTestNetwork, TEST_TIMEOUT, echo_dispatcher, quic_options};

@@ -6,17 +6,10 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use marquee_replication::NodeId;
-use marquee_replication::transport::Dispatcher;
-use marquee_replication::transport::QuicOptions;
-use marquee_replication::transport::QuicTransport;
-use marquee_replication::transport::RejectionReason;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::Transport;
-use marquee_replication::transport::TransportError;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
-use marquee_replication::transport::send_join_request;
-use marquee_replication::transport::serve_call;
+use marquee_replication::transport::{
+    Dispatcher, QuicOptions, QuicTransport, RejectionReason, TrafficKind, Transport, TransportError, call,
+    send_join_request, serve_call,
+};
 use marquee_replication::trust::{IdentityStore, NodeIdentity, Validity};
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{ClientConfig, Connection, Endpoint, VarInt};

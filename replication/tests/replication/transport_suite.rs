@@ -6,15 +6,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_replication::NodeId;
-use marquee_replication::transport::DATAGRAM_BYTES_MAX;
-use marquee_replication::transport::Dispatcher;
-use marquee_replication::transport::DuplexStream;
-use marquee_replication::transport::FRAME_BYTES_MAX;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::Transport;
-use marquee_replication::transport::TransportError;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
+use marquee_replication::transport::{
+    DATAGRAM_BYTES_MAX, Dispatcher, DuplexStream, FRAME_BYTES_MAX, TrafficKind, Transport, TransportError,
+    call,
+};
 
 use crate::transport_networks::{
     MemoryTestNetwork, QuicTestNetwork, TEST_TIMEOUT, TestNetwork, echo_dispatcher, next_arrival,

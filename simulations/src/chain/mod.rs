@@ -20,14 +20,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use anyhow::{Context as _, ensure};
 use futures_util::future::try_join_all;
 use jiff::Timestamp;
+use marquee_cluster::replica::{Clock, Replica};
 use marquee_config::PasswordCost;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::{AccountId, Command, Outcome};
-use marquee_state::keys::KeyFolder;
-use marquee_cluster::replica::Clock;
-use marquee_cluster::replica::Replica;
 use marquee_state::accounts::passwords::PasswordHash;
 use marquee_state::accounts::{self, Password, PasswordHasher};
+use marquee_state::keys::KeyFolder;
 
 pub use self::truth::Login;
 pub(crate) use self::truth::{SampleOrder, SampleVenue, SellerTruth, Truth};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail};
-use marquee_ledger::orders::order::Buyer;
 use marquee_cluster::replica::Replica;
+use marquee_ledger::orders::order::Buyer;
 use marquee_state::accounts::command::CreateAccount;
 use marquee_state::accounts::passwords::PasswordHash;
 use marquee_state::accounts::{self, EmailAddress, Role, Roles, shard_of};

@@ -1,9 +1,9 @@
 //! Venues, films and performances.
 
 use anyhow::Context as _;
+use marquee_ledger::catalog::terms::HallOccupancy;
 use marquee_ledger::pricing::{Fee, FeeScope, LineRefund, PayLater, Percent, Tax, TaxRounding};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::HallOccupancy;
 use marquee_ledger::{Command, EventId, HallId, OfficeId, PerformanceId, VenueId};
 use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{EventDetails, Point, VenueDetails};

@@ -4,19 +4,13 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use anyhow::{Context as _, bail, ensure};
-use marquee_ledger::payments::bank_transfer::BankPayment;
+use marquee_ledger::accounting::documents::{DocumentCommand, DocumentHeading, DocumentRequest, TicketLabel};
 use marquee_ledger::command::{
     CancellingParty, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
-use marquee_ledger::accounting::documents::DocumentCommand;
-use marquee_ledger::accounting::documents::DocumentHeading;
-use marquee_ledger::accounting::documents::DocumentRequest;
-use marquee_ledger::accounting::documents::TicketLabel;
 use marquee_ledger::customers::marketing::MarketingChoice;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer, GatewayRefundState, OrderStatus};
+use marquee_ledger::payments::bank_transfer::BankPayment;
 use marquee_ledger::{BookingNumber, Command, OrderId, OrganizationId, Outcome, TicketId};
 use marquee_state::accounts::Role;
 use rand::rngs::StdRng;

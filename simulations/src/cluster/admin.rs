@@ -5,32 +5,17 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use marquee_ledger::catalog::layout::Area;
-use marquee_ledger::catalog::layout::Layout;
-use marquee_ledger::catalog::layout::Row;
-use marquee_ledger::catalog::layout::Seat;
-use marquee_ledger::catalog::layout::SeatKind;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::catalog::layout::{Area, Layout, Row, Seat, SeatKind};
+use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::{
     AccountId, Command as LedgerCommand, EventId, HallId, PerformanceId, RequestKey, VenueId,
 };
-use marquee_state::catalog::entity::EventDetails;
-use marquee_state::catalog::entity::EventKind;
-use marquee_state::catalog::entity::VenueDetails;
-use marquee_state::catalog::entity::VenueKind;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_state::directory::Command;
-use marquee_state::directory::GroupKind;
-use marquee_state::directory::NodeDescription;
-use marquee_state::directory::NodeStatus;
-use marquee_state::directory::OfficeKeys;
-use marquee_state::directory::Outcome;
-use marquee_state::directory::TokenHash;
 use marquee_replication::{GroupId, NodeId};
+use marquee_state::catalog::entity::{EventDetails, EventKind, VenueDetails, VenueKind};
+use marquee_state::catalog::{Action, Actor, CreatedEntity};
+use marquee_state::directory::{
+    Command, GroupKind, NodeDescription, NodeStatus, OfficeKeys, Outcome, TokenHash,
+};
 use parking_lot::Mutex;
 
 use super::auditor::PerformanceSpec;

@@ -17,24 +17,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::change::OutboxTask;
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::change::OutboxTask;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::pricing::LineRefund;
-use marquee_ledger::store::read::Reader;
-use marquee_ledger::Change;
-use marquee_ledger::HoldId;
-use marquee_ledger::Order;
-use marquee_ledger::OrderId;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::command;
 use marquee_ledger::store::command_log;
-use marquee_state::machine::CommitListener;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
+use marquee_ledger::store::read::Reader;
+use marquee_ledger::{Change, HoldId, Order, OrderId, PerformanceId, command};
 use marquee_replication::{GroupId, LeaderView, NodeId};
+use marquee_state::machine::CommitListener;
 use parking_lot::Mutex;
 
 use super::frontend::ClientResponse;

@@ -3,26 +3,21 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::atomic::Ordering;
 
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::audit::audit;
 use marquee_ledger::change::{OrderNotice, OutboxTask};
-use marquee_ledger::money::Tender;
-use marquee_ledger::money::TransactionCause;
+use marquee_ledger::money::{Tender, TransactionCause};
+use marquee_ledger::orders::eligibility::DisputeState;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::orders::eligibility::DisputeState;
 use marquee_ledger::{FatalError, Order, PerformanceId};
-use marquee_state::accounts::EmailAddress;
-use marquee_state::accounts::shard_of;
+use marquee_replication::{DivergenceStatus, GroupId, Machine as _, MachineError, NodeId, TableVisitor};
+use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::catalog::CatalogCache;
 use marquee_state::directory::DirectoryView;
 use marquee_state::levels;
-use marquee_state::machine::GroupStateMachine;
-use marquee_state::machine::Subscribers;
-use marquee_state::messages::Message;
-use marquee_state::messages::MessageSubject;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_replication::{DivergenceStatus, GroupId, Machine as _, MachineError, NodeId, TableVisitor};
+use marquee_state::machine::{GroupStateMachine, Subscribers};
+use marquee_state::messages::{Message, MessageSubject};
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableError, TableHandle as _, Value};
 
 use super::admin::OperatorAction;

@@ -9,15 +9,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use marquee_cluster::replica::Replica;
+use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_ledger::command::{
     AreaRequest, BestAvailable, CancellingParty, HoldRequest, Holder, OrderRequest, PaymentChoice, Secret,
     Selection,
 };
-use marquee_ledger::catalog::layout::SeatIndex;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::{Command, HoldId, OrderId, Outcome, Refusal, Request, RequestKey};
-use marquee_cluster::replica::Replica;
 use marquee_replication::NodeId;
 use marquee_replication::testing::SeededRng;
 use parking_lot::Mutex;

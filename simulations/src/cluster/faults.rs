@@ -3,10 +3,10 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use marquee_state::directory::NodeStatus;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::transport::LinkConditions;
 use marquee_replication::{GroupId, NodeId};
+use marquee_state::directory::NodeStatus;
 
 use super::admin::OperatorAction;
 use super::plan::{CrashPoint, Fault};

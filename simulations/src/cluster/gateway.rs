@@ -8,24 +8,12 @@ use std::time::Duration;
 use axum::http::HeaderMap;
 use futures_util::FutureExt as _;
 use jiff::Timestamp;
-use marquee_payments::ChargeRequest;
-use marquee_payments::EventId;
-use marquee_payments::EventKind;
-use marquee_payments::EventPage;
-use marquee_payments::GatewayError;
-use marquee_payments::GatewayEvent;
-use marquee_payments::GatewayFuture;
-use marquee_payments::Intent;
-use marquee_payments::IntentId;
-use marquee_payments::IntentStatus;
-use marquee_payments::PaymentGateway;
-use marquee_payments::PaymentRecord;
-use marquee_payments::PurchaseDetails;
-use marquee_payments::Refund;
-use marquee_payments::RefundId;
-use marquee_payments::RefundRequest;
-use marquee_payments::RefundStatus;
 use marquee_outbound::WebhookError;
+use marquee_payments::{
+    ChargeRequest, EventId, EventKind, EventPage, GatewayError, GatewayEvent, GatewayFuture, Intent,
+    IntentId, IntentStatus, PaymentGateway, PaymentRecord, PurchaseDetails, Refund, RefundId, RefundRequest,
+    RefundStatus,
+};
 use marquee_replication::testing::SeededRng;
 use parking_lot::Mutex;
 

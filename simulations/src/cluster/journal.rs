@@ -4,10 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::{Account, JournalRow, JournalSelection};
-use marquee_ledger::money::Initiator;
-use marquee_ledger::money::Tender;
-use marquee_ledger::money::Transaction;
-use marquee_ledger::money::TransactionCause;
+use marquee_ledger::money::{Initiator, Tender, Transaction, TransactionCause};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, OrderId, TillId};
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use marquee_state::levels;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::transport::LinkConditions;
 use marquee_replication::{Level, NodeId, PipelineStep};
+use marquee_state::levels;
 
 const HOUR_MS: i64 = 3_600_000;
 

@@ -11,33 +11,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::gift_cards::Card;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardCommand;
-use marquee_ledger::gift_cards::CardTerms;
+use marquee_cluster::replica::Replica;
+use marquee_ledger::box_office::till::{RequestedSeats, Tender};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
 use marquee_ledger::command::{SeatOrArea, Secret, Selection};
-use marquee_ledger::recovery::discarded::DiscardedChange;
-use marquee_ledger::recovery::discarded::DiscardedCommand;
+use marquee_ledger::gift_cards::{Card, CardAction, CardCommand, CardTerms};
 use marquee_ledger::ids::CardId;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketSale;
-use marquee_ledger::box_office::till_basket::BasketTrade;
-use marquee_ledger::box_office::till_basket::TillBasket;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::packages::{
     PackageAction, PackageCommand, PackageDefinition, PackageKind, PackagePrice, RenewalStatus, RenewalTerms,
     Subscriber,
 };
-use marquee_ledger::store::read::Reader;
+use marquee_ledger::recovery::discarded::{DiscardedChange, DiscardedCommand};
 use marquee_ledger::recovery::unmerged::RecordDifference;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{
     AccountId, Command, EventId, FatalError, HallId, Order, OrderId, OrganizationId, Outcome, PackageId,
     PerformanceId, Refusal, RenewalId, TillId,
 };
-use marquee_cluster::replica::Replica;
 use marquee_services::box_office::read_ledger;
 use parking_lot::Mutex;
 

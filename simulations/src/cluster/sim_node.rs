@@ -11,37 +11,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use marquee_state::accounts::Revocations;
-use marquee_state::catalog::CatalogCache;
 use marquee_cluster::context::NodeContext;
-use marquee_cluster::rpc::leader_client::LeaderClient;
-use marquee_cluster::membership::net::PeerLiveness;
-use marquee_cluster::membership::net::follow_box_offices;
-use marquee_cluster::membership::net::is_peer_alive;
-use marquee_cluster::membership::net::live_peers;
-use marquee_cluster::public_cache::PublicCache;
-use marquee_cluster::rpc::server;
+use marquee_cluster::membership::net::{PeerLiveness, follow_box_offices, is_peer_alive, live_peers};
 use marquee_cluster::placement::shard_moves::run_shard_move_worker;
+use marquee_cluster::public_cache::PublicCache;
+use marquee_cluster::replica::{Clock, Replica, ReplicaOptions};
+use marquee_cluster::rpc::leader_client::LeaderClient;
+use marquee_cluster::rpc::server;
 use marquee_cluster::timekeeper;
 use marquee_cluster::timekeeper::Timekeeper;
-use marquee_state::directory::DirectoryView;
-use marquee_state::directory::NodeDescription;
-use marquee_state::directory::SharedDirectoryView;
-use marquee_server::groups::AvailabilityChanges;
-use marquee_server::groups::GroupWorkers;
-use marquee_server::groups::groups_to_open;
-use marquee_server::groups::should_open_group;
-use marquee_server::groups::voter_groups;
-use marquee_state::levels;
-use marquee_state::machine::CommitListener;
-use marquee_server::node::follow_leader_hints;
-use marquee_server::node::register_node;
-use marquee_services::outbox::Gateways;
-use marquee_services::outbox::Outbox;
-use marquee_services::outbox::TaskChannel;
-use marquee_cluster::replica::Clock;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::ReplicaOptions;
 use marquee_replication::feed::{Feed, FeedOptions, FeedStore};
 use marquee_replication::gossip::{Gossip, GossipOptions};
 use marquee_replication::membership::{Liveness, Membership, MembershipOptions};
@@ -53,6 +31,16 @@ use marquee_replication::{
     GroupError, GroupId, GroupNetwork, GroupOptions, InjectedBugs, Level, NodeId, NodeStart,
     SimulationOptions, Store, StoreOptions, timeouts_for_round_trip,
 };
+use marquee_server::groups::{
+    AvailabilityChanges, GroupWorkers, groups_to_open, should_open_group, voter_groups,
+};
+use marquee_server::node::{follow_leader_hints, register_node};
+use marquee_services::outbox::{Gateways, Outbox, TaskChannel};
+use marquee_state::accounts::Revocations;
+use marquee_state::catalog::CatalogCache;
+use marquee_state::directory::{DirectoryView, NodeDescription, SharedDirectoryView};
+use marquee_state::levels;
+use marquee_state::machine::CommitListener;
 use parking_lot::Mutex;
 use tokio::runtime::Runtime;
 use tokio::sync::{mpsc, watch};

@@ -8,22 +8,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::VenueId;
-use marquee_state::directory::DirectoryView;
-use marquee_state::directory::GroupKind;
-use marquee_services::outbox::Gateways;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_replication::testing::SeededRng;
-use marquee_replication::testing::{PowerSupply, SimulatedDisk, corrupt_pages};
+use marquee_replication::testing::{PowerSupply, SeededRng, SimulatedDisk, corrupt_pages};
 use marquee_replication::transport::{MemoryNetwork, NetworkConditions};
 use marquee_replication::{DivergenceStatus, GroupId, InjectedBugs, NodeId};
+use marquee_services::outbox::Gateways;
+use marquee_state::directory::{DirectoryView, GroupKind};
 use parking_lot::Mutex;
 
 use super::admin::{AdminClient, OperatorAction, START_MS, StatusBoard};
 use super::auditor::{AuditCounts, Auditor};
 use super::commerce::{self, CommerceAudit, CommerceStats};
-use super::convergence;
 use super::customers::{ClientContext, Customer, RunPhase, SimClient};
 use super::faults::ScheduledAction;
 use super::frontend::{ClientRequest, NodeEndpoints};
@@ -32,14 +28,13 @@ use super::identity_file::{IdentityFile, StartRecords};
 use super::office::{self, OfficeStats, Scenario};
 use super::pipeline_faults::PipelineFaults;
 use super::plan::{Plan, PlanConstraints};
-use super::recovery;
 use super::script::Script;
-use super::self_repair;
 use super::sim_node::{
     ClientRuntime, Disks, NodeEnvironment, Settings, SimNode, default_round_trip, node_name,
 };
 use super::situation::{self, Situation};
 use super::trace::{Trace, note};
+use super::{convergence, recovery, self_repair};
 
 /// Interval between cluster-wide checks, in milliseconds.
 const CHECK_INTERVAL_MS: u64 = 20;

@@ -10,18 +10,13 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
+use marquee_cluster::replica;
 use marquee_launcher::ReservedPort;
 use marquee_ledger::audit::audit;
-use marquee_cluster::replica;
 use marquee_replication::testing::RecordingMachine;
-use marquee_replication::transport::Dispatcher;
-use marquee_replication::transport::QuicOptions;
-use marquee_replication::transport::QuicTransport;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::Transport;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
-use marquee_replication::transport::serve_call;
+use marquee_replication::transport::{
+    Dispatcher, QuicOptions, QuicTransport, TrafficKind, Transport, call, serve_call,
+};
 use marquee_replication::trust::{ClusterAuthority, IdentityStore, NodeIdentity, Validity};
 use marquee_replication::{Group, GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
 use serde::{Deserialize, Serialize};

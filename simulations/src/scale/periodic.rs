@@ -7,11 +7,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use marquee_cluster::timekeeper::peers::select_clock_peers;
 use marquee_cluster::replica::Clock;
-use marquee_cluster::timekeeper::Timekeeper;
-use marquee_cluster::timekeeper::run_clock_sync;
-use marquee_cluster::timekeeper::serve_time;
+use marquee_cluster::timekeeper::peers::select_clock_peers;
+use marquee_cluster::timekeeper::{Timekeeper, run_clock_sync, serve_time};
 use marquee_replication::gossip::Gossip;
 use marquee_replication::transport::{Dispatcher, TrafficKind, Transport};
 use marquee_replication::{NodeId, timeouts_for_round_trip};

@@ -16,28 +16,16 @@ use anyhow::Context as _;
 use hdrhistogram::Histogram;
 use jiff::Timestamp;
 use marquee_config::Settings;
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::{PerformanceStatus, Price, RefundPolicy};
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
-use marquee_state::catalog::Change;
-use marquee_state::catalog::entity::EntityMetadata;
-use marquee_state::catalog::entity::Event;
-use marquee_state::catalog::entity::EventDetails;
-use marquee_state::catalog::entity::EventKind;
-use marquee_state::catalog::entity::HoldTimeouts;
-use marquee_state::catalog::entity::Performance;
-use marquee_state::catalog::entity::Point;
-use marquee_state::catalog::entity::Schedule;
-use marquee_state::catalog::entity::TermsOfSale;
-use marquee_state::catalog::entity::Venue;
-use marquee_state::catalog::entity::VenueDetails;
-use marquee_state::catalog::entity::VenueKind;
-use marquee_state::machine::ChangePublisher as _;
-use marquee_state::machine::PublicChange;
-use marquee_server::node::Node;
 use marquee_replication::GroupId;
-use marquee_state::machine::PublicExtensions;
+use marquee_server::node::Node;
+use marquee_state::catalog::Change;
+use marquee_state::catalog::entity::{
+    EntityMetadata, Event, EventDetails, EventKind, HoldTimeouts, Performance, Point, Schedule, TermsOfSale,
+    Venue, VenueDetails, VenueKind,
+};
+use marquee_state::machine::{ChangePublisher as _, PublicChange, PublicExtensions};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio::time::Instant;

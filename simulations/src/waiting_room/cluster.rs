@@ -3,16 +3,10 @@
 use std::ops::Range;
 use std::rc::Rc;
 
-use marquee_ledger::waiting_room::{RoomCommand, WaitingRoom};
-use marquee_cluster::waiting_room::queue::DRAW_END;
-use marquee_cluster::waiting_room::queue::Pressure;
-use marquee_cluster::waiting_room::queue::REPORT_INTERVAL_MS;
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::Sale;
 use marquee_cluster::rpc::encode_message;
-use marquee_cluster::waiting_room::ActiveRoom;
-use marquee_cluster::waiting_room::RoomBoard;
-use marquee_cluster::waiting_room::StatusUpdate;
+use marquee_cluster::waiting_room::queue::{DRAW_END, Pressure, REPORT_INTERVAL_MS, RoomMode, Sale};
+use marquee_cluster::waiting_room::{ActiveRoom, RoomBoard, StatusUpdate};
+use marquee_ledger::waiting_room::{RoomCommand, WaitingRoom};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use serde::Serialize;

@@ -4,17 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use marquee_ledger::holds::hold::CustomerKey;
+use marquee_cluster::waiting_room::queue::{
+    QueueAnswer, QueueKey, RoomMode, RoomStatus, Token, arrival_place, draw_value,
+};
 use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::waiting_room::RoomPass;
 use marquee_ledger::{Command, levels};
-use marquee_cluster::waiting_room::queue::QueueAnswer;
-use marquee_cluster::waiting_room::queue::QueueKey;
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::RoomStatus;
-use marquee_cluster::waiting_room::queue::Token;
-use marquee_cluster::waiting_room::queue::arrival_place;
-use marquee_cluster::waiting_room::queue::draw_value;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

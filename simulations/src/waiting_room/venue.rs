@@ -1,23 +1,17 @@
 //! The venue's ledger in memory, with one performance and its room.
 
 use anyhow::Context as _;
-use marquee_ledger::command::{HoldRequest, Holder, Secret, Selection};
-use marquee_ledger::catalog::layout::SeatIndex;
-use marquee_ledger::store::read::Reader;
-use marquee_ledger::catalog::terms::Terms;
-use marquee_ledger::waiting_room::{RoomCommand, RoomSettings, WaitingRoom};
-use marquee_ledger::Command;
-use marquee_ledger::Ledger;
-use marquee_schema::Level;
-use marquee_ledger::LogPosition;
-use marquee_ledger::Options;
-use marquee_ledger::Outcome;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::Refusal;
-use marquee_ledger::Request;
-use marquee_ledger::levels;
 use marquee_cluster::waiting_room::queue::Sale;
 use marquee_cluster::waiting_room::read_sale;
+use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::command::{HoldRequest, Holder, Secret, Selection};
+use marquee_ledger::store::read::Reader;
+use marquee_ledger::waiting_room::{RoomCommand, RoomSettings, WaitingRoom};
+use marquee_ledger::{
+    Command, Ledger, LogPosition, Options, Outcome, PerformanceId, Refusal, Request, levels,
+};
+use marquee_schema::Level;
 use redb::backends::InMemoryBackend;
 use redb::{Database, ReadableDatabase as _};
 

@@ -4,13 +4,11 @@ use std::sync::{Arc, LazyLock};
 
 use marquee_cluster::replica::Replica;
 use marquee_config::SalesDefaults;
-use marquee_services::imports::schedule::plan::Plan;
-use marquee_formats::import::SourceFile;
-use marquee_formats::import::check;
-use marquee_formats::import::check;
+use marquee_formats::import::{SourceFile, check};
 use marquee_ledger::AccountId;
 use marquee_replication::Store;
 use marquee_services::catalog::CatalogWriter;
+use marquee_services::imports::schedule::plan::Plan;
 use tokio::runtime::{Builder, Runtime};
 
 use crate::NOW_MS;

@@ -7,13 +7,10 @@ use marquee_config::SalesDefaults;
 use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::builder::ImportContext;
 use marquee_formats::import::diagnostic::DIAGNOSTICS_MAX;
-use marquee_formats::import::ImportInput;
-use marquee_services::imports::schedule::plan::Plan;
-use marquee_formats::import::SourceFile;
-use marquee_formats::import::check;
-use marquee_formats::import::check;
+use marquee_formats::import::{ImportInput, SourceFile, check};
 use marquee_formats::jsonld::{DetailLevel, build_graph};
 use marquee_formats::{calendar, csv_table, pretix};
+use marquee_services::imports::schedule::plan::Plan;
 
 use crate::catalog::{CATALOG, DOCUMENT, OWNER};
 use crate::{NOW_MS, order_files, tagged};

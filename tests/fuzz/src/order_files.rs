@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use marquee_ledger::OrganizationId;
 use marquee_services::imports::order_file;
 use marquee_services::imports::order_file::ReadOptions;
-use marquee_ledger::OrganizationId;
 use marquee_state::organizations::{Authority, Grant};
 
 use crate::catalog::{CATALOG, OWNER};

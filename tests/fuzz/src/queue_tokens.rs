@@ -1,9 +1,7 @@
 //! Waiting room tokens and passes. The input is verified as both, and also supplies fields that are signed with a
 //! test key.
 
-use marquee_cluster::waiting_room::queue::DRAW_END;
-use marquee_cluster::waiting_room::queue::QueueKey;
-use marquee_cluster::waiting_room::queue::Token;
+use marquee_cluster::waiting_room::queue::{DRAW_END, QueueKey, Token};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::waiting_room::RoomPass;

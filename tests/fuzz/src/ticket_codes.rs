@@ -4,8 +4,7 @@ use std::fs;
 use std::sync::LazyLock;
 
 use marquee_ledger::{OrderId, PerformanceId, TicketId};
-use marquee_services::tickets::codes::TicketClaims;
-use marquee_services::tickets::codes::TicketKeys;
+use marquee_services::tickets::codes::{TicketClaims, TicketKeys};
 use marquee_state::keys::KeyFolder;
 
 use crate::{NOW_MS, numbers};

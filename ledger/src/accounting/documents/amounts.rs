@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{DocumentItem, DocumentLine, TicketLabel};
-use crate::money::Amount;
-use crate::money::OrderAccount;
+use crate::money::{Amount, OrderAccount};
 use crate::orders::order::Order;
 use crate::pricing::{LineKind, TaxTotal};
 

@@ -5,14 +5,14 @@ use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use super::{Document, DocumentNumber, DocumentRequest, InvoiceSettings, TaxDescription};
-use crate::money::Tender;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, OrganizationId};
 use crate::levels;
-use crate::store::rows::OfficeRows;
+use crate::money::Tender;
 use crate::orders::order::Order;
 use crate::pricing::{LineKind, Percent};
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// A [`DocumentRequest`] with the seller's settings. An automatic one is stored until its order is paid.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

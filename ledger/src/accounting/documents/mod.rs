@@ -20,15 +20,14 @@ use serde::Deserialize;
 pub use self::invoices::{DocumentDetails, InvoiceRequest, IssueMode, MissingContent, WaitingInvoice};
 pub use self::number::DocumentNumber;
 pub use self::settings::{BankDetails, InvoiceSettings, TaxDescription};
-use crate::privacy::erasure::ErasureObstacle;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, OrganizationId};
 use crate::money::currency::Currency;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
+use crate::orders::order::{Order, OrderStatus};
 use crate::pricing::{Percent, TaxTotal};
+use crate::privacy::erasure::ErasureObstacle;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// Maximum number of times that the recipient of an order's documents can be corrected.
 pub const MAX_CORRECTIONS: u8 = 10;

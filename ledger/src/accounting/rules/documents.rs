@@ -1,33 +1,21 @@
 //! Issuing and redacting [documents](crate::accounting::documents).
 
+use crate::accounting::documents::{
+    Document, DocumentCommand, DocumentDetails, DocumentKind, DocumentLine, DocumentNumber, DocumentPayment,
+    DocumentPaymentMethod, DocumentRequest, DocumentSeries, MAX_CORRECTIONS, OrderDocuments, amounts,
+    read_document, read_order_documents,
+};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::checkout::input::MAX_ANSWER_CHARS;
 use crate::command::Outcome;
-use crate::money::read_purchase;
-use crate::accounting::documents::Document;
-use crate::accounting::documents::DocumentCommand;
-use crate::accounting::documents::DocumentDetails;
-use crate::accounting::documents::DocumentKind;
-use crate::accounting::documents::DocumentLine;
-use crate::accounting::documents::DocumentNumber;
-use crate::accounting::documents::DocumentPayment;
-use crate::accounting::documents::DocumentPaymentMethod;
-use crate::accounting::documents::DocumentRequest;
-use crate::accounting::documents::DocumentSeries;
-use crate::accounting::documents::MAX_CORRECTIONS;
-use crate::accounting::documents::OrderDocuments;
-use crate::accounting::documents::amounts;
-use crate::accounting::documents::read_document;
-use crate::accounting::documents::read_order_documents;
-use crate::privacy::erasure::RetentionCursor;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
-use crate::store::rows::OfficeRows;
-use crate::orders::order::BANK_TRANSFER_GATEWAY;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::refusal::Refusal;
 use crate::levels;
+use crate::money::read_purchase;
+use crate::orders::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
+use crate::privacy::erasure::RetentionCursor;
+use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 
 pub(crate) const DAY_MS: u64 = 86_400_000;
@@ -118,11 +106,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Removes the recipient from all of an order's documents, or only from those of its former buyers.
-    pub(crate) fn redact_documents(
-        &mut self,
-        order: OrderId,
-        only_former: bool,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn redact_documents(&mut self, order: OrderId, only_former: bool) -> Result<(), FatalError> {
         if !only_former {
             self.forget_unissued_invoice(order)?;
         }
@@ -144,10 +128,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Hides the documents that name a recipient from the order's next buyer. Later amendments inherit the mark.
-    pub(crate) fn mark_former_buyers_documents(
-        &mut self,
-        order: OrderId,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn mark_former_buyers_documents(&mut self, order: OrderId) -> Result<(), FatalError> {
         let Some(known) = read_order_documents(&*self.tables.offices, order)? else { return Ok(()) };
         for number in known.numbers {
             let document = read_document(&*self.tables.offices, number)?;
@@ -180,10 +161,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Validates a request, and returns its order.
-    pub(super) fn load_order_to_bill(
-        &self,
-        request: &DocumentRequest,
-    ) -> Result<Order, ApplyError> {
+    pub(super) fn load_order_to_bill(&self, request: &DocumentRequest) -> Result<Order, ApplyError> {
         let order = self.load_order(request.order)?;
         self.check_sale_confirmed(&order)?;
         if request.billing_address.trim().chars().count() > MAX_ANSWER_CHARS {

@@ -1,42 +1,24 @@
 //! Issuing [documents](crate::accounting::documents) with the seller's settings: the content check, waiting invoices and reissues.
 
 use super::documents::{DAY_MS, changes_recipient};
-use crate::orders::rules::history::Cause;
+use crate::accounting::documents::{
+    Document, DocumentDetails, DocumentHeading, DocumentKind, DocumentNumber, DocumentPayment,
+    DocumentSeries, InvoiceRequest, InvoiceSettings, IssueMode, MAX_CORRECTIONS, MissingContent,
+    OrderDocuments, WaitingInvoice, read_document, read_order_documents,
+};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::command::Outcome;
-use crate::money;
-use crate::money::Purchase;
-use crate::money::PurchaseChange;
-use crate::money::Seller;
-use crate::money::Tender;
-use crate::accounting::documents::Document;
-use crate::accounting::documents::DocumentDetails;
-use crate::accounting::documents::DocumentHeading;
-use crate::accounting::documents::DocumentKind;
-use crate::accounting::documents::DocumentNumber;
-use crate::accounting::documents::DocumentPayment;
-use crate::accounting::documents::DocumentSeries;
-use crate::accounting::documents::InvoiceRequest;
-use crate::accounting::documents::InvoiceSettings;
-use crate::accounting::documents::IssueMode;
-use crate::accounting::documents::MAX_CORRECTIONS;
-use crate::accounting::documents::MissingContent;
-use crate::accounting::documents::OrderDocuments;
-use crate::accounting::documents::WaitingInvoice;
-use crate::accounting::documents::read_document;
-use crate::accounting::documents::read_order_documents;
-use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
-use crate::ids::{OfficeId, OrderId};
-use crate::store::rows::OfficeRows;
 use crate::box_office::till;
-use crate::box_office::till::Receipt;
-use crate::box_office::till::ReceiptEvent;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
+use crate::box_office::till::{Receipt, ReceiptEvent};
+use crate::command::Outcome;
+use crate::error::FatalError;
+use crate::ids::{OfficeId, OrderId};
+use crate::money;
+use crate::money::{Purchase, PurchaseChange, Seller, Tender};
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{Order, OrderStatus, PaymentStatus};
+use crate::orders::rules::history::Cause;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 
 /// The payment period of a till's invoice, if neither the seller nor the performance has one.
@@ -93,10 +75,7 @@ impl LedgerEntry<'_> {
         self.tables.offices.delete_record::<WaitingInvoice>(office, order.0)
     }
 
-    pub(super) fn details_of(
-        &self,
-        number: DocumentNumber,
-    ) -> Result<Option<DocumentDetails>, FatalError> {
+    pub(super) fn details_of(&self, number: DocumentNumber) -> Result<Option<DocumentDetails>, FatalError> {
         self.tables.offices.one(OfficeId::for_venue(number.venue).0, number.key())
     }
 

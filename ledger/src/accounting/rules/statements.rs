@@ -1,14 +1,12 @@
 //! Recording and reversing money that concerns no order.
 
+use crate::accounting::statement::{StatementCommand, StatementEntry, StatementRefusal};
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::accounting::statement::StatementCommand;
-use crate::accounting::statement::StatementEntry;
-use crate::accounting::statement::StatementRefusal;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrganizationId};
-use crate::store::rows::OfficeRows;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
     pub(crate) fn apply_statement(&mut self, command: &StatementCommand) -> CommandResult {

@@ -5,38 +5,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::{check_same_venue, invalid_refusal, not_found_refusal};
-use crate::catalog::rules::setup::killed_by;
-use crate::catalog::rules::setup::require_free_seats;
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::allotment::{
+    Allotment, AllotmentCommand, AllotmentSeats, AllotmentStatus, AllottedSeat, BRANCHES_MAX, Branch,
+    BranchRequest, MAX_ALLOTMENT_SEATS, RecoveredSales, SeatShare,
+};
+use crate::box_office::{OfficeOutcome, OfficeRefusal};
+use crate::catalog::layout::{Layout, SeatIndex};
+use crate::catalog::rules::setup::{killed_by, require_free_seats};
+use crate::catalog::terms::Terms;
 use crate::command::{Outcome, SeatOrArea};
 use crate::error::FatalError;
-use crate::ids::{AllotmentId, GROUP_PARTITION_FLAG, OfficeId, OrderId, PerformanceId};
 use crate::holds::inventory::Inventory;
-use crate::catalog::layout::Layout;
-use crate::catalog::layout::SeatIndex;
-use crate::box_office::allotment::Allotment;
-use crate::box_office::allotment::AllotmentCommand;
-use crate::box_office::allotment::AllotmentSeats;
-use crate::box_office::allotment::AllotmentStatus;
-use crate::box_office::allotment::AllottedSeat;
-use crate::box_office::allotment::BRANCHES_MAX;
-use crate::box_office::allotment::Branch;
-use crate::box_office::allotment::BranchRequest;
-use crate::box_office::allotment::MAX_ALLOTMENT_SEATS;
-use crate::box_office::allotment::RecoveredSales;
-use crate::box_office::allotment::SeatShare;
-use crate::store::rows::AllotmentIndexEntry;
-use crate::store::rows::AllottedSeatList;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::OpenAllotment;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::OfficeRefusal;
+use crate::ids::{AllotmentId, GROUP_PARTITION_FLAG, OfficeId, OrderId, PerformanceId};
 use crate::refusal::Refusal;
+use crate::store::rows::{AllotmentIndexEntry, AllottedSeatList, OfficeRows, OpenAllotment};
 use crate::store::tables;
-use crate::store::tables::KillRecord;
-use crate::store::tables::id_key;
-use crate::catalog::terms::Terms;
+use crate::store::tables::{KillRecord, id_key};
 
 /// Minimum number of seats that a percentage allotment takes from each row that it uses, so that a family can
 /// sit together.
@@ -142,11 +128,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Rejects putting killed seats back on sale if they are off sale because they are allotted to a branch.
-    pub(crate) fn check_revivable(
-        &self,
-        performance: PerformanceId,
-        kill: u128,
-    ) -> Result<(), ApplyError> {
+    pub(crate) fn check_revivable(&self, performance: PerformanceId, kill: u128) -> Result<(), ApplyError> {
         let listed = self.tables.offices.one::<AllotmentIndexEntry>(performance.0, kill)?;
         listed.map_or(Ok(()), |AllotmentIndexEntry| Err(OfficeRefusal::Allotted.into()))
     }

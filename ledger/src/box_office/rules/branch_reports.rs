@@ -4,39 +4,34 @@
 use std::collections::BTreeSet;
 
 use super::invalid_refusal;
-use crate::orders::rules::history::Cause;
-use crate::money::commit::SeatRelease;
-use crate::catalog::rules::setup::killed_by;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::OfficeOutcome;
+use crate::box_office::allotment::{
+    Allotment, AllotmentStatus, CounterSale, MAX_ALLOTMENT_SEATS, SalesLogEntry,
+};
+use crate::box_office::counter_pricing::price_by_terms;
+use crate::box_office::payments::SPLIT_METHOD;
+use crate::catalog::layout::SeatIndex;
+use crate::catalog::rules::setup::killed_by;
+use crate::catalog::terms::PRICE_MAX;
 use crate::change::OrderNotice;
 use crate::command::{CancellingParty, Outcome, SeatOrArea};
-use crate::money::PurchaseChange;
-use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::ids::{OrderId, TICKETS_PER_ORDER_MAX, TicketId};
-use crate::catalog::layout::SeatIndex;
-use crate::levels;
-use crate::money::currency::PostingAccount;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::allotment::Allotment;
-use crate::box_office::allotment::AllotmentStatus;
-use crate::box_office::allotment::CounterSale;
-use crate::box_office::allotment::MAX_ALLOTMENT_SEATS;
-use crate::box_office::allotment::SalesLogEntry;
-use crate::box_office::counter_pricing::price_by_terms;
 use crate::door::TicketAttendance;
-use crate::box_office::payments::SPLIT_METHOD;
-use crate::store::rows::AllottedSeatList;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::ReportedOrder;
-use crate::store::rows::UnconfirmedSale;
+use crate::error::FatalError;
+use crate::ids::{OrderId, TICKETS_PER_ORDER_MAX, TicketId};
+use crate::levels;
+use crate::money::PurchaseChange;
+use crate::money::commit::SeatRelease;
+use crate::money::currency::PostingAccount;
+use crate::orders::history::Actor;
 use crate::orders::order::Order;
+use crate::orders::rules::history::Cause;
 use crate::pricing::{QuantityLimits, SaleKind};
 use crate::refusal::Refusal;
+use crate::store::rows::{AllottedSeatList, OfficeRows, ReportedOrder, UnconfirmedSale};
 use crate::store::tables;
 use crate::store::tables::KillRecord;
-use crate::catalog::terms::PRICE_MAX;
 
 const CLASH_REFUND_REASON: &str =
     "The seats had been taken back from the box office that sold them, and were sold again.";
@@ -114,10 +109,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the new card sales that the next entry voids, as after a declined card. They get no notification.
-    pub(super) fn voided_sales(
-        &self,
-        entries: &[SalesLogEntry],
-    ) -> Result<Vec<OrderId>, FatalError> {
+    pub(super) fn voided_sales(&self, entries: &[SalesLogEntry]) -> Result<Vec<OrderId>, FatalError> {
         let mut orders = Vec::new();
         for pair in entries.windows(2) {
             if let [SalesLogEntry::Sold(sale), SalesLogEntry::Voided(id) | SalesLogEntry::VoidedBy(id, _)] =
@@ -322,11 +314,7 @@ impl LedgerEntry<'_> {
     /// Handles an order imported after a takeover (`theirs`) that a branch has also reported here (`known`).
     /// If the imported order is cancelled, cancels the local one too. Rejects the import if only the local
     /// order is cancelled.
-    pub(crate) fn adopt_reported_order(
-        &mut self,
-        mut known: Order,
-        theirs: &Order,
-    ) -> CommandResult {
+    pub(crate) fn adopt_reported_order(&mut self, mut known: Order, theirs: &Order) -> CommandResult {
         let valid = known.valid_ticket_indices();
         match (valid.is_empty(), theirs.occupies_seats()) {
             (true, true) => {

@@ -1,40 +1,26 @@
 //! The branch's side of allotments: accepting them, selling from them and returning them.
 
 use super::{invalid_refusal, not_found_refusal};
-use crate::holds::rules::seat_selection;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::allotment::{AllotmentGrant, AllottedSeat, BranchCommand, Consignment, CounterSale};
+use crate::box_office::till::{INVOICE_METHOD, RequestedSeats, Sale, Till};
+use crate::box_office::{OfficeOutcome, OfficeRefusal};
+use crate::catalog::layout::{SeatIndex, SeatKind};
 use crate::command::{BestAvailable, Outcome, PricedSeat, SeatOrArea, Selection};
 use crate::error::FatalError;
-use crate::orders::history::Actor;
+use crate::holds::rules::seat_selection;
 use crate::ids::{AllotmentId, OfficeId, OrderId};
-use crate::catalog::layout::SeatIndex;
-use crate::catalog::layout::SeatKind;
 use crate::levels;
-use crate::box_office::allotment::AllotmentGrant;
-use crate::box_office::allotment::AllottedSeat;
-use crate::box_office::allotment::BranchCommand;
-use crate::box_office::allotment::Consignment;
-use crate::box_office::allotment::CounterSale;
-use crate::store::rows::AllottedSeatList;
-use crate::store::rows::BranchOrder;
-use crate::store::rows::HostedBranch;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::OpenAllotment;
-use crate::store::rows::SalesLogRecord;
-use crate::store::rows::group_scope;
-use crate::store::rows::sales_log_key;
-use crate::box_office::till::INVOICE_METHOD;
-use crate::box_office::till::RequestedSeats;
-use crate::box_office::till::Sale;
-use crate::box_office::till::Till;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::OfficeRefusal;
+use crate::orders::eligibility::{Action, Party};
+use crate::orders::history::Actor;
 use crate::orders::order::Buyer;
 use crate::pricing::SaleKind;
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
+use crate::store::rows::{
+    AllottedSeatList, BranchOrder, HostedBranch, OfficeRows, OpenAllotment, SalesLogRecord, group_scope,
+    sales_log_key,
+};
 
 /// The allotment from which a branch makes a sale, as the branch has recorded it.
 pub(super) struct ConsignmentStock {

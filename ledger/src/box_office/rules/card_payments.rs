@@ -2,22 +2,17 @@
 
 use super::not_found_refusal;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::OfficeRefusal;
+use crate::box_office::allotment::Allotment;
+use crate::box_office::till::Till;
+use crate::box_office::till_basket::ReceiptExtension;
 use crate::change::OrderNotice;
 use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::ids::{AllotmentId, OfficeId, OrderId, TillId};
-use crate::box_office::OfficeRefusal;
-use crate::box_office::allotment::Allotment;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::ReturnedUnpaidSale;
-use crate::store::rows::UnconfirmedSale;
-use crate::box_office::till::Till;
-use crate::box_office::till_basket::ReceiptExtension;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
 use crate::levels;
+use crate::orders::order::{Order, OrderStatus, RefundId, RefundStatus};
+use crate::store::rows::{OfficeRows, ReturnedUnpaidSale, UnconfirmedSale};
 use crate::store::tables;
 
 impl LedgerEntry<'_> {

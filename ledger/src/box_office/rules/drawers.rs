@@ -2,31 +2,18 @@
 
 use crate::accounting::{Channel, TaxClass};
 use crate::apply::LedgerEntry;
-use crate::money::Amount;
-use crate::money::Charge;
-use crate::money::ChargeKind;
-use crate::money::Initiator;
-use crate::money::Movement;
-use crate::money::Seller;
-use crate::money::Tender;
-use crate::money::Transaction;
-use crate::money::TransactionCause;
+use crate::box_office::till::{Receipt, ReceiptEvent, Till};
 use crate::error::FatalError;
 use crate::ids::{OfficeId, TillId};
-use crate::store::rows::CashFromSafe;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::Receipt;
-use crate::box_office::till::ReceiptEvent;
-use crate::box_office::till::Till;
+use crate::money::{
+    Amount, Charge, ChargeKind, Initiator, Movement, Seller, Tender, Transaction, TransactionCause,
+};
 use crate::orders::order::Order;
+use crate::store::rows::{CashFromSafe, OfficeRows};
 
 impl LedgerEntry<'_> {
     /// Journals a receipt of one of the venue's own tills, unless it concerns an order. A closing empties the drawer.
-    pub(super) fn journal_drawer(
-        &mut self,
-        till: TillId,
-        receipt: &Receipt,
-    ) -> Result<(), FatalError> {
+    pub(super) fn journal_drawer(&mut self, till: TillId, receipt: &Receipt) -> Result<(), FatalError> {
         let closed = match &receipt.event {
             ReceiptEvent::Opened | ReceiptEvent::Moved { .. } => None,
             ReceiptEvent::Closed { session } => Some(session),

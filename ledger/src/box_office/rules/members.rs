@@ -1,25 +1,17 @@
 //! Enrolling box office members and issuing their access keys.
 
 use super::{invalid_refusal, not_found_refusal};
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{CommandResult, LedgerEntry};
+use crate::box_office::member::{
+    ClerkPermissions, HashedCredential, INVITATION_LIFETIME_MS, MAX_KEYS_PER_MEMBER, MEMBERS_MAX, Member,
+    MemberCommand, OfficeRole, SIGN_IN_LIFETIME_MS,
+};
+use crate::box_office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use crate::command::Outcome;
 use crate::ids::{AccountId, OfficeId};
-use crate::box_office::member::ClerkPermissions;
-use crate::box_office::member::HashedCredential;
-use crate::box_office::member::INVITATION_LIFETIME_MS;
-use crate::box_office::member::MAX_KEYS_PER_MEMBER;
-use crate::box_office::member::MEMBERS_MAX;
-use crate::box_office::member::Member;
-use crate::box_office::member::MemberCommand;
-use crate::box_office::member::OfficeRole;
-use crate::box_office::member::SIGN_IN_LIFETIME_MS;
-use crate::store::rows::MemberCreator;
-use crate::store::rows::OfficeRows;
-use crate::box_office::OfficeCommand;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::OfficeRefusal;
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::rows::{MemberCreator, OfficeRows};
 
 impl LedgerEntry<'_> {
     pub(super) fn apply_member_command(&mut self, office: OfficeId, act: &MemberCommand) -> CommandResult {

@@ -14,22 +14,16 @@ mod settlements;
 mod till_transactions;
 mod tills;
 
-pub(crate) use self::till_transactions::CheckedReturn;
 pub(crate) use service_desk::RESERVATION_HOLDER;
 
-use crate::apply::ApplyError;
-use crate::apply::CommandResult;
-use crate::apply::LedgerEntry;
+pub(crate) use self::till_transactions::CheckedReturn;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::allotment::BranchCommand;
+use crate::box_office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use crate::command::Outcome;
 use crate::ids::OfficeId;
-use crate::box_office::allotment::BranchCommand;
-use crate::store::rows::HostedBranch;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::box_office::OfficeCommand;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::OfficeRefusal;
 use crate::refusal::Refusal;
+use crate::store::rows::{HostedBranch, OfficeRows, group_scope};
 
 impl LedgerEntry<'_> {
     pub(crate) fn apply_office_command(&mut self, office: OfficeId, act: &OfficeCommand) -> CommandResult {

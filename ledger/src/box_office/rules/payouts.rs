@@ -1,28 +1,21 @@
 //! Refunds that a box office pays out, and their tax.
 
-use crate::orders::rules::history::Cause;
-use crate::money::commit::SeatRelease;
 use crate::apply::{ApplyError, LedgerEntry};
+use crate::box_office::till_basket::{OwedPayout, ReceiptExtension};
+use crate::box_office::till_exchange::{PricedReturn, RefundSource};
+use crate::box_office::till_tax::{RefundTax, TaxShares};
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
-use crate::money::PlannedRefund;
-use crate::money::PurchaseChange;
-use crate::money::Transaction;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
 use crate::ids::{OfficeId, OrderId, TillId};
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till_basket::OwedPayout;
-use crate::box_office::till_basket::ReceiptExtension;
-use crate::box_office::till_exchange::PricedReturn;
-use crate::box_office::till_exchange::RefundSource;
-use crate::box_office::till_tax::RefundTax;
-use crate::box_office::till_tax::TaxShares;
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
+use crate::money::commit::SeatRelease;
 use crate::money::quote::Payout;
+use crate::money::{PlannedRefund, PurchaseChange, Transaction};
+use crate::orders::history::Actor;
+use crate::orders::order::{Order, RefundId, RefundStatus};
+use crate::orders::rules::history::Cause;
+use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
     /// Cancels `tickets`, which must be valid, and records that the box office paid out everything it owed

@@ -4,21 +4,19 @@
 //! payment. If it fails or is abandoned, the hold becomes a reservation again, until the link's deadline.
 
 use super::invalid_refusal;
-use crate::holds::rules::ticket_limits::key_difference;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::phone_orders::{PaymentLink, PaymentLinkRequest, link_deadline};
+use crate::catalog::terms::PerformanceStatus;
 use crate::command::{Outcome, Secret};
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
+use crate::holds::rules::ticket_limits::key_difference;
 use crate::ids::{HoldId, OfficeId, OrderId};
-use crate::box_office::phone_orders::PaymentLink;
-use crate::box_office::phone_orders::PaymentLinkRequest;
-use crate::box_office::phone_orders::link_deadline;
-use crate::store::rows::OfficeRows;
+use crate::levels;
 use crate::orders::order::OrderStatus;
 use crate::packages::derive_bits;
 use crate::refusal::Refusal;
-use crate::catalog::terms::PerformanceStatus;
-use crate::levels;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 
 impl LedgerEntry<'_> {
@@ -102,11 +100,7 @@ impl LedgerEntry<'_> {
 
     /// Ends the reservations that a link keeps for canceled performances, so that the caller's details stay only with the
     /// orders. Call it before a hold that is sold is removed.
-    pub(crate) fn end_canceled_link_holds(
-        &mut self,
-        id: HoldId,
-        hold: &Hold,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn end_canceled_link_holds(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
         for (other, held) in self.other_link_holds(id, hold)? {
             if self.inventory_mut(held.performance)?.offer.status == PerformanceStatus::Cancelled {
                 self.free_hold(other, &held)?;
@@ -159,11 +153,7 @@ impl LedgerEntry<'_> {
 
     /// If an expired hold has only reached the end of a payment attempt, expires its order and keeps the seats until the
     /// link's deadline. Returns whether it did.
-    pub(crate) fn abandon_link_payment(
-        &mut self,
-        id: HoldId,
-        hold: &mut Hold,
-    ) -> Result<bool, FatalError> {
+    pub(crate) fn abandon_link_payment(&mut self, id: HoldId, hold: &mut Hold) -> Result<bool, FatalError> {
         let (Some(order), Some(link)) = (hold.order, self.load_payment_link(id, hold)?) else {
             return Ok(false);
         };

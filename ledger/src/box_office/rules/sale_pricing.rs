@@ -1,17 +1,15 @@
 //! Pricing the sales and reservations of a venue's own office and of its branches.
 
 use super::invalid_refusal;
-use crate::pricing::rules::hold_prices::PriceRequest;
 use crate::apply::{ApplyError, LedgerEntry};
+use crate::box_office::allotment::Consignment;
+use crate::box_office::counter_pricing::{PricedSale, price_by_terms, seats_to_reprice};
 use crate::checkout::input::HoldOptions;
 use crate::command::PricedSeat;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
-use crate::box_office::allotment::Consignment;
-use crate::box_office::counter_pricing::PricedSale;
-use crate::box_office::counter_pricing::price_by_terms;
-use crate::box_office::counter_pricing::seats_to_reprice;
+use crate::pricing::rules::hold_prices::PriceRequest;
 use crate::pricing::{CodeAllowance, QuantityLimits, SaleKind};
 
 impl LedgerEntry<'_> {

@@ -2,31 +2,26 @@
 
 use super::till_transactions::check_counter_sale_window;
 use super::{check_same_venue, invalid_refusal};
-use crate::orders::rules::history::Cause;
-use crate::holds::rules::lifecycle::ValidatedHold;
-use crate::holds::rules::seat_selection;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::OfficeOutcome;
+use crate::box_office::counter_pricing::PricedSale;
+use crate::box_office::member::{ClerkPermission, ClerkPermissions};
+use crate::box_office::till::{DeskCommand, DoorNote, Reservation};
+use crate::catalog::terms::Terms;
 use crate::command::{HoldRequest, Holder, Outcome};
 use crate::customers::contact_records::CustomerRecord;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::MAX_REMARKS;
-use crate::orders::history::OrderAction;
 use crate::holds::hold::Hold;
+use crate::holds::rules::lifecycle::ValidatedHold;
+use crate::holds::rules::seat_selection;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId};
-use crate::box_office::OfficeOutcome;
-use crate::box_office::counter_pricing::PricedSale;
-use crate::box_office::member::ClerkPermission;
-use crate::box_office::member::ClerkPermissions;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::DeskCommand;
-use crate::box_office::till::DoorNote;
-use crate::box_office::till::Reservation;
+use crate::orders::history::{Actor, MAX_REMARKS, OrderAction};
+use crate::orders::rules::history::Cause;
 use crate::pricing::SaleKind;
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
-use crate::catalog::terms::Terms;
 
 /// Placeholder holder for the holds that back reservations and a till's pending exchanges. When a hold with any other
 /// holder ends, there is no reservation record to look up and delete.

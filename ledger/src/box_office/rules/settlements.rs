@@ -2,27 +2,20 @@
 
 use super::check_same_venue;
 use super::tills::{check_currency, check_drawer_balance};
-use crate::orders::rules::history::Cause;
-use crate::payments::rules::bank_payments::PaymentSource;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::money::PurchaseChange;
-use crate::money::TillSettlement;
-use crate::orders::history::Actor;
 use crate::box_office::OfficeRefusal;
 use crate::box_office::member::ClerkPermission;
 use crate::box_office::payments::round_cash;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::Receipt;
-use crate::box_office::till::ReceiptEvent;
-use crate::box_office::till::ReceiptLines;
-use crate::box_office::till::Session;
-use crate::box_office::till::Tender;
-use crate::box_office::till::Till;
-use crate::orders::order::Order;
-use crate::orders::purchase::TillMethod;
-use crate::orders::purchase::TillPayment;
-use crate::refusal::Refusal;
+use crate::box_office::till::{Receipt, ReceiptEvent, ReceiptLines, Session, Tender, Till};
 use crate::catalog::terms::PRICE_MAX;
+use crate::money::{PurchaseChange, TillSettlement};
+use crate::orders::history::Actor;
+use crate::orders::order::Order;
+use crate::orders::purchase::{TillMethod, TillPayment};
+use crate::orders::rules::history::Cause;
+use crate::payments::rules::bank_payments::PaymentSource;
+use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
     pub(crate) fn settle_at_till(&mut self, settlement: &TillSettlement) -> CommandResult {

@@ -1,38 +1,26 @@
 //! Till sessions and receipts.
 
 use super::{check_same_venue, invalid_refusal, not_found_refusal};
-use crate::orders::rules::history::Cause;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::member::{ClerkPermission, ClerkPermissions};
+use crate::box_office::payments::MAX_CASH_INCREMENT;
+use crate::box_office::till::{
+    DeviceJob, Operation, Receipt, ReceiptAnnotations, ReceiptEvent, Session, Till, TillCommand,
+};
+use crate::box_office::{OfficeOutcome, OfficeRefusal};
+use crate::catalog::terms::PRICE_MAX;
 use crate::command::Outcome;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::MAX_REMARKS;
-use crate::orders::history::OrderAction;
 use crate::ids::{OfficeId, OrderId, TillId};
 use crate::levels;
 use crate::money::currency::Currency;
-use crate::box_office::member::ClerkPermission;
-use crate::box_office::member::ClerkPermissions;
-use crate::box_office::payments::MAX_CASH_INCREMENT;
-use crate::store::rows::BranchOrder;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::DeviceJob;
-use crate::box_office::till::Operation;
-use crate::box_office::till::Receipt;
-use crate::box_office::till::ReceiptAnnotations;
-use crate::box_office::till::ReceiptEvent;
-use crate::box_office::till::Session;
-use crate::box_office::till::Till;
-use crate::box_office::till::TillCommand;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::OfficeRefusal;
+use crate::orders::eligibility::{Action, Party, Prohibition};
+use crate::orders::history::{Actor, MAX_REMARKS, OrderAction};
 use crate::orders::order::OrderStatus;
-use crate::refusal::Refusal;
+use crate::orders::rules::history::Cause;
 use crate::recovery::rollback::series_start;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
-use crate::orders::eligibility::Prohibition;
-use crate::catalog::terms::PRICE_MAX;
+use crate::refusal::Refusal;
+use crate::store::rows::{BranchOrder, OfficeRows};
 
 /// The clerk who rings up an operation.
 pub(crate) struct Clerk {

@@ -1,8 +1,7 @@
 //! Changing a performance's [capacity and withheld tickets](crate::catalog::capacity).
 
 use crate::apply::{CommandResult, LedgerEntry};
-use crate::catalog::capacity::CapacityChange;
-use crate::catalog::capacity::CapacityRefusal;
+use crate::catalog::capacity::{CapacityChange, CapacityRefusal};
 use crate::change::SellerEvent;
 use crate::command::Outcome;
 use crate::refusal::Refusal;

@@ -4,11 +4,11 @@ use std::collections::btree_map::Entry;
 
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::money::Seller;
 use crate::error::FatalError;
 use crate::ids::{EventId, OfficeId, OrganizationId, PerformanceId};
-use crate::store::rows::OfficeRows;
+use crate::money::Seller;
 use crate::orders::order::Order;
+use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
     pub(crate) fn record_sellers(
@@ -45,11 +45,7 @@ impl LedgerEntry<'_> {
         Ok(old.organization.zip(new.organization).is_some_and(|(old, new)| old != new))
     }
 
-    pub(crate) fn event_seller(
-        &mut self,
-        venue: u32,
-        event: EventId,
-    ) -> Result<Seller, FatalError> {
+    pub(crate) fn event_seller(&mut self, venue: u32, event: EventId) -> Result<Seller, FatalError> {
         Ok(match self.memory.sellers.entry((venue, event)) {
             Entry::Occupied(cached) => *cached.get(),
             Entry::Vacant(slot) => *slot.insert(self.tables.offices.event_seller(venue, event)?),

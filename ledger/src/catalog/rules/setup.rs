@@ -5,53 +5,36 @@ use std::sync::Arc;
 
 use redb::ReadableTable;
 
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::store::tables::AreaCount;
+use crate::box_office::OfficeRefusal;
 use crate::catalog::capacity::counts_after_layout_change;
-use crate::change::{Change, OutboxTask, SeatStatus, SellerEvent};
-use crate::command::{Outcome, SeatOrArea};
 use crate::catalog::compiled_layout;
 use crate::catalog::compiled_layout::CompiledLayout;
+use crate::catalog::layout::{Layout, SeatIndex};
+use crate::catalog::terms::{PerformanceStatus, Terms};
+use crate::change::{Change, OutboxTask, SeatStatus, SellerEvent};
+use crate::command::{Outcome, SeatOrArea};
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
+use crate::holds::inventory::{Inventory, SeatOwner};
 use crate::ids::{HallId, HoldId, OrderId, PerformanceId};
-use crate::holds::inventory::Inventory;
-use crate::holds::inventory::SeatOwner;
-use crate::catalog::layout::Layout;
-use crate::catalog::layout::SeatIndex;
-use crate::operations::migration::ClaimRecord;
-use crate::box_office::OfficeRefusal;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::store::read::has_only_undone_orders;
-use crate::refusal::Refusal;
-use crate::operations::sandbox::SoldKilledSeats;
-use crate::store::tables;
-use crate::store::tables::CancellationProgress;
-use crate::store::tables::InventoryCounts;
-use crate::store::tables::KillRecord;
-use crate::store::tables::PairKey;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::block_key;
-use crate::store::tables::customer_key;
-use crate::store::tables::id_key;
-use crate::store::tables::layout_key;
-use crate::store::tables::order_key;
-use crate::catalog::terms::PerformanceStatus;
-use crate::catalog::terms::Terms;
-use crate::waitlist::{PartyEntry, Waitlist};
 use crate::levels;
-use crate::store::record;
+use crate::operations::migration::ClaimRecord;
+use crate::operations::sandbox::SoldKilledSeats;
+use crate::privacy::rules::erased_tables::Erased;
+use crate::refusal::Refusal;
+use crate::store::read::has_only_undone_orders;
+use crate::store::rows::{OfficeRows, group_scope};
+use crate::store::tables::{
+    AreaCount, CancellationProgress, InventoryCounts, KillRecord, PairKey, PerformanceRecord, block_key,
+    customer_key, id_key, layout_key, order_key,
+};
+use crate::store::{record, tables};
+use crate::waitlist::{PartyEntry, Waitlist};
 
 impl LedgerEntry<'_> {
-    pub(crate) fn define_layout(
-        &mut self,
-        hall: HallId,
-        version: u32,
-        layout: &Layout,
-    ) -> CommandResult {
+    pub(crate) fn define_layout(&mut self, hall: HallId, version: u32, layout: &Layout) -> CommandResult {
         if let Some(known) = tables::read_layout(&*self.tables.layouts, hall, version)? {
             return if known == *layout { Ok(Outcome::Done) } else { Err(Refusal::AlreadyExists.into()) };
         }
@@ -61,11 +44,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    pub(crate) fn open_performance(
-        &mut self,
-        performance: PerformanceId,
-        terms: &Terms,
-    ) -> CommandResult {
+    pub(crate) fn open_performance(&mut self, performance: PerformanceId, terms: &Terms) -> CommandResult {
         if let Some(known) = tables::read_record::<PerformanceRecord>(&*self.tables.offers, performance.0)? {
             return if known.terms == *terms {
                 Ok(Outcome::Done)
@@ -223,11 +202,7 @@ impl LedgerEntry<'_> {
             && ClaimRecord::read_all(&*self.tables.offices, performance)?.is_empty())
     }
 
-    pub(crate) fn cancel_performance(
-        &mut self,
-        performance: PerformanceId,
-        reason: &str,
-    ) -> CommandResult {
+    pub(crate) fn cancel_performance(&mut self, performance: PerformanceId, reason: &str) -> CommandResult {
         let mut offer = self.inventory(performance)?.offer.clone();
         match offer.status {
             PerformanceStatus::Cancelled => return Ok(Outcome::Done),
@@ -273,11 +248,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Puts killed seats back on sale. Seats that are already free are skipped.
-    pub(crate) fn revive_seats(
-        &mut self,
-        performance: PerformanceId,
-        seats: &[SeatIndex],
-    ) -> CommandResult {
+    pub(crate) fn revive_seats(&mut self, performance: PerformanceId, seats: &[SeatIndex]) -> CommandResult {
         let inventory = self.scheduled_inventory(performance)?;
         let mut taken = Vec::new();
         let mut by_kill = BTreeMap::<SeatOwner, Vec<SeatIndex>>::new();

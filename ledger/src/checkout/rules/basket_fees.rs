@@ -1,9 +1,8 @@
 //! Records in a new purchase which order fees its orders share.
 
 use crate::apply::LedgerEntry;
-use crate::money::Item;
-use crate::money::Purchase;
 use crate::error::FatalError;
+use crate::money::{Item, Purchase};
 use crate::orders::order::Order;
 use crate::pricing::{LineKind, SaleKind, highest_fixed_fees};
 use crate::store::tables;

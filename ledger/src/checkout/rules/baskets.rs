@@ -4,39 +4,27 @@ use std::collections::BTreeSet;
 
 use super::order_checks::{CheckedOrder, ProposedOrder};
 use super::orders::{check_account, check_buyer};
-use crate::tickets::rules::check_name_count;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::checkout::basket::BasketHold;
-use crate::checkout::basket::BasketOrder;
-use crate::checkout::basket::BasketRefusal;
-use crate::checkout::basket::JoinedHold;
-use crate::checkout::basket::MAX_HOLD_MS;
-use crate::checkout::basket::MAX_HOLDS;
-use crate::checkout::basket::MAX_TICKETS;
-use crate::checkout::basket::PlacedBasket;
-use crate::checkout::basket::price_holds;
+use crate::catalog::terms::Terms;
+use crate::checkout::basket::{
+    BasketHold, BasketOrder, BasketRefusal, JoinedHold, MAX_HOLD_MS, MAX_HOLDS, MAX_TICKETS, PlacedBasket,
+    price_holds,
+};
 use crate::checkout::input::check_answer_keys;
 use crate::command::{Holder, Outcome, Secret};
-use crate::money::OrderAccount;
-use crate::money::Payment;
-use crate::money::Purchase;
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OfficeId};
 use crate::money::currency::Money;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
+use crate::money::{OrderAccount, Payment, Purchase};
+use crate::orders::order::{Order, OrderStatus};
 use crate::packages::PackageHold;
 use crate::refusal::Refusal;
-use crate::catalog::terms::Terms;
+use crate::store::rows::OfficeRows;
+use crate::tickets::rules::check_name_count;
 
 impl LedgerEntry<'_> {
-    pub(crate) fn join_holds(
-        &mut self,
-        listed: &[(HoldId, Secret)],
-        extend: bool,
-    ) -> CommandResult {
+    pub(crate) fn join_holds(&mut self, listed: &[(HoldId, Secret)], extend: bool) -> CommandResult {
         let mut holds = self.load_basket(listed)?;
         if holds[0].1.is_reservation() {
             return Err(BasketRefusal::PaidSeparately(holds[0].0).into());
@@ -203,11 +191,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Moves the expiry of every hold that awaits the payment of `first`.
-    pub(crate) fn set_payment_expiry(
-        &mut self,
-        first: &Order,
-        expires_at_ms: u64,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn set_payment_expiry(&mut self, first: &Order, expires_at_ms: u64) -> Result<(), FatalError> {
         let members = self.basket_members(first)?;
         for order in
             members.iter().chain([first]).filter(|order| order.status == OrderStatus::AwaitingPayment)

@@ -1,20 +1,18 @@
 //! Issuing [complimentary tickets](crate::checkout::comps).
 
 use super::orders::check_buyer;
-use crate::orders::rules::history::Cause;
-use crate::holds::rules::lifecycle::ValidatedHold;
-use crate::pricing::rules::hold_prices::PriceRequest;
-use crate::holds::rules::seat_selection;
 use crate::apply::{CommandResult, LedgerEntry};
+use crate::checkout::comps::{COMP_GATEWAY, CompRequest};
 use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice, SeatOrArea};
-use crate::checkout::comps::COMP_GATEWAY;
-use crate::checkout::comps::CompRequest;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
 use crate::holds::hold::Hold;
+use crate::holds::rules::lifecycle::ValidatedHold;
+use crate::holds::rules::seat_selection;
 use crate::ids::HoldId;
+use crate::orders::history::{Actor, OrderAction};
 use crate::orders::order::Buyer;
+use crate::orders::rules::history::Cause;
 use crate::pricing::SaleKind;
+use crate::pricing::rules::hold_prices::PriceRequest;
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {

@@ -2,28 +2,22 @@
 
 use redb::ReadableTable;
 
-use crate::holds::rules::seat_selection::price_seat;
-use crate::holds::rules::seat_selection::select_seats;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::command::{AreaRequest, BestAvailable, Outcome, SeatOrArea, Selection};
 use crate::catalog::compiled_layout::CompiledRow;
-use crate::checkout::comps::CompRequest;
-use crate::error::FatalError;
-use crate::checkout::guest_list::Guest;
-use crate::checkout::guest_list::GuestAddition;
-use crate::checkout::guest_list::GuestPlacement;
-use crate::checkout::guest_list::MAX_GUEST_TICKETS;
-use crate::checkout::guest_list::MAX_GUESTS;
-use crate::checkout::guest_list::is_same_guest;
-use crate::ids::OrderId;
-use crate::holds::inventory::Inventory;
 use crate::catalog::layout::SeatIndex;
+use crate::checkout::comps::CompRequest;
+use crate::checkout::guest_list::{
+    Guest, GuestAddition, GuestPlacement, MAX_GUEST_TICKETS, MAX_GUESTS, is_same_guest,
+};
+use crate::command::{AreaRequest, BestAvailable, Outcome, SeatOrArea, Selection};
+use crate::error::FatalError;
+use crate::holds::inventory::Inventory;
+use crate::holds::rules::seat_selection::{price_seat, select_seats};
+use crate::ids::OrderId;
 use crate::orders::order::Buyer;
 use crate::refusal::Refusal;
 use crate::store::tables;
-use crate::store::tables::PairKey;
-use crate::store::tables::order_key;
-use crate::store::tables::split_pair;
+use crate::store::tables::{PairKey, order_key, split_pair};
 
 const DEFAULT_CONCESSION: u8 = 0;
 

@@ -1,16 +1,14 @@
 //! The checks that every new online order passes, alone or in a basket.
 
 use crate::apply::{ApplyError, LedgerEntry};
-use crate::checkout::input::Checkout;
-use crate::checkout::input::OrderDetails;
+use crate::catalog::terms::PerformanceStatus;
+use crate::checkout::input::{Checkout, OrderDetails};
 use crate::command::PaymentChoice;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::PerformanceId;
 use crate::orders::order::Buyer;
 use crate::pricing::Pricing;
 use crate::refusal::Refusal;
-use crate::catalog::terms::PerformanceStatus;
 
 /// The tickets that will become one order.
 pub(super) struct ProposedOrder<'o> {

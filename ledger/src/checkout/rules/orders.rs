@@ -1,38 +1,30 @@
 //! Placing orders and completing their outbox tasks.
 
 use super::order_checks::{CheckedOrder, ProposedOrder};
-use crate::tickets::rules::check_name_count;
-use crate::gift_cards::rules::checkout::HoldCards;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::state_updates::{booked_by, held_by, without_prices};
 use crate::apply::{CommandResult, LedgerEntry};
-use crate::reports::campaigns::Campaign;
+use crate::catalog::terms::{RefundPolicy, Terms};
 use crate::change::OutboxTask;
 use crate::checkout::input::OrderDetails;
+use crate::checkout::order_input::{OrderPlacement, OrderSeats};
 use crate::command::{HoldRequest, Outcome, PaymentChoice, Secret};
+use crate::customers::marketing::MarketingChoice;
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
+use crate::gift_cards::rules::checkout::HoldCards;
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId};
 use crate::levels;
-use crate::recovery::lost_payments::Purchase;
-use crate::customers::marketing::MarketingChoice;
 use crate::money::currency::Money;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::Ticket;
-use crate::orders::order::TicketStatus;
-use crate::orders::supplement::OrderExtension;
-use crate::checkout::order_input::OrderPlacement;
-use crate::checkout::order_input::OrderSeats;
-use crate::pricing::Pricing;
 use crate::money::quote::quote;
+use crate::orders::order::{Buyer, Order, OrderStatus, PaymentStatus, Ticket, TicketStatus};
+use crate::orders::supplement::OrderExtension;
+use crate::pricing::Pricing;
+use crate::privacy::rules::erased_tables::Erased;
+use crate::recovery::lost_payments::Purchase;
 use crate::refusal::Refusal;
+use crate::reports::campaigns::Campaign;
 use crate::store::tables::order_key;
-use crate::catalog::terms::RefundPolicy;
-use crate::catalog::terms::Terms;
+use crate::tickets::rules::check_name_count;
 use crate::waiting_room::RoomPass;
 
 impl LedgerEntry<'_> {

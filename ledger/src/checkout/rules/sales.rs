@@ -1,16 +1,14 @@
 //! Booking a sale: the step that every channel takes once an order has its seats.
 
 use crate::apply::LedgerEntry;
-use crate::orders::rules::history::Cause;
-use crate::money::commit::SeatRelease;
 use crate::change::OrderNotice;
-use crate::money::PurchaseChange;
-use crate::money::PurchaseState;
-use crate::money::read_purchase;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
 use crate::levels;
+use crate::money::commit::SeatRelease;
+use crate::money::{PurchaseChange, PurchaseState, read_purchase};
+use crate::orders::history::Actor;
 use crate::orders::order::Order;
+use crate::orders::rules::history::Cause;
 
 impl LedgerEntry<'_> {
     /// Books the sale of an order that has its seats, and cancels the tickets that it replaces. Returns the notice for
@@ -73,10 +71,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Like [`book_sale`](Self::book_sale), for an order that was placed from a hold.
-    pub(super) fn book_online_sale(
-        &mut self,
-        order: &mut Order,
-    ) -> Result<OrderNotice, FatalError> {
+    pub(super) fn book_online_sale(&mut self, order: &mut Order) -> Result<OrderNotice, FatalError> {
         if order.replacement().is_none() {
             return self.book_sale(order, false);
         }

@@ -6,17 +6,17 @@
 use std::collections::BTreeSet;
 
 use super::{check_records, check_text};
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, LedgerEntry};
+use crate::box_office::till::Reservation;
 use crate::change::OutboxTask;
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, is_same_text};
 use crate::customers::{AccountEmailChange, Customer, CustomerOutcome, RecordPerson, sole_users_of};
 use crate::error::FatalError;
 use crate::ids::OrderId;
-use crate::box_office::till::Reservation;
 use crate::orders::order::Buyer;
 use crate::packages::Renewal;
+use crate::privacy::rules::erased_tables::Erased;
 
 impl LedgerEntry<'_> {
     pub(crate) fn change_account_email(

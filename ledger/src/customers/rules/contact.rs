@@ -1,37 +1,27 @@
 //! Entering, inheriting and correcting [contact details](crate::customers::contact). They go to a [customer](crate::customers) if the
 //! record can have one, and are otherwise copied to the record.
 
-use crate::customers::rules::CustomerEntry;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::phone_orders::PaymentLink;
+use crate::box_office::till::{
+    DeskCommand, Operation, Receipt, ReceiptEvent, RequestedSeats, Reservation, TillCommand,
+};
+use crate::box_office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use crate::change::Change;
 use crate::command::{Command, Outcome};
-use crate::customers::contact::ContactDetails;
-use crate::customers::contact::ContactInput;
-use crate::customers::contact::InvalidContact;
-use crate::customers::contact_records::ContactCorrection;
-use crate::customers::contact_records::CustomerRecord;
-use crate::customers::contact_records::LinkedRecords;
-use crate::customers::contact_records::MAX_CORRECTED_RECORDS;
+use crate::customers::contact::{ContactDetails, ContactInput, InvalidContact};
+use crate::customers::contact_records::{
+    ContactCorrection, CustomerRecord, LinkedRecords, MAX_CORRECTED_RECORDS,
+};
 use crate::customers::identity::CustomerRows;
+use crate::customers::rules::CustomerEntry;
 use crate::error::FatalError;
 use crate::ids::{CustomerId, HoldId, OrderId, PerformanceId};
-use crate::box_office::phone_orders::PaymentLink;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::DeskCommand;
-use crate::box_office::till::Operation;
-use crate::box_office::till::Receipt;
-use crate::box_office::till::ReceiptEvent;
-use crate::box_office::till::RequestedSeats;
-use crate::box_office::till::Reservation;
-use crate::box_office::till::TillCommand;
-use crate::box_office::OfficeCommand;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::OfficeRefusal;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::refusal::Refusal;
 use crate::levels;
+use crate::orders::order::{Buyer, Order};
+use crate::privacy::rules::erased_tables::Erased;
+use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 
 impl LedgerEntry<'_> {
@@ -156,11 +146,7 @@ impl LedgerEntry<'_> {
         })
     }
 
-    pub(crate) fn enter_copy(
-        &mut self,
-        order: OrderId,
-        input: &ContactInput,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn enter_copy(&mut self, order: OrderId, input: &ContactInput) -> Result<(), FatalError> {
         let now_ms = self.at.now_ms;
         if input.is_empty() {
             Ok(())
@@ -199,11 +185,7 @@ impl LedgerEntry<'_> {
 
     /// Like [`inherit_hold_contact`](Self::inherit_hold_contact), for an online order. If the caller has passed the
     /// link on to somebody else, a copy keeps only the phone number, which finds the booking.
-    pub(crate) fn inherit_link_contact(
-        &mut self,
-        hold: HoldId,
-        order: &Order,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn inherit_link_contact(&mut self, hold: HoldId, order: &Order) -> Result<(), FatalError> {
         self.inherit_hold_contact(order.performance, hold, order.id)?;
         let link = self.tables.offices.one::<PaymentLink>(order.performance.0, hold.0)?;
         let reservation = self.tables.offices.one::<Reservation>(order.performance.0, hold.0)?;

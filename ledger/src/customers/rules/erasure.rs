@@ -1,20 +1,19 @@
 //! Erasing a customer, and the effect of an order's erasure and of going live on its customer.
 
-use crate::privacy::rules::anonymization::anonymize_discarded;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, LedgerEntry};
-use crate::money::Seller;
+use crate::box_office::phone_orders::PaymentLink;
+use crate::box_office::till::Reservation;
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::CustomerRows;
 use crate::customers::{Customer, CustomerOutcome, CustomerRefusal, MAX_MERGED};
-use crate::recovery::discarded::DiscardedChange;
-use crate::privacy::erasure::Erasure;
 use crate::error::FatalError;
 use crate::ids::{CustomerId, HoldId, OrderId, OrganizationId};
-use crate::box_office::phone_orders::PaymentLink;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::box_office::till::Reservation;
+use crate::money::Seller;
+use crate::privacy::erasure::Erasure;
+use crate::privacy::rules::anonymization::anonymize_discarded;
+use crate::privacy::rules::erased_tables::Erased;
+use crate::recovery::discarded::DiscardedChange;
+use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;
 
 impl LedgerEntry<'_> {
@@ -66,10 +65,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Removes erased customers from a discarded change, and from their own orders in it. Returns whether it had any.
-    pub(crate) fn remove_erased_customers(
-        &self,
-        change: &mut DiscardedChange,
-    ) -> Result<bool, FatalError> {
+    pub(crate) fn remove_erased_customers(&self, change: &mut DiscardedChange) -> Result<bool, FatalError> {
         let mut has_erased = false;
         for discarded in &mut change.orders {
             if let Some(customer) = &discarded.rows.customer

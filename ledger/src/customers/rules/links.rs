@@ -6,23 +6,20 @@
 use std::ops::RangeInclusive;
 
 use crate::apply::LedgerEntry;
-use crate::privacy::rules::erased_tables::Erased;
+use crate::box_office::till::Reservation;
 use crate::change::Change;
 use crate::customers::contact::ContactDetails;
-use crate::customers::contact_records::CustomerRecord;
-use crate::customers::contact_records::LinkedRecords;
+use crate::customers::contact_records::{CustomerRecord, LinkedRecords};
 use crate::customers::identity::{CustomerRows, Match, is_same_text};
 use crate::customers::rows::{CustomerLink, CustomerOfEmail, FormerCustomer, ReservationCustomer};
 use crate::customers::{Customer, RecordPerson};
 use crate::error::FatalError;
 use crate::ids::{CustomerId, EventId, OrderId, OrganizationId, PerformanceId};
-use crate::store::rows::OfficeRecord;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::Reservation;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::packages::Renewal;
 use crate::levels;
+use crate::orders::order::{Buyer, Order};
+use crate::packages::Renewal;
+use crate::privacy::rules::erased_tables::Erased;
+use crate::store::rows::{OfficeRecord, OfficeRows};
 use crate::store::tables;
 
 impl LedgerEntry<'_> {

@@ -1,23 +1,16 @@
 //! Withdrawing [marketing consent](crate::customers::marketing).
 
-use crate::orders::rules::history::Cause;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
+use crate::customers::marketing::{EndedConsent, MAX_ENDED_CONSENTS, MarketingChoice};
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
 use crate::ids::{AccountId, OrderId};
-use crate::customers::marketing::EndedConsent;
-use crate::customers::marketing::MAX_ENDED_CONSENTS;
-use crate::customers::marketing::MarketingChoice;
+use crate::orders::history::{Actor, OrderAction};
 use crate::orders::order::Order;
+use crate::orders::rules::history::Cause;
 
 impl LedgerEntry<'_> {
-    pub(crate) fn withdraw_marketing_consent(
-        &mut self,
-        id: OrderId,
-        by: Option<AccountId>,
-    ) -> CommandResult {
+    pub(crate) fn withdraw_marketing_consent(&mut self, id: OrderId, by: Option<AccountId>) -> CommandResult {
         let mut order = self.load_order(id)?;
         // Without an e-mail address, the order belongs to no customer.
         if !order.buyer.email.is_empty() {
@@ -45,11 +38,7 @@ impl LedgerEntry<'_> {
 
     /// Records that the order's choice, if it has one, no longer applies to `email`. A withdrawal counts too, because a
     /// mailing list may not have read it yet. An entry without an e-mail address replaces all others.
-    pub(super) fn record_ended_consent(
-        &mut self,
-        order: &Order,
-        email: &str,
-    ) -> Result<(), FatalError> {
+    pub(super) fn record_ended_consent(&mut self, order: &Order, email: &str) -> Result<(), FatalError> {
         if !self.has_customers() || order.choice.marketing.is_none() {
             return Ok(());
         }

@@ -1,16 +1,15 @@
 //! Applies the commands for [customers](crate::customers).
 
-mod contact;
-mod marketing;
 mod adoption;
 mod buyers;
+mod contact;
 mod erasure;
 mod links;
+mod marketing;
 mod sales;
 
 pub(crate) use self::sales::CustomerEntry;
-use crate::apply::ApplyError;
-use crate::apply::LedgerEntry;
+use crate::apply::{ApplyError, LedgerEntry};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match};
 use crate::customers::{

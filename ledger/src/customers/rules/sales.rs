@@ -1,17 +1,14 @@
 //! The customers of new sales, reservations and imports.
 
 use crate::apply::{ApplyError, LedgerEntry};
-use crate::customers::contact::ContactDetails;
-use crate::customers::contact::ContactInput;
+use crate::box_office::till_basket::{BasketItem, BasketSale};
+use crate::customers::contact::{ContactDetails, ContactInput};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match};
 use crate::customers::{Customer, CustomerRefusal, RecordPerson};
 use crate::error::FatalError;
 use crate::ids::{CustomerId, OrderId, OrganizationId, PerformanceId};
-use crate::imports::ImportKey;
-use crate::imports::ImportedOrder;
-use crate::box_office::till_basket::BasketItem;
-use crate::box_office::till_basket::BasketSale;
+use crate::imports::{ImportKey, ImportedOrder};
 use crate::orders::order::Buyer;
 use crate::packages::Renewal;
 

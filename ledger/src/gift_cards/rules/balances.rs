@@ -2,35 +2,21 @@
 
 use super::management::{CardCause, missing};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::gift_cards::products::CardProductKind;
-use crate::gift_cards::Card;
-use crate::gift_cards::CardEvent;
-use crate::gift_cards::CardOrigin;
-use crate::gift_cards::CardPayment;
-use crate::gift_cards::CardSplit;
-use crate::gift_cards::CardState;
-use crate::gift_cards::CardStatus;
-use crate::gift_cards::CreditSource;
-use crate::gift_cards::PassTerms;
-use crate::gift_cards::ReservedCards;
-use crate::gift_cards::Visit;
-use crate::gift_cards::history_key;
-use crate::gift_cards::secret_of_sale;
 use crate::command::Secret;
-use crate::money::Initiator;
-use crate::money::Item;
-use crate::money::Plan;
-use crate::money::Purchase;
-use crate::money::read_purchase;
 use crate::error::FatalError;
 use crate::exchanges::ExchangeRefusal;
+use crate::gift_cards::products::CardProductKind;
+use crate::gift_cards::{
+    Card, CardEvent, CardOrigin, CardPayment, CardSplit, CardState, CardStatus, CreditSource, PassTerms,
+    ReservedCards, Visit, history_key, secret_of_sale,
+};
 use crate::ids::{CardId, OrderId, PerformanceId, TicketId};
 use crate::levels;
-use crate::store::rows::OfficeRows;
+use crate::money::{Initiator, Item, Plan, Purchase, read_purchase};
+use crate::orders::eligibility::{Party, Prohibition};
 use crate::orders::order::Order;
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Party;
-use crate::orders::eligibility::Prohibition;
+use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
     /// Lets the checkout of `payer` spend the parts of `split` for one item, which becomes the order `covered`. The sale
@@ -102,11 +88,7 @@ impl LedgerEntry<'_> {
         Ok(true)
     }
 
-    pub(crate) fn refund_to_credit(
-        &mut self,
-        source: &CreditSource,
-        secret: Secret,
-    ) -> CommandResult {
+    pub(crate) fn refund_to_credit(&mut self, source: &CreditSource, secret: Secret) -> CommandResult {
         self.check_sale_confirmed(&self.load_order(source.order())?)?;
         self.with_credit(source.order().partition(), secret, |entry| match source {
             CreditSource::Cancellation(cancellation) => entry.cancel_tickets(cancellation, true, None),
@@ -134,11 +116,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Rejects taking back sold cards whose value is spent, reserved, corrected or paid out.
-    pub(crate) fn check_cards_unspent(
-        &self,
-        order: &Order,
-        tickets: &[usize],
-    ) -> Result<(), ApplyError> {
+    pub(crate) fn check_cards_unspent(&self, order: &Order, tickets: &[usize]) -> Result<(), ApplyError> {
         if order.kind().is_admission() {
             return Ok(());
         }
@@ -243,11 +221,7 @@ impl LedgerEntry<'_> {
 
     /// Derives new codes for an online order's cards from its new secret, because a stranger may have received the old ones.
     /// If staff change the buyer, credit and cards that are in use keep their codes, which the order no longer shows.
-    pub(crate) fn rotate_card_codes(
-        &mut self,
-        order: &Order,
-        by: Initiator,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn rotate_card_codes(&mut self, order: &Order, by: Initiator) -> Result<(), FatalError> {
         let Some(purchase) = read_purchase(&*self.tables.offices, order)? else { return Ok(()) };
         let funded =
             purchase.card_totals().into_keys().filter(|key| key.0 == CardEvent::Issued && key.2 == order.id);

@@ -1,21 +1,18 @@
 //! The steps that cards add to an online checkout.
 
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::checkout::basket::BasketOrder;
-use crate::checkout::basket::BasketRefusal;
-use crate::checkout::basket::PlacedBasket;
-use crate::gift_cards::CardSplit;
+use crate::catalog::terms::Terms;
+use crate::checkout::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use crate::checkout::input::OrderDetails;
 use crate::command::{Outcome, PaymentChoice};
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
+use crate::gift_cards::CardSplit;
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::HoldId;
 use crate::levels;
 use crate::money::currency::Money;
 use crate::orders::order::Buyer;
 use crate::pricing::PricingRefusal;
-use crate::catalog::terms::Terms;
 
 /// The cards that pay for a single hold.
 pub(crate) struct HoldCards {

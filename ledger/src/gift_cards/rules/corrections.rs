@@ -2,29 +2,16 @@
 
 use super::management::{CardCause, refuse};
 use crate::apply::{CommandResult, LedgerEntry};
-use crate::gift_cards::products::CARD_VALUE_MAX;
-use crate::gift_cards::BalanceCorrection;
-use crate::gift_cards::Card;
-use crate::gift_cards::CardCommand;
-use crate::gift_cards::CardComparison;
-use crate::gift_cards::CardEvent;
-use crate::gift_cards::CardOrigin;
-use crate::gift_cards::CardPayout;
-use crate::gift_cards::CardRefusal;
-use crate::gift_cards::CardState;
-use crate::gift_cards::CardStatus;
-use crate::gift_cards::ImportedCard;
-use crate::gift_cards::MAX_CARDS_PER_IMPORT;
-use crate::gift_cards::MAX_CARDS_PER_WRITE_OFF;
-use crate::gift_cards::MAX_VISITS;
 use crate::command::Outcome;
-use crate::money::ChargeKind;
-use crate::money::Movement;
-use crate::money::Tender;
-use crate::money::TransactionCause;
 use crate::error::FatalError;
+use crate::gift_cards::products::CARD_VALUE_MAX;
+use crate::gift_cards::{
+    BalanceCorrection, Card, CardCommand, CardComparison, CardEvent, CardOrigin, CardPayout, CardRefusal,
+    CardState, CardStatus, ImportedCard, MAX_CARDS_PER_IMPORT, MAX_CARDS_PER_WRITE_OFF, MAX_VISITS,
+};
 use crate::ids::CardId;
 use crate::money::currency::Money;
+use crate::money::{ChargeKind, Movement, Tender, TransactionCause};
 
 impl LedgerEntry<'_> {
     pub(super) fn correct_card(

@@ -2,38 +2,19 @@
 
 use crate::accounting::TaxClass;
 use crate::apply::{CommandResult, LedgerEntry};
-use crate::gift_cards::Card;
-use crate::gift_cards::CardAction;
-use crate::gift_cards::CardCode;
-use crate::gift_cards::CardCommand;
-use crate::gift_cards::CardCredential;
-use crate::gift_cards::CardEntry;
-use crate::gift_cards::CardEvent;
-use crate::gift_cards::CardOfCode;
-use crate::gift_cards::CardOrigin;
-use crate::gift_cards::CardRefusal;
-use crate::gift_cards::CardRows;
-use crate::gift_cards::CardState;
-use crate::gift_cards::CardTerms;
-use crate::gift_cards::ImportedCard;
-use crate::gift_cards::MAX_CARDS_PER_IMPORT;
-use crate::gift_cards::MAX_REASON_CHARS;
-use crate::gift_cards::history_key;
-use crate::command::Outcome;
-use crate::command::Secret;
-use crate::money::Amount;
-use crate::money::Charge;
-use crate::money::ChargeKind;
-use crate::money::Initiator;
-use crate::money::Movement;
-use crate::money::Seller;
-use crate::money::Tender;
-use crate::money::Transaction;
-use crate::money::TransactionCause;
+use crate::command::{Outcome, Secret};
 use crate::error::FatalError;
+use crate::gift_cards::{
+    Card, CardAction, CardCode, CardCommand, CardCredential, CardEntry, CardEvent, CardOfCode, CardOrigin,
+    CardRefusal, CardRows, CardState, CardTerms, ImportedCard, MAX_CARDS_PER_IMPORT, MAX_REASON_CHARS,
+    history_key,
+};
 use crate::ids::{CardId, OfficeId, OrderId};
-use crate::store::rows::OfficeRows;
+use crate::money::{
+    Amount, Charge, ChargeKind, Initiator, Movement, Seller, Tender, Transaction, TransactionCause,
+};
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 use crate::store::tables::PairKey;
 
@@ -46,9 +27,7 @@ pub(super) struct CardCause<'r> {
 }
 
 impl<'a> LedgerEntry<'a> {
-    pub(crate) fn card_rows(
-        &self,
-    ) -> CardRows<'_, redb::Table<'a, &'static PairKey, &'static [u8]>> {
+    pub(crate) fn card_rows(&self) -> CardRows<'_, redb::Table<'a, &'static PairKey, &'static [u8]>> {
         let orders = &*self.tables.orders;
         CardRows {
             rows: &*self.tables.offices,
@@ -102,11 +81,7 @@ impl<'a> LedgerEntry<'a> {
     }
 
     /// Returns whether the venue has or had a card with this code.
-    pub(super) fn is_code_taken(
-        &self,
-        venue: u32,
-        credential: &CardCredential,
-    ) -> Result<bool, FatalError> {
+    pub(super) fn is_code_taken(&self, venue: u32, credential: &CardCredential) -> Result<bool, FatalError> {
         Ok(self.tables.offices.one::<CardOfCode>(OfficeId::for_venue(venue).0, credential.key.0.0)?.is_some())
     }
 
@@ -210,11 +185,7 @@ impl<'a> LedgerEntry<'a> {
         })
     }
 
-    pub(super) fn write_off_card(
-        &mut self,
-        mut card: Card,
-        cause: CardCause<'_>,
-    ) -> Result<(), FatalError> {
+    pub(super) fn write_off_card(&mut self, mut card: Card, cause: CardCause<'_>) -> Result<(), FatalError> {
         let balance = card.balance;
         card.expires_at_ms = Some(card.expires_at_ms.unwrap_or(u64::MAX).min(self.at.now_ms));
         self.journal_card_charge(&card, ChargeKind::CardExpiry, balance, cause.by)?;

@@ -1,30 +1,22 @@
 //! Offering and holding [gift cards and passes](crate::gift_cards::products).
 
-use crate::holds::rules::lifecycle::ValidatedHold;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::gift_cards::products::CardHoldRequest;
-use crate::gift_cards::products::CardProduct;
-use crate::gift_cards::products::HeldCardMessage;
-use crate::gift_cards::products::MESSAGE_CHARS_MAX;
-use crate::command::{AreaRequest, HoldRequest, Outcome, Selection};
-use crate::catalog::compiled_layout::AREA_CAPACITY_MAX;
-use crate::error::FatalError;
-use crate::holds::hold::Hold;
-use crate::ids::{HoldId, PerformanceId};
-use crate::catalog::layout::Area;
-use crate::catalog::layout::Layout;
 use crate::box_office::counter_pricing::PricedSale;
-use crate::store::rows::OfficeRows;
+use crate::catalog::compiled_layout::AREA_CAPACITY_MAX;
+use crate::catalog::layout::{Area, Layout};
+use crate::command::{AreaRequest, HoldRequest, Outcome, Selection};
+use crate::error::FatalError;
+use crate::gift_cards::products::{CardHoldRequest, CardProduct, HeldCardMessage, MESSAGE_CHARS_MAX};
+use crate::holds::hold::Hold;
+use crate::holds::rules::lifecycle::ValidatedHold;
+use crate::ids::{HoldId, PerformanceId};
 use crate::orders::order::Order;
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
-    pub(crate) fn offer_cards(
-        &mut self,
-        id: PerformanceId,
-        product: &CardProduct,
-    ) -> CommandResult {
+    pub(crate) fn offer_cards(&mut self, id: PerformanceId, product: &CardProduct) -> CommandResult {
         let terms = product.terms(id);
         let known = self.memory.inventory(&self.tables, id, self.at.index)?;
         let is_compatible = known.is_none_or(|known| {
@@ -73,10 +65,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns `None` for a dated or unknown performance.
-    pub(super) fn card_product(
-        &mut self,
-        id: PerformanceId,
-    ) -> Result<Option<CardProduct>, FatalError> {
+    pub(super) fn card_product(&mut self, id: PerformanceId) -> Result<Option<CardProduct>, FatalError> {
         let inventory = self.memory.inventory(&self.tables, id, self.at.index)?;
         Ok(inventory.and_then(|inventory| inventory.offer.card_product.as_deref().cloned()))
     }
@@ -110,11 +99,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(crate) fn delete_card_message(
-        &mut self,
-        id: HoldId,
-        hold: &Hold,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn delete_card_message(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
         if self.card_product(hold.performance)?.is_some() {
             self.tables.offices.delete_record::<HeldCardMessage>(hold.performance.0, id.0)?;
             self.note_erased(Erased::OfficeRow);

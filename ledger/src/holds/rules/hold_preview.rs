@@ -10,8 +10,8 @@ use crate::command::{AreaRequest, Command, HoldRequest, Request, RequestKey, Sel
 use crate::error::FatalError;
 use crate::holds::inventory::Inventory;
 use crate::orders::order::Buyer;
-use crate::store::read::Reader;
 use crate::refusal::Refusal;
+use crate::store::read::Reader;
 
 /// Seats are scarce once at most one in this many is free. The rest may be wheelchair spaces or scattered single
 /// seats, which most requests cannot use.

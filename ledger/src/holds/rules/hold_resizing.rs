@@ -2,21 +2,21 @@
 //!
 //! Added tickets need no waiting room pass, because the hold has already been admitted.
 
-use crate::pricing::rules::hold_prices::PriceRequest;
 use super::seat_selection;
-use crate::waitlist::rules::entries::check_no_offers_pending;
 use crate::apply::state_updates::{FREE_SEAT, held_by, without_prices};
 use crate::apply::{ApplyError, LedgerEntry};
+use crate::catalog::terms::Terms;
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::HoldId;
 use crate::levels;
-use crate::store::rows::OfficeRows;
 use crate::pricing::SaleKind;
+use crate::pricing::rules::hold_prices::PriceRequest;
 use crate::refusal::Refusal;
-use crate::catalog::terms::Terms;
+use crate::store::rows::OfficeRows;
 use crate::waitlist::OpenOffer;
+use crate::waitlist::rules::entries::check_no_offers_pending;
 
 impl Hold {
     /// Returns whether a tier has ended since the hold was priced. The hold then keeps its prices, but cannot grow.

@@ -1,21 +1,19 @@
 //! Placing, extending, releasing and expiring holds.
 
-use crate::pricing::rules::declined_holds::PricedHold;
-use crate::pricing::rules::hold_prices::PriceRequest;
 use super::seat_selection;
-use crate::box_office::rules::RESERVATION_HOLDER;
 use crate::apply::state_updates::{FREE_SEAT, held_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::rules::RESERVATION_HOLDER;
 use crate::command::{HoldRequest, Outcome, PricedSeat, Secret};
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
-use crate::ids::{HoldId, OrderId};
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::holds::inventory::Inventory;
+use crate::ids::{HoldId, OrderId};
 use crate::limits::Limits;
 use crate::money::currency::Currency;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
+use crate::orders::order::{Order, OrderStatus};
+use crate::pricing::rules::declined_holds::PricedHold;
+use crate::pricing::rules::hold_prices::PriceRequest;
 use crate::pricing::{Pricing, SaleKind};
 use crate::refusal::Refusal;
 use crate::store::tables;
@@ -33,11 +31,7 @@ pub(crate) struct ValidatedHold {
 }
 
 impl LedgerEntry<'_> {
-    pub(crate) fn place_hold(
-        &mut self,
-        request: &HoldRequest,
-        pass: Option<&RoomPass>,
-    ) -> CommandResult {
+    pub(crate) fn place_hold(&mut self, request: &HoldRequest, pass: Option<&RoomPass>) -> CommandResult {
         let mut granted = self.validate_hold(request)?;
         let owner_holds = self.check_pass(request.performance, pass, &mut granted)?;
         // All checks passed; no rejection past this point.
@@ -49,10 +43,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Validates a hold request and selects its seats.
-    pub(crate) fn validate_hold(
-        &mut self,
-        request: &HoldRequest,
-    ) -> Result<ValidatedHold, ApplyError> {
+    pub(crate) fn validate_hold(&mut self, request: &HoldRequest) -> Result<ValidatedHold, ApplyError> {
         let now_ms = self.at.now_ms;
         let limits = *self.limits;
         self.check_may_hold(request)?;
@@ -213,21 +204,13 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the hold if `secret` matches and the hold has not expired.
-    pub(super) fn load_unexpired_hold(
-        &self,
-        id: HoldId,
-        secret: Secret,
-    ) -> Result<Hold, ApplyError> {
+    pub(super) fn load_unexpired_hold(&self, id: HoldId, secret: Secret) -> Result<Hold, ApplyError> {
         let hold = self.load_hold_with_secret(id, secret)?;
         if hold.expires_at_ms <= self.at.now_ms { Err(Refusal::UnknownHold.into()) } else { Ok(hold) }
     }
 
     /// Like [`load_unexpired_hold`](Self::load_unexpired_hold), but rejects a hold whose payment is pending.
-    pub(crate) fn load_unordered_hold(
-        &self,
-        id: HoldId,
-        secret: Secret,
-    ) -> Result<Hold, ApplyError> {
+    pub(crate) fn load_unordered_hold(&self, id: HoldId, secret: Secret) -> Result<Hold, ApplyError> {
         let hold = self.load_unexpired_hold(id, secret)?;
         if let Some(order) = hold.order {
             return Err(Refusal::HoldOrdered { order }.into());

@@ -2,16 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use crate::catalog::layout::SeatIndex;
+use crate::catalog::terms::{PerformanceStatus, Terms};
+use crate::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
 use crate::holds::best_available;
 use crate::holds::best_available::SeatCriteria;
-use crate::store::tables::AreaCount;
-use crate::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
 use crate::holds::inventory::Inventory;
-use crate::catalog::layout::SeatIndex;
 use crate::refusal::Refusal;
-use crate::store::tables::PerformanceRecord;
-use crate::catalog::terms::PerformanceStatus;
-use crate::catalog::terms::Terms;
+use crate::store::tables::{AreaCount, PerformanceRecord};
 
 /// Rejects a performance that is not on sale at `now_ms`.
 pub(crate) fn check_on_sale(offer: &PerformanceRecord, now_ms: u64) -> Result<(), Refusal> {
@@ -74,9 +72,7 @@ pub(crate) fn check_quantity(selection: &Selection, places_max: u32) -> Result<(
 }
 
 /// Returns the seats sorted, or rejects them if one is listed twice.
-pub(crate) fn sort_distinct_seats(
-    seats: &[(SeatIndex, u8)],
-) -> Result<Vec<(SeatIndex, u8)>, Refusal> {
+pub(crate) fn sort_distinct_seats(seats: &[(SeatIndex, u8)]) -> Result<Vec<(SeatIndex, u8)>, Refusal> {
     let mut seats = seats.to_vec();
     seats.sort_unstable();
     if seats.windows(2).any(|pair| pair[0].0 == pair[1].0) {

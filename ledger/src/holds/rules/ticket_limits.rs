@@ -12,24 +12,16 @@ use redb::ReadableTable;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::command::Holder;
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
+use crate::holds::hold::{CustomerKey, Hold};
+use crate::holds::person::{CountedByMailbox, FormerLimit};
 use crate::ids::{OrderId, PerformanceId};
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
-use crate::holds::person::CountedByMailbox;
-use crate::holds::person::FormerLimit;
-use crate::refusal::Refusal;
-use crate::store::tables;
-use crate::store::tables::PairKey;
-use crate::store::tables::id_key;
-use crate::store::tables::order_key;
-use crate::store::tables::split_pair;
-use crate::waitlist::PartyEntry;
 use crate::levels;
-use crate::store::record;
+use crate::orders::order::{Buyer, Order, TicketStatus};
+use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
+use crate::store::tables::{PairKey, id_key, order_key, split_pair};
+use crate::store::{record, tables};
+use crate::waitlist::PartyEntry;
 
 impl LedgerEntry<'_> {
     pub(crate) fn counts_people(&self) -> bool {
@@ -221,10 +213,7 @@ impl LedgerEntry<'_> {
 
     /// Counts a performance's orders and waiting parties from below feature level 13 by mailbox, once. It rewrites
     /// orders, so call it before loading one. It only completes indexes, so a rejection may follow it.
-    pub(crate) fn count_by_mailbox(
-        &mut self,
-        performance: PerformanceId,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn count_by_mailbox(&mut self, performance: PerformanceId) -> Result<(), FatalError> {
         if self.tables.offices.one::<CountedByMailbox>(performance.0, 0)?.is_some() {
             return Ok(());
         }
@@ -269,9 +258,6 @@ pub(crate) fn counted_tickets(order: &Order) -> usize {
 }
 
 /// Returns the keys in `customers` that are not in `others`.
-pub(crate) fn key_difference(
-    customers: &[CustomerKey],
-    others: &[CustomerKey],
-) -> Vec<CustomerKey> {
+pub(crate) fn key_difference(customers: &[CustomerKey], others: &[CustomerKey]) -> Vec<CustomerKey> {
     customers.iter().copied().filter(|key| !others.contains(key)).collect()
 }

@@ -3,27 +3,20 @@
 use std::slice;
 
 use crate::apply::LedgerEntry;
-use crate::orders::rules::history::Cause;
-use crate::checkout::rules::orders::set_booked;
-use crate::money::commit::SeatRelease;
 use crate::apply::state_updates::{FREE_SEAT, booked_by};
 use crate::change::OutboxTask;
+use crate::checkout::rules::orders::set_booked;
 use crate::command::{CancellingParty, SeatOrArea};
-use crate::money::Purchase;
-use crate::money::PurchaseChange;
-use crate::money::read_purchase;
+use crate::door::{TicketAttendance, Visitors};
 use crate::error::FatalError;
-use crate::orders::history::OrderAction;
 use crate::ids::PerformanceId;
 use crate::imports::records::OrderOrigin;
-use crate::door::TicketAttendance;
-use crate::door::Visitors;
+use crate::money::commit::SeatRelease;
+use crate::money::{Purchase, PurchaseChange, read_purchase};
+use crate::orders::history::OrderAction;
+use crate::orders::order::{Order, OrderStatus, Refund, RefundStatus, TicketStatus};
+use crate::orders::rules::history::Cause;
 use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::Refund;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
 
 impl LedgerEntry<'_> {
     /// Stores an order whose row was deleted, and which still has its numbered seats. Notifies nobody.

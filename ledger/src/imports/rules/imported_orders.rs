@@ -2,68 +2,41 @@
 
 use std::collections::BTreeMap;
 
-use crate::orders::rules::history::Cause;
-use crate::checkout::rules::orders::new_order;
-use crate::checkout::rules::orders::set_booked;
-use crate::money::commit::SeatRelease;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{CommandResult, LedgerEntry};
-use crate::reports::campaigns::Campaign;
-use crate::reports::campaigns::CampaignOrder;
 use crate::change::SeatStatus;
-use crate::command::Outcome;
-use crate::command::{PaymentChoice, PricedSeat, SeatOrArea};
-use crate::money;
-use crate::money::PurchaseChange;
-use crate::money::Transaction;
-use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
-use crate::ids::{AccountId, HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
-use crate::imports::records::CHECK_IN_KEY;
-use crate::imports::records::ErasedReference;
-use crate::imports::records::OrderOrigin;
-use crate::imports::records::ReferencedOrders;
-use crate::imports::records::UndoableOrder;
-use crate::imports::records::barcode_key;
-use crate::imports::records::is_touched;
-use crate::imports::records::reference_key;
-use crate::imports::records::seller_scope;
-use crate::imports::verdicts::ImportTarget;
-use crate::imports::verdicts::PendingRows;
-use crate::imports::verdicts::RowDecision;
-use crate::imports::IMPORT_GATEWAY;
-use crate::imports::ImportBatch;
-use crate::imports::ImportKey;
-use crate::imports::ImportRecord;
-use crate::imports::ImportRefusal;
-use crate::imports::ImportStatus;
-use crate::imports::ImportedOrder;
-use crate::imports::ImportedTicket;
-use crate::imports::MAX_BATCH_ORDERS;
-use crate::imports::MAX_BATCH_TICKETS;
-use crate::imports::OldBarcode;
-use crate::imports::RowVerdict;
-use crate::imports::SILENT_METHOD;
-use crate::imports::UNDONE_GATEWAY;
-use crate::holds::inventory::Inventory;
-use crate::levels;
-use crate::recovery::lost_payments::Purchase;
+use crate::checkout::rules::orders::{new_order, set_booked};
+use crate::command::{Outcome, PaymentChoice, PricedSeat, SeatOrArea};
 use crate::customers::marketing::MarketingChoice;
-use crate::door::GatePassage;
-use crate::door::TicketAttendance;
-use crate::door::Visitors;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
+use crate::door::{GatePassage, TicketAttendance, Visitors};
+use crate::error::FatalError;
+use crate::holds::inventory::Inventory;
+use crate::ids::{AccountId, HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
+use crate::imports::records::{
+    CHECK_IN_KEY, ErasedReference, OrderOrigin, ReferencedOrders, UndoableOrder, barcode_key, is_touched,
+    reference_key, seller_scope,
+};
+use crate::imports::verdicts::{ImportTarget, PendingRows, RowDecision};
+use crate::imports::{
+    IMPORT_GATEWAY, ImportBatch, ImportKey, ImportRecord, ImportRefusal, ImportStatus, ImportedOrder,
+    ImportedTicket, MAX_BATCH_ORDERS, MAX_BATCH_TICKETS, OldBarcode, RowVerdict, SILENT_METHOD,
+    UNDONE_GATEWAY,
+};
+use crate::money::commit::SeatRelease;
+use crate::money::{PurchaseChange, Transaction};
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{Buyer, Order, PaymentStatus};
+use crate::orders::rules::history::Cause;
 use crate::pricing::Percent;
+use crate::privacy::rules::erased_tables::Erased;
+use crate::recovery::lost_payments::Purchase;
 use crate::refusal::Refusal;
+use crate::reports::campaigns::{Campaign, CampaignOrder};
 use crate::reports::sales_totals::OrderSales;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::order_key;
+use crate::store::tables::{PerformanceRecord, order_key};
+use crate::{levels, money};
 
 impl LedgerEntry<'_> {
     /// The sale period, a pause of sales, the waiting room, the waitlist and the ticket limit do not apply.
@@ -137,11 +110,7 @@ impl LedgerEntry<'_> {
 
     /// Stores an order's origin, and indexes its reference and barcodes. A barcode that is in use keeps its ticket,
     /// which matters only for an order from another history.
-    pub(crate) fn store_origin(
-        &mut self,
-        order: &Order,
-        origin: &OrderOrigin,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn store_origin(&mut self, order: &Order, origin: &OrderOrigin) -> Result<(), FatalError> {
         let rows = &mut self.tables.offices;
         let scope = order.performance.0;
         let mut orders: ReferencedOrders = rows.one(scope, origin.reference)?.unwrap_or_default();

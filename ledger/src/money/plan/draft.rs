@@ -4,28 +4,16 @@
 
 use super::{ChangeContext, Effect, Plan, PlannedRefund};
 use crate::accounting::TaxClass;
-use crate::gift_cards::CardRefund;
 use crate::change::OrderNotice;
-use crate::money::Amount;
-use crate::money::Balances;
-use crate::money::Charge;
-use crate::money::ChargeKind;
-use crate::money::Line;
-use crate::money::Movement;
-use crate::money::OrderAccount;
-use crate::money::OrderReference;
-use crate::money::PurchaseState;
-use crate::money::Tender;
-use crate::money::Transaction;
-use crate::money::TransactionCause;
-use crate::orders::history::Actor;
-use crate::orders::history::AuditRemark;
-use crate::orders::history::OrderAction;
+use crate::gift_cards::CardRefund;
 use crate::money::currency::PostingAccount;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::Posting;
 use crate::money::quote::RefundQuote;
+use crate::money::{
+    Amount, Balances, Charge, ChargeKind, Line, Movement, OrderAccount, OrderReference, PurchaseState,
+    Tender, Transaction, TransactionCause,
+};
+use crate::orders::history::{Actor, AuditRemark, OrderAction};
+use crate::orders::order::{Order, PaymentStatus, Posting};
 
 /// The index of an order, and of one of its lines.
 pub(crate) type LineId = (usize, usize);
@@ -285,15 +273,9 @@ fn balances(order: &Order, account: &OrderAccount) -> Balances {
 
 /// Adds a transaction to [`Order::postings`], which older programs read.
 fn add_postings(order: &mut Order, transaction: &Transaction, exchange_credit: i64, settled_at_till: i64) {
-    use crate::money::currency::PostingAccount::Bank;
-use crate::money::currency::PostingAccount::Chargebacks;
-use crate::money::currency::PostingAccount::Exchange;
-use crate::money::currency::PostingAccount::Fees;
-use crate::money::currency::PostingAccount::Gateway;
-use crate::money::currency::PostingAccount::Goodwill;
-use crate::money::currency::PostingAccount::Owed;
-use crate::money::currency::PostingAccount::Receivable;
-use crate::money::currency::PostingAccount::Sales;
+    use crate::money::currency::PostingAccount::{
+        Bank, Chargebacks, Exchange, Fees, Gateway, Goodwill, Owed, Receivable, Sales,
+    };
     let charged = |kinds: &[ChargeKind]| -> i64 {
         let charges = transaction.charges.iter().filter(|charge| kinds.contains(&charge.kind));
         charges.map(|charge| charge.amount.gross()).sum()

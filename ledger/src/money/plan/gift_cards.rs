@@ -1,17 +1,13 @@
 //! Paying with cards, and refunding to them. A refund to a card needs no gateway or till, so it is paid at once.
 
 use super::draft::{Draft, LineId};
-use crate::gift_cards::CardPayment;
-use crate::gift_cards::CardRefund;
-use crate::gift_cards::Visit;
 use crate::change::OrderNotice;
-use crate::money::Item;
-use crate::money::Movement;
 use crate::exchanges::Replacement;
-use crate::orders::history::OrderAction;
+use crate::gift_cards::{CardPayment, CardRefund, Visit};
 use crate::ids::CardId;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
+use crate::money::{Item, Movement};
+use crate::orders::history::OrderAction;
+use crate::orders::order::{RefundId, RefundStatus};
 
 impl Draft<'_> {
     /// Books the card payments of a sale.

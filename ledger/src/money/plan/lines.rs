@@ -3,11 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::draft::{Draft, LineId};
-use crate::money::amount::spread;
-use crate::money::Item;
-use crate::money::Line;
-use crate::money::PurchaseState;
 use crate::ids::PerformanceId;
+use crate::money::amount::spread;
+use crate::money::{Item, Line, PurchaseState};
 use crate::orders::order::Order;
 use crate::pricing::{LineKind, LineRefund, OrderLine};
 

@@ -23,20 +23,17 @@ pub(crate) use self::draft::{Draft, LineId};
 pub(crate) use self::lines::TicketIndex;
 pub use self::sales::EXCHANGE_REFUND_REASON;
 use super::{PurchaseState, Tender, Transaction, TransactionCause};
-use crate::legacy::Steps;
-use crate::gift_cards::CardRefund;
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
-use crate::orders::history::Actor;
+use crate::gift_cards::CardRefund;
 use crate::ids::{CardId, OrderId};
-use crate::recovery::lost_payments::GatewayRefund;
-use crate::recovery::lost_payments::PurchaseHistory;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::RefundId;
-use crate::pricing::Percent;
+use crate::legacy::Steps;
+use crate::money::quote::{Payout, RefundQuote};
+use crate::orders::history::Actor;
+use crate::orders::order::{GatewayRefundState, RefundId};
 use crate::orders::purchase::TillPayment;
-use crate::money::quote::Payout;
-use crate::money::quote::RefundQuote;
+use crate::pricing::Percent;
+use crate::recovery::lost_payments::{GatewayRefund, PurchaseHistory};
 use crate::refusal::Refusal;
 
 /// A change to one order of a purchase. Amounts are in minor units, and tickets are indices in that order.
@@ -221,11 +218,7 @@ fn draft_change<'c>(
     change: PurchaseChange<'_>,
     context: ChangeContext<'c>,
 ) -> Result<(Draft<'c>, TransactionCause), Refusal> {
-    use crate::money::TransactionCause::Cancellation;
-use crate::money::TransactionCause::Payment;
-use crate::money::TransactionCause::Reduction;
-use crate::money::TransactionCause::Refund;
-use crate::money::TransactionCause::WriteOff;
+    use crate::money::TransactionCause::{Cancellation, Payment, Reduction, Refund, WriteOff};
     let index = state.orders.iter().position(|known| known.id == order).ok_or(Refusal::UnknownOrder)?;
     let mut draft = Draft::new(state, index, context);
     let cause = match change {

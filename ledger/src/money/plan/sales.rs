@@ -6,22 +6,14 @@ use super::Effect;
 use super::draft::{Draft, LineId};
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
+use crate::exchanges::{Replacement, Successor};
 use crate::money::amount::round_to_steps;
-use crate::money::Item;
-use crate::money::Line;
-use crate::money::Movement;
-use crate::money::Payment;
-use crate::money::Tender;
-use crate::money::TransactionCause;
-use crate::exchanges::Replacement;
-use crate::exchanges::Successor;
-use crate::orders::history::MAX_REMARKS;
-use crate::orders::history::OrderAction;
-use crate::orders::order::REFUNDS_MAX;
-use crate::orders::order::RefundStatus;
+use crate::money::{Item, Line, Movement, Payment, Tender, TransactionCause};
+use crate::orders::eligibility::Prohibition;
+use crate::orders::history::{MAX_REMARKS, OrderAction};
+use crate::orders::order::{REFUNDS_MAX, RefundStatus};
 use crate::pricing::LineRefund;
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Prohibition;
 
 /// The stored reason of a refund that an exchange for cheaper tickets grants.
 pub const EXCHANGE_REFUND_REASON: &str = "Price difference of an exchange.";

@@ -2,9 +2,7 @@
 
 use super::draft::Draft;
 use super::refunds::take;
-use crate::money::Movement;
-use crate::money::Tender;
-use crate::money::TransactionCause;
+use crate::money::{Movement, Tender, TransactionCause};
 use crate::orders::history::OrderAction;
 use crate::orders::order::PaymentStatus;
 use crate::orders::purchase::TillPayment;

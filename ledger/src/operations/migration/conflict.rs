@@ -4,8 +4,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::ids::OrderId;
-use crate::orders::order::Order;
-use crate::orders::order::RefundStatus;
+use crate::orders::order::{Order, RefundStatus};
 
 /// An order that the venue's new owner does not have, or has only in an older version.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -10,24 +10,21 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::OrderImport;
-use crate::tickets::attendees::Attendees;
+use crate::box_office::till::DoorNote;
 use crate::command::SeatOrArea;
-use crate::money::Purchase;
-use crate::customers::contact::ContactDetails;
 use crate::customers::Customer;
+use crate::customers::contact::ContactDetails;
 use crate::customers::identity::CustomerRows;
-use crate::privacy::erasure::DeferredErasure;
-use crate::privacy::erasure::DeferredErasures;
+use crate::door::TicketAttendance;
 use crate::error::FatalError;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
-use crate::door::TicketAttendance;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::DoorNote;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::TicketStatus;
+use crate::money::Purchase;
+use crate::orders::order::{Order, OrderStatus, TicketStatus};
 use crate::orders::rows::OrderRows;
+use crate::privacy::erasure::{DeferredErasure, DeferredErasures};
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
+use crate::tickets::attendees::Attendees;
 
 /// Maximum number of claims in one [`MergeStep::ClaimSeats`]. A longer list is rejected.
 pub const SEAT_CLAIMS_MAX: usize = 200;

@@ -93,8 +93,7 @@ pub use digest::Digest;
 pub use foreign_ids::decode_for_venue;
 pub(crate) use foreign_ids::observe_decoded_id;
 use marquee_schema::Stored;
-pub(crate) use merge::ClaimRecord;
-pub(crate) use merge::RemainingRecords;
+pub(crate) use merge::{ClaimRecord, RemainingRecords};
 pub use merge::{MergeStep, SEAT_CLAIMS_MAX, SeatClaim};
 pub use row_check::check_untrusted_batch;
 pub(crate) use rows::encode_order_for_transfer;
@@ -103,10 +102,8 @@ use serde::Deserialize;
 
 use crate::command::PaymentResult;
 use crate::ids::{COUNTER_MAX, OrderId};
+use crate::orders::order::{GatewayRefundState, Order, RefundId};
 use crate::store::command_log::ChainLink;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
 
 /// One step of a venue's migration. See the module documentation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

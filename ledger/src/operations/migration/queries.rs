@@ -12,20 +12,11 @@ use crate::change::OutboxTask;
 use crate::error::FatalError;
 use crate::holds::hold::CustomerKey;
 use crate::ids::{OrderId, PerformanceId};
-use crate::store::command_log;
+use crate::store::read::{KilledSeats, Reader};
 use crate::store::rows::OfficeRows;
-use crate::store::read::KilledSeats;
-use crate::store::read::Reader;
-use crate::store::record;
 use crate::store::rows_read::count_key;
-use crate::store::tables;
-use crate::store::tables::KillRecord;
-use crate::store::tables::PairKey;
-use crate::store::tables::SeatsKey;
-use crate::store::tables::block_key;
-use crate::store::tables::customer_key;
-use crate::store::tables::order_key;
-use crate::store::tables::split_pair;
+use crate::store::tables::{KillRecord, PairKey, SeatsKey, block_key, customer_key, order_key, split_pair};
+use crate::store::{command_log, record, tables};
 
 type RowTable<const N: usize> = ReadOnlyTable<&'static [u8; N], &'static [u8]>;
 

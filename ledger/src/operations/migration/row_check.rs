@@ -2,23 +2,17 @@
 //! feature level.
 
 use super::{RowBatch, RowKey, TableKind, decode_for_venue, venue_from_key};
-use crate::change::OutboxTask;
 use crate::catalog::compiled_layout::validate_layout;
+use crate::change::OutboxTask;
 use crate::error::FatalError;
-use crate::payments::gateway_calls::GatewayCall;
 use crate::holds::hold::Hold;
-use crate::store::rows::check_record;
-use crate::store::rows::has_id_as_item;
 use crate::orders::order::Order;
+use crate::payments::gateway_calls::GatewayCall;
 use crate::refusal::Refusal;
 use crate::reports::sales_totals::SalesTotals;
-use crate::store::tables::InventoryCounts;
-use crate::store::tables::KillRecord;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::SeatBlock;
-use crate::store::tables::split_pair;
-use crate::store::codec;
-use crate::store::record;
+use crate::store::rows::{check_record, has_id_as_item};
+use crate::store::tables::{InventoryCounts, KillRecord, PerformanceRecord, SeatBlock, split_pair};
+use crate::store::{codec, record};
 
 /// The most price categories that a layout can have.
 const CATEGORIES_MAX: u16 = 256;

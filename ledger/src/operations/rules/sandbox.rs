@@ -5,30 +5,21 @@ use std::iter::repeat_n;
 
 use redb::ReadableTable;
 
-use crate::refunds::rules::cancellations::OCCUPIED_SEAT_REASON;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::SeatStatus;
 use crate::command::{Outcome, SeatOrArea};
 use crate::error::FatalError;
-use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::holds::inventory::NO_OWNER;
+use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::levels;
-use crate::store::rows::AllotmentIndexEntry;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::reports::sales_totals::ALL_ORDERS_COUNTED;
-use crate::reports::sales_totals::SalesTotals;
-use crate::operations::sandbox::LastSandboxCounter;
-use crate::operations::sandbox::RemovalStep;
-use crate::operations::sandbox::SoldKilledSeats;
+use crate::operations::sandbox::{LastSandboxCounter, RemovalStep, SoldKilledSeats};
+use crate::privacy::rules::erased_tables::Erased;
+use crate::refunds::rules::cancellations::OCCUPIED_SEAT_REASON;
+use crate::reports::sales_totals::{ALL_ORDERS_COUNTED, SalesTotals};
+use crate::store::rows::{AllotmentIndexEntry, OfficeRows, group_scope};
 use crate::store::tables;
-use crate::store::tables::KillRecord;
-use crate::store::tables::Tables;
-use crate::store::tables::id_key;
-use crate::store::tables::order_key;
-use crate::store::tables::pair_key;
+use crate::store::tables::{KillRecord, Tables, id_key, order_key, pair_key};
 use crate::waitlist::Waitlist;
 
 impl LedgerEntry<'_> {

@@ -4,10 +4,9 @@ use super::history::Cause;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::command::Outcome;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
 use crate::holds::hold::CustomerKey;
 use crate::ids::{AccountId, OrderId};
+use crate::orders::history::{Actor, OrderAction};
 use crate::store::tables;
 
 impl LedgerEntry<'_> {

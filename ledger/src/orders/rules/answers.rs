@@ -1,19 +1,14 @@
 //! Correcting an order's [answers](crate::orders::answers).
 
-use crate::orders::answers::AnswerChange;
-use crate::orders::answers::AnswerChanges;
-use crate::orders::answers::AnswerCorrection;
-use crate::orders::answers::MAX_ANSWER_CHANGES;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{CommandResult, LedgerEntry};
-use crate::checkout::input::OrderDetails;
-use crate::checkout::input::check_answer;
-use crate::checkout::input::check_answer_keys;
+use crate::checkout::input::{OrderDetails, check_answer, check_answer_keys};
 use crate::command::Outcome;
 use crate::error::FatalError;
-use crate::store::rows::OfficeRows;
+use crate::orders::answers::{AnswerChange, AnswerChanges, AnswerCorrection, MAX_ANSWER_CHANGES};
 use crate::orders::order::Order;
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
     pub(crate) fn correct_answers(&mut self, correction: &AnswerCorrection) -> CommandResult {
@@ -75,10 +70,7 @@ impl LedgerEntry<'_> {
         self.save_answer_changes(order, changes)
     }
 
-    pub(crate) fn load_answer_changes(
-        &self,
-        order: &Order,
-    ) -> Result<Vec<AnswerChange>, FatalError> {
+    pub(crate) fn load_answer_changes(&self, order: &Order) -> Result<Vec<AnswerChange>, FatalError> {
         let stored = self.tables.offices.one::<AnswerChanges>(order.performance.office().0, order.id.0)?;
         Ok(stored.unwrap_or_default().0)
     }

@@ -5,19 +5,15 @@
 
 use super::history::Cause;
 use crate::apply::{CommandResult, LedgerEntry};
+use crate::catalog::terms::Terms;
 use crate::command::Outcome;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
 use crate::ids::{OrderId, PerformanceId};
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::Ticket;
-use crate::orders::order::TicketStatus;
-use crate::store::record;
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{Order, OrderStatus, Ticket, TicketStatus};
 use crate::refusal::Refusal;
+use crate::store::record;
 use crate::store::tables::id_key;
-use crate::catalog::terms::Terms;
 
 impl LedgerEntry<'_> {
     pub(crate) fn confirm_attendance(&mut self, id: OrderId) -> CommandResult {
@@ -47,11 +43,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Copies the confirmations of the tickets that `order` has replaced within one performance.
-    pub(crate) fn inherit_confirmations(
-        &mut self,
-        old: &Order,
-        order: &mut Order,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn inherit_confirmations(&mut self, old: &Order, order: &mut Order) -> Result<(), FatalError> {
         let replacement = order.replacement().filter(|_replacement| old.performance == order.performance);
         let Some(replacement) = replacement.cloned() else { return Ok(()) };
         let terms = &self.inventory_mut(order.performance)?.offer.terms;

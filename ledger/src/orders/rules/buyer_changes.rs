@@ -4,20 +4,15 @@
 //! codes. The orders of a basket share one link, so they change together.
 
 use super::history::Cause;
-use crate::checkout::rules::orders::check_buyer;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, OutboxTask};
+use crate::checkout::rules::orders::check_buyer;
 use crate::command::{BuyerChange, Outcome};
-use crate::money::Initiator;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::MAX_BUYER_CHANGES;
-use crate::orders::history::OrderAction;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::TicketStatus;
+use crate::money::Initiator;
+use crate::orders::history::{Actor, MAX_BUYER_CHANGES, OrderAction};
+use crate::orders::order::{Buyer, Order, OrderStatus, TicketStatus};
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {

@@ -1,14 +1,13 @@
 //! Keeps customers reachable when a performance is canceled or its venue changes.
 
-use crate::box_office::rules::RESERVATION_HOLDER;
 use crate::apply::{CommandResult, LedgerEntry};
+use crate::box_office::rules::RESERVATION_HOLDER;
 use crate::change::{OutboxTask, VenueChange};
 use crate::command::Outcome;
 use crate::holds::hold::Hold;
 use crate::ids::PerformanceId;
 use crate::levels;
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
+use crate::orders::order::{Order, TicketStatus};
 
 impl LedgerEntry<'_> {
     pub(crate) fn announce_venue_change(

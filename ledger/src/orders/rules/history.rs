@@ -1,17 +1,13 @@
 //! Checking the [rules](crate::orders::eligibility) and recording who changed an order.
 
 use crate::apply::{ApplyError, LedgerEntry};
-use crate::orders::history::Actor;
-use crate::orders::history::AuditRemark;
-use crate::orders::history::OrderAction;
 use crate::ids::AccountId;
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::Posting;
+use crate::orders::eligibility::{Action, Party};
+use crate::orders::history::{Actor, AuditRemark, OrderAction};
+use crate::orders::order::{Order, Posting};
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
+use crate::store::rows::OfficeRows;
 
 /// The reason for a change to an order, and who made it.
 #[derive(Clone)]

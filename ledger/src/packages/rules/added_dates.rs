@@ -1,30 +1,28 @@
 //! Keeping, selling and releasing subscribers' seats on [added dates](crate::packages::AddedDateRequest).
 
 use super::reserved_seats::revive;
-use crate::orders::rules::history::Cause;
-use crate::holds::rules::lifecycle::ValidatedHold;
-use crate::holds::rules::seat_selection;
-use crate::apply::ApplyError;
-use crate::apply::LedgerEntry;
+use crate::apply::{ApplyError, LedgerEntry};
+use crate::box_office::OfficeOutcome;
+use crate::box_office::counter_pricing::PricedSale;
 use crate::box_office::rules::RESERVATION_HOLDER;
+use crate::box_office::till::Reservation;
 use crate::command::{HoldRequest, Holder, Outcome, SeatOrArea};
 use crate::customers::contact_records::CustomerRecord;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
 use crate::holds::hold::Hold;
+use crate::holds::rules::lifecycle::ValidatedHold;
+use crate::holds::rules::seat_selection;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
-use crate::box_office::OfficeOutcome;
-use crate::box_office::counter_pricing::PricedSale;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::Reservation;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::orders::history::Actor;
+use crate::orders::order::{Buyer, Order};
+use crate::orders::rules::history::Cause;
 use crate::packages::{
     AddedDate, AddedDateRequest, KeepingCursor, KeptDate, KeptSeats, Package, PackageDate, PackageDefinition,
     PackageHold, PackageRefusal, PackageSale, RENEWALS_PER_STEP, Renewal, RenewalStatus, Subscription,
     is_upcoming, select_typed_seats,
 };
 use crate::pricing::SaleKind;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 use crate::store::tables::KillRecord;
 
@@ -167,10 +165,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the subscriber for whom one of these sets was reserved on an added date.
-    pub(crate) fn subscriber_of_added_date(
-        &self,
-        sets: &[PackageHold],
-    ) -> Result<Option<Buyer>, FatalError> {
+    pub(crate) fn subscriber_of_added_date(&self, sets: &[PackageHold]) -> Result<Option<Buyer>, FatalError> {
         let Some(first) = sets.iter().find_map(|set| set.added_to) else { return Ok(None) };
         Ok(self.subscribed_seats(first)?.map(|subscribed| subscribed.latest.buyer))
     }

@@ -1,25 +1,24 @@
 //! Holding, repricing and ordering a set online.
 
 use super::sales::CheckedPackage;
-use crate::holds::rules::lifecycle::ValidatedHold;
-use crate::waitlist::rules::entries::check_no_offers_pending;
-use crate::waiting_room::rules::rooms::OwnerHolds;
 use crate::apply::{ApplyError, LedgerEntry};
+use crate::box_office::counter_pricing::PricedSale;
+use crate::catalog::terms::PerformanceStatus;
 use crate::checkout::input::HoldOptions;
 use crate::command::{HoldRequest, PlacedHold, PricedSeat, Selection};
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
+use crate::holds::hold::{CustomerKey, Hold};
+use crate::holds::rules::lifecycle::ValidatedHold;
 use crate::ids::{HoldId, PackageId, PerformanceId};
-use crate::box_office::counter_pricing::PricedSale;
-use crate::store::rows::OfficeRows;
 use crate::orders::order::Order;
 use crate::packages::{PackageHold, PackageHoldRequest, PackageRefusal, PackageSale, Renewal};
-use crate::pricing::{Basket, PriceList, Pricing, SaleKind};
 use crate::pricing::promo_codes::PromoRefusal;
-use crate::refusal::Refusal;
 use crate::pricing::stock::Replaced;
-use crate::catalog::terms::PerformanceStatus;
+use crate::pricing::{Basket, PriceList, Pricing, SaleKind};
+use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
+use crate::waiting_room::rules::rooms::OwnerHolds;
+use crate::waitlist::rules::entries::check_no_offers_pending;
 
 impl LedgerEntry<'_> {
     pub(super) fn hold_package(

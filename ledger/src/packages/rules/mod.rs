@@ -1,28 +1,25 @@
 //! Applies the commands for [packages](crate::packages).
 
-mod reserved_seats;
 mod added_dates;
 mod holds;
 mod renewals;
+mod reserved_seats;
 mod sales;
 mod seat_moves;
 
-pub(crate) use self::sales::CheckedPackage;
 use std::collections::BTreeSet;
 
-use crate::apply::ApplyError;
-use crate::apply::LedgerEntry;
-use crate::apply::CommandResult;
+pub(crate) use self::sales::CheckedPackage;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::ids::{OrderId, OrganizationId, PackageId, PerformanceId, RenewalId};
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
 use crate::packages::{
     KeepingCursor, MAX_PACKAGES, Package, PackageAction, PackageCommand, PackageDate, PackageDefinition,
     PackageKind, PackageRefusal, Renewal, RenewalPhase, Subscription,
 };
+use crate::store::rows::{OfficeRows, group_scope};
 
 /// The package orders and renewals that the current command has touched. Their seats and indexes are updated when it
 /// ends, so that no other rule sees a seat change between its check and its use.

@@ -2,22 +2,21 @@
 
 use std::collections::btree_map::{BTreeMap, Entry};
 
-use crate::catalog::rules::setup::seat_names;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, LedgerEntry};
+use crate::catalog::layout::Layout;
+use crate::catalog::rules::setup::seat_names;
 use crate::command::{SeatOrArea, Secret};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
 use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
-use crate::catalog::layout::Layout;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
 use crate::orders::order::Order;
 use crate::packages::{
     MAX_RENEWALS, Package, PackageDate, PackageRefusal, RENEWALS_PER_STEP, Renewal, RenewalPhase,
     RenewalStatus, SeatMap, Subscriber, Subscription,
 };
+use crate::privacy::rules::erased_tables::Erased;
+use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;
 
 impl LedgerEntry<'_> {
@@ -127,11 +126,7 @@ impl LedgerEntry<'_> {
         Ok(self.save_renewal(&Renewal { status: RenewalStatus::Released, ..renewal })?)
     }
 
-    pub(crate) fn erase_renewal(
-        &mut self,
-        package: PackageId,
-        id: RenewalId,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn erase_renewal(&mut self, package: PackageId, id: RenewalId) -> Result<(), FatalError> {
         let Some(renewal) = self.tables.offices.one::<Renewal>(package.0, id.0)? else { return Ok(()) };
         self.revive_kept_seats(&renewal)?;
         self.update_links(CustomerRecord::Renewal(package, id), renewal.customer, None)?;
@@ -191,10 +186,7 @@ impl LedgerEntry<'_> {
     }
 
     /// For going live: deletes the renewals of test subscriptions, and gives imported subscribers their seats back.
-    pub(crate) fn reset_sandbox_renewals(
-        &mut self,
-        performance: PerformanceId,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn reset_sandbox_renewals(&mut self, performance: PerformanceId) -> Result<(), FatalError> {
         for (id, package) in self.tables.offices.all::<Package>(group_scope(performance.partition()))? {
             if !package.definition.performances.contains(&performance) {
                 continue;

@@ -1,18 +1,18 @@
 //! Killing and reviving the seats of renewals.
 
 use super::sales::CheckedPackage;
-use crate::catalog::rules::setup::killed_by;
 use crate::apply::state_updates::{FREE_SEAT, held_by, without_prices};
 use crate::apply::{ApplyError, LedgerEntry};
+use crate::catalog::layout::SeatIndex;
+use crate::catalog::rules::setup::killed_by;
 use crate::change::SeatStatus;
 use crate::command::SeatOrArea;
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
-use crate::ids::{HoldId, PerformanceId};
 use crate::holds::inventory::Inventory;
-use crate::catalog::layout::SeatIndex;
-use crate::store::rows::OfficeRows;
+use crate::ids::{HoldId, PerformanceId};
 use crate::packages::{KeptDate, KeptSeats, PackageDate, PackageSale, Renewal, RenewalStatus};
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 use crate::store::tables::KillRecord;
 

@@ -1,26 +1,25 @@
 //! The steps of selling a set that all channels share.
 
-use crate::holds::rules::seat_selection;
-use crate::catalog::rules::setup::killed_by;
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{ApplyError, LedgerEntry};
-use crate::checkout::basket::BasketRefusal;
+use crate::box_office::counter_pricing::PricedSale;
+use crate::catalog::rules::setup::killed_by;
 use crate::change::SeatStatus;
+use crate::checkout::basket::BasketRefusal;
 use crate::command::{PricedSeat, SeatOrArea, Selection};
 use crate::customers::contact_records::CustomerRecord;
 use crate::error::FatalError;
-use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
 use crate::holds::inventory::NO_OWNER;
-use crate::box_office::counter_pricing::PricedSale;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::holds::rules::seat_selection;
+use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
+use crate::orders::order::{Buyer, Order};
 use crate::packages::{
     MAX_SERIES_DATES, Package, PackageDate, PackageRefusal, PackageSale, PricedSet, Renewal, RenewalStatus,
     SubscribedSeats, Subscription,
 };
 use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 
 /// A complete set whose seats are free, or will be after [`take_kept_seats`](LedgerEntry::take_kept_seats).

@@ -1,18 +1,16 @@
 //! Moving a subscriber, and their open renewal, to other seats.
 
-use crate::holds::rules::lifecycle::ValidatedHold;
-use crate::holds::rules::seat_selection;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::layout::SeatIndex;
 use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice, PricedSeat, SeatOrArea, Selection};
 use crate::error::FatalError;
 use crate::exchanges::source::ExchangeTerms;
-use crate::exchanges::ExchangeRefusal;
-use crate::exchanges::Replacement;
-use crate::orders::history::Actor;
+use crate::exchanges::{ExchangeRefusal, Replacement};
+use crate::holds::rules::lifecycle::ValidatedHold;
+use crate::holds::rules::seat_selection;
 use crate::ids::{OrderId, PerformanceId, TicketId};
-use crate::catalog::layout::SeatIndex;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
+use crate::orders::eligibility::Party;
+use crate::orders::history::Actor;
 use crate::orders::order::Order;
 use crate::packages::{
     MovableSeries, MovedSeats, Package, PackageDate, Renewal, RenewalStatus, SEAT_MOVE_GATEWAY, SeatMap,
@@ -20,7 +18,7 @@ use crate::packages::{
 };
 use crate::pricing::{Pricing, SaleKind};
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Party;
+use crate::store::rows::{OfficeRows, group_scope};
 
 /// The tickets of one order that move.
 struct OrderMove {

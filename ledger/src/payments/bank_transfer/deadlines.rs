@@ -1,8 +1,7 @@
 //! The due date, reminder and expiry of a bank transfer, in the venue's days. Business days are Monday to Friday.
 
 use crate::pricing::PayLater;
-use crate::reports::sales_totals::Day;
-use crate::reports::sales_totals::UtcOffsets;
+use crate::reports::sales_totals::{Day, UtcOffsets};
 
 const HOUR_MS: u64 = 3_600_000;
 /// A payment is due at least this many days before the day of the performance.

@@ -21,18 +21,15 @@ pub(crate) use self::payments::PaymentEvents;
 pub use self::payments::{BankPayment, PaymentEvent, PaymentEventKind};
 use crate::accounting::documents::BankDetails;
 use crate::error::FatalError;
-use crate::orders::history::OrderAction;
 use crate::holds::hold::CustomerKey;
 use crate::ids::{AccountId, OrderId, PerformanceId};
 use crate::money::currency::Money;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::BANK_TRANSFER_GATEWAY;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
+use crate::orders::history::OrderAction;
+use crate::orders::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus, PaymentStatus};
 use crate::pricing::PayLater;
-use crate::store::read::Reader;
 use crate::refusal::Refusal;
+use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// Maximum number of one [person](crate::holds::person)'s orders that may await a transfer at one venue.
 pub(crate) const MAX_OPEN_PER_ACCOUNT: usize = 3;

@@ -2,30 +2,20 @@
 
 use super::debts::{INVOICE_MAX, invalid_payment};
 use super::payment_results::{CARD_REASON, CaptureTiming, SeatAvailability, ordered_seats, set_unfulfilled};
-use crate::orders::rules::history::Cause;
 use crate::accounting::rules::documents::DAY_MS;
-use crate::money::commit::SeatRelease;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::payments::bank_transfer::BankPayment;
-use crate::payments::bank_transfer::PaymentEvent;
-use crate::payments::bank_transfer::PaymentEventKind;
-use crate::payments::bank_transfer::PaymentEvents;
 use crate::change::OrderNotice;
 use crate::command::Outcome;
-use crate::money::PaymentReversal;
-use crate::money::Plan;
-use crate::money::PurchaseChange;
-use crate::money::Tender;
-use crate::money::TransactionCause;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::MAX_REMARKS;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::RefundId;
+use crate::money::commit::SeatRelease;
+use crate::money::{PaymentReversal, Plan, PurchaseChange, Tender, TransactionCause};
+use crate::orders::history::{Actor, MAX_REMARKS};
+use crate::orders::order::{Order, PaymentStatus, RefundId};
 use crate::orders::purchase::TillPayment;
+use crate::orders::rules::history::Cause;
+use crate::payments::bank_transfer::{BankPayment, PaymentEvent, PaymentEventKind, PaymentEvents};
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 
 /// A deposit can precede its order, but a value date before this is a typing error.
 const VALUE_DATE_BEFORE_ORDER_MAX_MS: u64 = 90 * DAY_MS;

@@ -2,36 +2,25 @@
 
 use std::collections::BTreeSet;
 
-use crate::orders::rules::history::Cause;
-use crate::money::commit::SeatRelease;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::payments::bank_transfer::BankTransferRefusal;
-use crate::payments::bank_transfer::EXPIRED_CODE;
-use crate::payments::bank_transfer::MAX_OPEN_PER_ACCOUNT;
-use crate::payments::bank_transfer::MAX_OPEN_PER_VENUE;
-use crate::payments::bank_transfer::OpenTransfer;
-use crate::payments::bank_transfer::PaymentEventKind;
-use crate::payments::bank_transfer::TransferDeadlines;
-use crate::payments::bank_transfer::WITHDRAWN_CODE;
 use crate::change::OrderNotice;
 use crate::command::{CancellingParty, Outcome, PaymentChoice};
-use crate::money::PurchaseChange;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::{OrderId, PerformanceId};
-use crate::money::currency::Money;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::BANK_TRANSFER_GATEWAY;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::RefundId;
-use crate::refusal::Refusal;
 use crate::levels;
+use crate::money::PurchaseChange;
+use crate::money::commit::SeatRelease;
+use crate::money::currency::Money;
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{BANK_TRANSFER_GATEWAY, Buyer, Order, OrderStatus, PaymentStatus, RefundId};
+use crate::orders::rules::history::Cause;
+use crate::payments::bank_transfer::{
+    BankTransferRefusal, EXPIRED_CODE, MAX_OPEN_PER_ACCOUNT, MAX_OPEN_PER_VENUE, OpenTransfer,
+    PaymentEventKind, TransferDeadlines, WITHDRAWN_CODE,
+};
+use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 
 impl LedgerEntry<'_> {
@@ -80,10 +69,7 @@ impl LedgerEntry<'_> {
 
     /// Asks the buyer of a new order for a transfer, and returns the expiry time of its hold. Returns `None` if the order
     /// is paid another way. The caller must save the order.
-    pub(crate) fn request_transfer(
-        &mut self,
-        order: &mut Order,
-    ) -> Result<Option<u64>, FatalError> {
+    pub(crate) fn request_transfer(&mut self, order: &mut Order) -> Result<Option<u64>, FatalError> {
         if self.level < levels::TRANSACTIONS {
             return self.post_transfer_request(order);
         }

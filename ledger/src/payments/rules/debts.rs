@@ -1,32 +1,20 @@
 //! Failed refunds, invoices, and the commands that settle them. Requires feature level 9.
 
 use super::bank_payments::PaymentSource;
-use crate::orders::rules::history::Cause;
-use crate::money::commit::SeatRelease;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::command::Outcome;
-use crate::money::OrderAccount;
-use crate::money::PurchaseChange;
-use crate::money::RefundsPayment;
-use crate::money::read_purchase;
-use crate::payments::debts::Debt;
-use crate::payments::debts::DebtAction;
-use crate::payments::debts::DebtSettlement;
-use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::MAX_REMARKS;
-use crate::orders::history::OrderAction;
-use crate::ids::TICKETS_PER_ORDER_MAX;
-use crate::store::rows::OpenBalance;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::REFUNDS_MAX;
-use crate::orders::order::Refund;
-use crate::orders::order::RefundId;
-use crate::refusal::Refusal;
-use crate::orders::eligibility::DisputeState;
-use crate::orders::eligibility::Prohibition;
 use crate::catalog::terms::PRICE_MAX;
+use crate::command::Outcome;
+use crate::error::FatalError;
+use crate::ids::TICKETS_PER_ORDER_MAX;
+use crate::money::commit::SeatRelease;
+use crate::money::{OrderAccount, PurchaseChange, RefundsPayment, read_purchase};
+use crate::orders::eligibility::{DisputeState, Prohibition};
+use crate::orders::history::{Actor, MAX_REMARKS, OrderAction};
+use crate::orders::order::{Order, PaymentStatus, REFUNDS_MAX, Refund, RefundId};
+use crate::orders::rules::history::Cause;
+use crate::payments::debts::{Debt, DebtAction, DebtSettlement};
+use crate::refusal::Refusal;
+use crate::store::rows::OpenBalance;
 
 /// The highest amount that an order can cost, in minor units.
 pub(crate) const INVOICE_MAX: i64 = PRICE_MAX * TICKETS_PER_ORDER_MAX as i64;
@@ -110,11 +98,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the amount of a payment for an invoice, or for tickets whose payment was charged back.
-    pub(super) fn check_bank_payment(
-        &self,
-        order: &Order,
-        amount: Option<i64>,
-    ) -> Result<i64, ApplyError> {
+    pub(super) fn check_bank_payment(&self, order: &Order, amount: Option<i64>) -> Result<i64, ApplyError> {
         let account = self.order_account(order)?;
         let open = account.receivable + account.charged_back;
         let accepts_excess = order.is_on_invoice() || self.steps.may_lack_repayment(self, order);

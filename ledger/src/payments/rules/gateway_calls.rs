@@ -5,15 +5,11 @@ use redb::ReadableTable;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::error::FatalError;
-use crate::payments::gateway_calls::GatewayCall;
-use crate::payments::gateway_calls::MAX_CALLS_PER_ORDER;
-use crate::payments::gateway_calls::MAX_RESPONSE_BYTES;
 use crate::ids::OrderId;
 use crate::operations::migration::venue_from_key;
-use crate::store::record;
-use crate::store::tables;
-use crate::store::tables::IdKey;
-use crate::store::tables::id_key;
+use crate::payments::gateway_calls::{GatewayCall, MAX_CALLS_PER_ORDER, MAX_RESPONSE_BYTES};
+use crate::store::tables::{IdKey, id_key};
+use crate::store::{record, tables};
 
 /// Retention period for call logs, measured from the order's creation: two years, in milliseconds.
 const RETENTION_MS: u64 = 2 * 365 * 24 * 60 * 60 * 1_000;

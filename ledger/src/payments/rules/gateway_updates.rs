@@ -2,18 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use crate::orders::rules::history::Cause;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::terms::PerformanceStatus;
 use crate::command::{Outcome, PricedSeat, SeatOrArea};
+use crate::ids::OrderId;
 use crate::money::PurchaseChange;
 use crate::orders::history::Actor;
-use crate::ids::OrderId;
 use crate::orders::order::GatewayRefundState::DisputeWon;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
+use crate::orders::order::{GatewayRefundState, Order, PaymentStatus};
+use crate::orders::rules::history::Cause;
 use crate::refusal::Refusal;
-use crate::catalog::terms::PerformanceStatus;
 
 /// Maximum number of gateway refunds and disputes per order. More would indicate a gateway fault.
 const ENTRIES_MAX: usize = 100;
@@ -34,11 +32,7 @@ pub(crate) struct GatewayUpdate<'t> {
 }
 
 impl LedgerEntry<'_> {
-    pub(crate) fn record_gateway_update(
-        &mut self,
-        id: OrderId,
-        update: GatewayUpdate<'_>,
-    ) -> CommandResult {
+    pub(crate) fn record_gateway_update(&mut self, id: OrderId, update: GatewayUpdate<'_>) -> CommandResult {
         let order = self.load_order(id)?;
         let is_paid = matches!(order.payment, PaymentStatus::Captured { .. });
         let is_absurd = update.amount <= 0 || (update.amount > AMOUNT_MAX && self.has_after_sales_rules());

@@ -6,27 +6,23 @@
 //! the first.
 
 use super::gateway_updates::AMOUNT_MAX;
-use crate::orders::rules::history::Cause;
-use crate::checkout::rules::orders::set_booked;
-use crate::money::commit::SeatRelease;
-use crate::holds::rules::ticket_limits::key_difference;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::terms::PerformanceStatus;
 use crate::change::OrderNotice;
+use crate::checkout::rules::orders::set_booked;
 use crate::command::{Outcome, PaymentResult, PricedSeat};
-use crate::money::PurchaseChange;
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
-use crate::ids::OrderId;
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::holds::inventory::SeatOwner;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::TicketStatus;
+use crate::holds::rules::ticket_limits::key_difference;
+use crate::ids::OrderId;
+use crate::money::PurchaseChange;
+use crate::money::commit::SeatRelease;
+use crate::orders::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
+use crate::orders::rules::history::Cause;
 use crate::refusal::Refusal;
 use crate::store::tables;
-use crate::catalog::terms::PerformanceStatus;
 
 /// Time for which a buyer is assumed to be watching the checkout page. A later decline triggers a
 /// notification.
@@ -87,12 +83,9 @@ impl LedgerEntry<'_> {
         result: &PaymentResult,
         came: CaptureTiming,
     ) -> CommandResult {
-        use crate::orders::order::OrderStatus::AwaitingPayment;
-use crate::orders::order::OrderStatus::Booked;
-use crate::orders::order::OrderStatus::Cancelled;
-use crate::orders::order::OrderStatus::Declined;
-use crate::orders::order::OrderStatus::Lapsed;
-use crate::orders::order::OrderStatus::Unfulfilled;
+        use crate::orders::order::OrderStatus::{
+            AwaitingPayment, Booked, Cancelled, Declined, Lapsed, Unfulfilled,
+        };
         match (order.status, result) {
             (AwaitingPayment | Lapsed, PaymentResult::Processing { intent }) => {
                 self.update_pending_payment(&mut order, intent, PaymentStatus::Pending)?;
@@ -301,11 +294,7 @@ use crate::orders::order::OrderStatus::Unfulfilled;
     }
 
     /// Removes the hold whose seats `order` gets. The order takes over its stock, even if a basket changed the order fee.
-    pub(crate) fn remove_booked_hold(
-        &mut self,
-        order: &Order,
-        hold: &mut Hold,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn remove_booked_hold(&mut self, order: &Order, hold: &mut Hold) -> Result<(), FatalError> {
         if order.is_in_basket()
             && hold.order.is_some()
             && let Some((held, ordered)) = hold.pricing.as_mut().zip(order.pricing.as_ref())

@@ -4,31 +4,26 @@
 
 use std::collections::BTreeMap;
 
-use crate::holds::rules::lifecycle::ValidatedHold;
 use super::hold_prices::PriceRequest;
 use super::promo_codes::code_use;
-use crate::holds::rules::seat_selection;
-use crate::catalog::rules::setup::killed_by;
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{ApplyError, LedgerEntry};
+use crate::catalog::layout::{SeatIndex, SeatKind};
+use crate::catalog::rules::setup::killed_by;
 use crate::change::SeatStatus;
 use crate::command::{BestAvailable, HoldRequest, PricedSeat, SeatOrArea, Selection};
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
+use crate::holds::inventory::{Inventory, SeatOwner};
+use crate::holds::rules::lifecycle::ValidatedHold;
+use crate::holds::rules::seat_selection;
 use crate::ids::{HoldId, PerformanceId};
-use crate::holds::inventory::Inventory;
-use crate::holds::inventory::SeatOwner;
-use crate::catalog::layout::SeatIndex;
-use crate::catalog::layout::SeatKind;
 use crate::levels;
-use crate::store::rows::AllotmentIndexEntry;
-use crate::store::rows::OfficeRows;
-use crate::pricing::{Pricing, SaleKind};
-use crate::pricing::promo_codes::HeldBackSeats;
-use crate::pricing::promo_codes::PromoCode;
-use crate::pricing::promo_codes::PromoRefusal;
-use crate::refusal::Refusal;
 use crate::operations::sandbox::SoldKilledSeats;
+use crate::pricing::promo_codes::{HeldBackSeats, PromoCode, PromoRefusal};
+use crate::pricing::{Pricing, SaleKind};
+use crate::refusal::Refusal;
+use crate::store::rows::{AllotmentIndexEntry, OfficeRows};
 use crate::store::tables;
 use crate::store::tables::KillRecord;
 
@@ -119,11 +114,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns whether a validated hold does not compete with the public sale, and so needs no waiting room pass.
-    pub(crate) fn skips_waiting_room(
-        &self,
-        performance: PerformanceId,
-        granted: &ValidatedHold,
-    ) -> bool {
+    pub(crate) fn skips_waiting_room(&self, performance: PerformanceId, granted: &ValidatedHold) -> bool {
         // Validating the hold has loaded the inventory.
         code_use(granted.pricing.as_deref()).is_some()
             && self.memory.peek_inventory(performance).is_some_and(|inventory| {

@@ -3,20 +3,14 @@
 use super::promo_codes::code_use;
 use crate::apply::LedgerEntry;
 use crate::error::FatalError;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
+use crate::orders::order::{Order, TicketStatus};
 use crate::orders::rows::OrderRows;
-use crate::pricing::promo_codes::CodeUsage;
-use crate::pricing::promo_codes::ReturnedUses;
+use crate::pricing::promo_codes::{CodeUsage, ReturnedUses};
+use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
     /// Returns the uses of a booked order's tickets, and of the tickets that they replaced in exchanges. Idempotent.
-    pub(crate) fn return_code_uses(
-        &mut self,
-        order: &Order,
-        tickets: &[usize],
-    ) -> Result<(), FatalError> {
+    pub(crate) fn return_code_uses(&mut self, order: &Order, tickets: &[usize]) -> Result<(), FatalError> {
         let shares = self.steps.budget_shares(self, order)?;
         self.return_own_uses(order, tickets, shares)?;
         let Some(replacement) = order.replacement() else { return Ok(()) };
@@ -39,11 +33,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the uses that another history has returned, for the tickets that are canceled here too. Idempotent.
-    pub(crate) fn import_returned_uses(
-        &mut self,
-        order: &Order,
-        rows: &OrderRows,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn import_returned_uses(&mut self, order: &Order, rows: &OrderRows) -> Result<(), FatalError> {
         let known: ReturnedUses =
             self.tables.offices.one(order.performance.office().0, order.id.0)?.unwrap_or_default();
         let missing = (0..=u8::MAX).zip(&order.tickets).filter(|(index, ticket)| {

@@ -8,12 +8,8 @@ use crate::command::Holder;
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, PerformanceId};
+use crate::pricing::promo_codes::{CodeUsage, DeclinedHold, PromoCode, code_key, declined_holds};
 use crate::store::rows::OfficeRows;
-use crate::pricing::promo_codes::CodeUsage;
-use crate::pricing::promo_codes::DeclinedHold;
-use crate::pricing::promo_codes::PromoCode;
-use crate::pricing::promo_codes::code_key;
-use crate::pricing::promo_codes::declined_holds;
 use crate::store::tables;
 
 /// The online hold that is being priced.

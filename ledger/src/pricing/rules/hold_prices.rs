@@ -2,21 +2,17 @@
 
 use super::declined_holds::PricedHold;
 use super::promo_codes::code_use;
-use crate::holds::rules::seat_selection;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::checkout::input::Checkout;
-use crate::checkout::input::HoldOptions;
-use crate::checkout::input::MAX_ANSWER_CHARS;
-use crate::checkout::input::OrderDetails;
-use crate::checkout::input::Repricing;
+use crate::checkout::input::{Checkout, HoldOptions, MAX_ANSWER_CHARS, OrderDetails, Repricing};
 use crate::command::PricedSeat;
 use crate::exchanges::ExchangeRefusal;
+use crate::holds::rules::seat_selection;
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
-use crate::pricing::{Basket, CodeAllowance, Pricing, PricingRefusal, SaleKind};
 use crate::pricing::promo_codes::PromoRefusal;
-use crate::refusal::Refusal;
 use crate::pricing::stock::Replaced;
+use crate::pricing::{Basket, CodeAllowance, Pricing, PricingRefusal, SaleKind};
+use crate::refusal::Refusal;
 
 /// The input of a price calculation besides the seats.
 #[derive(Clone, Copy)]
@@ -88,11 +84,7 @@ impl LedgerEntry<'_> {
     }
 
     /// With `areas`, the hold is also [resized](crate::checkout::input::HoldResize).
-    pub(crate) fn reprice_hold(
-        &mut self,
-        request: &Repricing,
-        areas: Option<&[u16]>,
-    ) -> CommandResult {
+    pub(crate) fn reprice_hold(&mut self, request: &Repricing, areas: Option<&[u16]>) -> CommandResult {
         let mut hold = self.load_unordered_hold(request.hold, request.secret)?;
         let kind = hold.sale_kind();
         if hold.is_reservation() {

@@ -4,33 +4,19 @@ use std::collections::BTreeSet;
 
 use super::hold_prices::PriceRequest;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::allotment::Consignment;
 use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::ids::{EventId, OfficeId, PerformanceId};
 use crate::levels;
-use crate::box_office::allotment::Consignment;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::OpenAllotment;
-use crate::store::rows::group_scope;
+use crate::pricing::promo_codes::{
+    CodeChange, CodeEdit, CodeUsage, EventCodes, MAX_CODES_PER_COMMAND, MAX_LIMITED_CODES,
+    MAX_UNLIMITED_CODES, PromoAction, PromoCode, PromoCommand, PromoRefusal, code_key, event_scope,
+    find_valid_code, normalize_code, normalize_unicode_code, read_event_codes,
+};
 use crate::pricing::{CodeDiscount, CodeUse, Pricing};
-use crate::pricing::promo_codes::CodeChange;
-use crate::pricing::promo_codes::CodeEdit;
-use crate::pricing::promo_codes::CodeUsage;
-use crate::pricing::promo_codes::EventCodes;
-use crate::pricing::promo_codes::MAX_CODES_PER_COMMAND;
-use crate::pricing::promo_codes::MAX_LIMITED_CODES;
-use crate::pricing::promo_codes::MAX_UNLIMITED_CODES;
-use crate::pricing::promo_codes::PromoAction;
-use crate::pricing::promo_codes::PromoCode;
-use crate::pricing::promo_codes::PromoCommand;
-use crate::pricing::promo_codes::PromoRefusal;
-use crate::pricing::promo_codes::code_key;
-use crate::pricing::promo_codes::event_scope;
-use crate::pricing::promo_codes::find_valid_code;
-use crate::pricing::promo_codes::normalize_code;
-use crate::pricing::promo_codes::normalize_unicode_code;
-use crate::pricing::promo_codes::read_event_codes;
 use crate::refusal::Refusal;
+use crate::store::rows::{OfficeRows, OpenAllotment, group_scope};
 
 impl From<PromoRefusal> for ApplyError {
     fn from(refusal: PromoRefusal) -> Self {

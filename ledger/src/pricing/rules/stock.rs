@@ -5,29 +5,22 @@ use std::collections::BTreeMap;
 use redb::ReadableTable;
 
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::terms::Terms;
 use crate::change::Change;
 use crate::command::{Outcome, PricedSeat};
-use crate::money::Item;
-use crate::money::PurchaseState;
 use crate::error::FatalError;
 use crate::exchanges::Replacement;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::store::order_progress::read_order_progress;
+use crate::money::{Item, PurchaseState};
+use crate::orders::order::{Order, OrderStatus};
+use crate::pricing::stock::{ClaimedSale, Replaced, Stock, StockClaim};
 use crate::pricing::{Pricing, QuantityLimits};
-use crate::pricing::stock::ClaimedSale;
-use crate::pricing::stock::Replaced;
-use crate::pricing::stock::Stock;
-use crate::pricing::stock::StockClaim;
+use crate::store::order_progress::read_order_progress;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
-use crate::store::tables::PairKey;
-use crate::store::tables::order_key;
-use crate::store::tables::split_pair;
-use crate::catalog::terms::Terms;
+use crate::store::tables::{PairKey, order_key, split_pair};
 
 /// The number of earlier orders that a performance's first limit counts at once.
 const FIRST_BATCH_ORDERS: u32 = 200;
@@ -214,11 +207,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns whether an order can still have its tiers and add-ons. Its `hold` may be gone or repriced.
-    pub(crate) fn has_stock_for(
-        &mut self,
-        order: &Order,
-        hold: Option<&Hold>,
-    ) -> Result<bool, FatalError> {
+    pub(crate) fn has_stock_for(&mut self, order: &Order, hold: Option<&Hold>) -> Result<bool, FatalError> {
         let Some(mut stock) = self.load_stock(order.performance)? else { return Ok(true) };
         if hold.is_some_and(|hold| {
             hold.pricing == order.pricing || (order.is_in_basket() && hold.order == Some(order.id))
@@ -390,10 +379,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Reads no table for a cached performance without limits.
-    pub(crate) fn load_stock(
-        &mut self,
-        performance: PerformanceId,
-    ) -> Result<Option<Stock>, FatalError> {
+    pub(crate) fn load_stock(&mut self, performance: PerformanceId) -> Result<Option<Stock>, FatalError> {
         if self.level < levels::QUANTITY_LIMITS
             || self.memory.cached_inventory(performance).is_some_and(|inventory| !inventory.has_stock)
         {

@@ -9,16 +9,14 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Stock, StockKind};
-use crate::command::PricedSeat;
-use crate::money::Item;
-use crate::money::read_account;
-use crate::error::FatalError;
 use crate::box_office::counter_pricing::at_configured_price;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::TicketStatus;
-use crate::pricing::{LineKind, OrderLine, Pricing, QuantityLimits, Tier};
 use crate::catalog::terms::Terms;
+use crate::command::PricedSeat;
+use crate::error::FatalError;
+use crate::money::{Item, read_account};
+use crate::orders::order::{Order, TicketStatus};
+use crate::pricing::{LineKind, OrderLine, Pricing, QuantityLimits, Tier};
+use crate::store::rows::OfficeRows;
 
 /// The share of a hold or order in its performance's counters.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -9,14 +9,14 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 pub(crate) use self::claim::{ClaimedSale, StockClaim};
+use crate::catalog::terms::Terms;
 use crate::error::FatalError;
 use crate::exchanges::ReplacedTicket;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, PerformanceId};
-use crate::store::rows::OfficeRows;
 use crate::pricing::{QuantityLimits, SalesRules, Tier};
 use crate::store::read::Reader;
-use crate::catalog::terms::Terms;
+use crate::store::rows::OfficeRows;
 
 /// The limits and counters of a performance.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]

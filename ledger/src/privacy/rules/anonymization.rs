@@ -3,43 +3,28 @@
 use std::collections::BTreeSet;
 
 use super::erased_tables::Erased;
-use crate::orders::rules::history::Cause;
-use crate::holds::rules::ticket_limits::counted_tickets;
 use crate::apply::{CommandResult, LedgerEntry};
-use crate::tickets::attendees::Attendees;
+use crate::box_office::till::{DoorNote, Receipt};
 use crate::change::{Change, OutboxTask};
 use crate::command::Outcome;
 use crate::customers::contact::ContactDetails;
-use crate::recovery::discarded::DiscardedChange;
-use crate::recovery::discarded::DiscardedOrder;
-use crate::privacy::erasure::DeferredErasure;
-use crate::privacy::erasure::DeferredErasures;
-use crate::privacy::erasure::Erasure;
-use crate::privacy::erasure::ErasureScope;
-use crate::privacy::erasure::ExchangeOrders;
-use crate::privacy::erasure::RETENTION_MIN_MS;
-use crate::privacy::erasure::RetainedData;
-use crate::privacy::erasure::RetentionCursor;
-use crate::privacy::erasure::must_keep_former_recipient;
-use crate::privacy::erasure::selects_buyer;
 use crate::error::FatalError;
-use crate::payments::gateway_calls::GatewayCall;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
+use crate::holds::rules::ticket_limits::counted_tickets;
 use crate::ids::{AccountId, OrderId, TillId};
-use crate::money::currency::Money;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::box_office::till::DoorNote;
-use crate::box_office::till::Receipt;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::RefundStatus;
 use crate::levels;
-use crate::store::record;
-use crate::store::tables;
+use crate::money::currency::Money;
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{Buyer, Order, OrderStatus, PaymentStatus, RefundStatus};
+use crate::orders::rules::history::Cause;
+use crate::payments::gateway_calls::GatewayCall;
+use crate::privacy::erasure::{
+    DeferredErasure, DeferredErasures, Erasure, ErasureScope, ExchangeOrders, RETENTION_MIN_MS, RetainedData,
+    RetentionCursor, must_keep_former_recipient, selects_buyer,
+};
+use crate::recovery::discarded::{DiscardedChange, DiscardedOrder};
+use crate::store::rows::{OfficeRows, group_scope};
+use crate::store::{record, tables};
+use crate::tickets::attendees::Attendees;
 
 /// The terms of a command that states none.
 const ACCOUNT_ERASURE: Erasure = Erasure { scope: ErasureScope::Account, invoices_before_ms: 0 };
@@ -155,11 +140,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Lets erasures reach the new order of an exchange, including one that is already deferred for the old order.
-    pub(crate) fn track_copy_of_buyer(
-        &mut self,
-        old: &Order,
-        new: &Order,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn track_copy_of_buyer(&mut self, old: &Order, new: &Order) -> Result<(), FatalError> {
         if !self.counts_people() {
             return Ok(());
         }
@@ -551,10 +532,7 @@ fn anonymize_tickets(order: &mut Order, is_theirs: impl Fn(&Buyer) -> bool) {
 }
 
 /// Removes a person from a discarded order, together with all of its free text.
-pub(crate) fn anonymize_discarded(
-    discarded: &mut DiscardedOrder,
-    is_theirs: impl Fn(&Buyer) -> bool,
-) {
+pub(crate) fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: impl Fn(&Buyer) -> bool) {
     let DiscardedOrder { order, hold, note, rows, .. } = discarded;
     if !order.people().any(&is_theirs) {
         return;

@@ -4,18 +4,10 @@ use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::{Difference, DiscardedOrder};
+use crate::door::{GatePassage, MAX_PASSAGES_PER_TICKET, TicketAttendance};
 use crate::legacy::Steps;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
-use crate::door::GatePassage;
-use crate::door::MAX_PASSAGES_PER_TICKET;
-use crate::door::TicketAttendance;
-use crate::orders::order::GatewayRefundState;
-use crate::orders::order::Order;
-use crate::orders::order::Refund;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{GatewayRefundState, Order, Refund, RefundId, RefundStatus, TicketStatus};
 use crate::store::record;
 
 /// Hashes of an order's effect on its buyer, however it came about. An erasure changes neither. The default describes a

@@ -11,19 +11,17 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 pub(crate) use self::comparison::{OrderDigest, merge_scans};
+use crate::box_office::till::DoorNote;
 use crate::change::{OrderNotice, TicketNotice};
-use crate::money::Purchase;
-use crate::privacy::erasure::DeferredErasure;
+use crate::door::TicketAttendance;
 use crate::holds::hold::Hold;
 use crate::ids::{AccountId, CardId, CustomerId, OrderId, PackageId, PerformanceId, TicketId};
+use crate::money::Purchase;
 use crate::money::currency::Money;
-use crate::door::TicketAttendance;
-use crate::box_office::till::DoorNote;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
+use crate::orders::order::{Buyer, Order};
 use crate::orders::rows::OrderRows;
-use crate::recovery::unmerged::RecordDifference;
-use crate::recovery::unmerged::UnmergedRecord;
+use crate::privacy::erasure::DeferredErasure;
+use crate::recovery::unmerged::{RecordDifference, UnmergedRecord};
 
 /// Maximum number of other changes that [`DiscardedCommand::AdoptWith`] considers.
 pub const PARTNERS_MAX: usize = 200;

@@ -3,21 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{ChangeId, ChangeSummary, Difference, DiscardedChange, DiscardedOrder, OrderDigest, merge_scans};
-use crate::privacy::erasure::DeferredErasures;
+use crate::box_office::till::DoorNote;
+use crate::catalog::terms::PerformanceStatus;
+use crate::door::TicketAttendance;
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::money::currency::Money;
-use crate::door::TicketAttendance;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::box_office::till::DoorNote;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::store::read::Reader;
+use crate::orders::order::{Buyer, Order};
+use crate::privacy::erasure::DeferredErasures;
 use crate::recovery::rollback::office_partitions;
-use crate::store::tables;
-use crate::catalog::terms::PerformanceStatus;
 use crate::recovery::unmerged::UnmergedRecord;
+use crate::store::read::Reader;
+use crate::store::rows::{OfficeRows, group_scope};
+use crate::store::tables;
 
 impl Reader<'_> {
     /// Returns this ledger's changes that `restored` lacks: the cancellation of the performance, and the purchases whose

@@ -6,42 +6,30 @@ use std::collections::BTreeSet;
 
 use super::lost_payments::LOST_ORDER_REASON;
 use super::seat_check::SeatCheck;
-use crate::orders::rules::history::Cause;
-use crate::money::commit::SeatRelease;
-use crate::holds::rules::ticket_limits::counted_tickets;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::terms::PerformanceStatus;
 use crate::change::{Change, OrderNotice, OutboxTask, TicketNotice};
 use crate::command::{CancellingParty, Outcome, PricedSeat, SeatOrArea};
-use crate::recovery::discarded::ChangeId;
-use crate::recovery::discarded::DiscardedChange;
-use crate::recovery::discarded::DiscardedCommand;
-use crate::recovery::discarded::DiscardedOrder;
-use crate::recovery::discarded::DiscardedRefusal;
-use crate::recovery::discarded::PARTNERS_MAX;
-use crate::recovery::discarded::merge_scans;
+use crate::door::{TicketAttendance, Visitors};
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
+use crate::holds::rules::ticket_limits::counted_tickets;
 use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::levels;
-use crate::door::TicketAttendance;
-use crate::door::Visitors;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
-use crate::pricing::promo_codes::CodeUsage;
-use crate::pricing::promo_codes::ReturnedUses;
+use crate::money::commit::SeatRelease;
+use crate::orders::eligibility::{Action, Party};
+use crate::orders::order::{Order, OrderStatus, RefundId, RefundStatus, TicketStatus};
+use crate::orders::rules::history::Cause;
+use crate::pricing::promo_codes::{CodeUsage, ReturnedUses};
+use crate::privacy::rules::erased_tables::Erased;
+use crate::recovery::discarded::{
+    ChangeId, DiscardedChange, DiscardedCommand, DiscardedOrder, DiscardedRefusal, PARTNERS_MAX, merge_scans,
+};
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
+use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;
 use crate::store::tables::order_key;
-use crate::catalog::terms::PerformanceStatus;
 
 /// An order's final version, and the state that it replaces.
 struct Adoption<'c> {

@@ -1,36 +1,24 @@
 //! Recording a purchase's [history](PurchaseHistory) for the gateway, and booking its exchanges again after a rollback.
 
 use super::lost_payments::LOST_ORDER_REASON;
-use crate::orders::rules::history::Cause;
-use crate::money::commit::SeatRelease;
-use crate::payments::rules::gateway_updates::AMOUNT_MAX;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::PricedSeat;
-use crate::money::Item;
-use crate::money::PurchaseChange;
-use crate::money::read_purchase;
 use crate::error::FatalError;
-use crate::exchanges::ExchangeRefusal;
-use crate::exchanges::Replacement;
-use crate::orders::history::Actor;
+use crate::exchanges::{ExchangeRefusal, Replacement};
 use crate::ids::TicketId;
-use crate::recovery::lost_payments::ExchangeHistory;
-use crate::recovery::lost_payments::OrderHistory;
-use crate::recovery::lost_payments::PaymentRecovery;
-use crate::recovery::lost_payments::Purchase;
-use crate::recovery::lost_payments::PurchaseHistory;
-use crate::recovery::lost_payments::RecoveryCommand;
-use crate::recovery::lost_payments::TaskHistories;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::RefundId;
-use crate::orders::order::TicketStatus;
-use crate::refusal::Refusal;
+use crate::money::commit::SeatRelease;
+use crate::money::{Item, PurchaseChange, read_purchase};
 use crate::orders::eligibility::Party;
+use crate::orders::history::Actor;
+use crate::orders::order::{Buyer, Order, OrderStatus, PaymentStatus, RefundId, TicketStatus};
+use crate::orders::rules::history::Cause;
+use crate::payments::rules::gateway_updates::AMOUNT_MAX;
+use crate::recovery::lost_payments::{
+    ExchangeHistory, OrderHistory, PaymentRecovery, Purchase, PurchaseHistory, RecoveryCommand, TaskHistories,
+};
+use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {
     pub(crate) fn apply_recovery(&mut self, command: &RecoveryCommand) -> CommandResult {

@@ -5,42 +5,31 @@
 
 use std::collections::BTreeSet;
 
-use crate::orders::rules::history::Cause;
-use crate::checkout::rules::orders::new_order;
-use crate::checkout::rules::orders::set_booked;
-use crate::money::commit::SeatRelease;
-use crate::holds::rules::hold_resizing::surplus;
-use crate::payments::rules::gateway_updates::AMOUNT_MAX;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::terms::PerformanceStatus;
 use crate::change::{OrderNotice, OutboxTask};
+use crate::checkout::rules::orders::{new_order, set_booked};
 use crate::command::{CancellingParty, Outcome, PaymentChoice, PricedSeat, SeatOrArea};
-use crate::money::ChangeContext;
-use crate::money::Effect;
-use crate::money::PurchaseChange;
-use crate::money::plan;
-use crate::money::plan;
 use crate::error::FatalError;
-use crate::exchanges::ExchangeRefusal;
-use crate::exchanges::Replacement;
-use crate::orders::history::Actor;
+use crate::exchanges::{ExchangeRefusal, Replacement};
 use crate::holds::hold::Hold;
-use crate::ids::{HoldId, OrderId};
 use crate::holds::inventory::Inventory;
+use crate::holds::rules::hold_resizing::surplus;
+use crate::ids::{HoldId, OrderId};
 use crate::levels;
-use crate::recovery::lost_payments::GatewayRefund;
-use crate::recovery::lost_payments::PaymentRecovery;
-use crate::recovery::lost_payments::Purchase;
-use crate::recovery::lost_payments::PurchaseHistory;
+use crate::money::commit::SeatRelease;
 use crate::money::currency::Money;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
+use crate::money::{ChangeContext, Effect, PurchaseChange, plan};
+use crate::orders::history::Actor;
+use crate::orders::order::{Order, OrderStatus, PaymentStatus};
+use crate::orders::rules::history::Cause;
+use crate::payments::rules::gateway_updates::AMOUNT_MAX;
 use crate::pricing::Pricing;
+use crate::recovery::lost_payments::{GatewayRefund, PaymentRecovery, Purchase, PurchaseHistory};
 use crate::refusal::Refusal;
 use crate::store::tables;
 use crate::store::tables::order_key;
-use crate::catalog::terms::PerformanceStatus;
 
 /// Maximum number of tickets in a recovered order. A ticket's index must fit in its id.
 const TICKETS_MAX: usize = 200;
@@ -233,11 +222,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(crate) fn save_lost_order(
-        &mut self,
-        mut order: Order,
-        notice: Option<OrderNotice>,
-    ) -> CommandResult {
+    pub(crate) fn save_lost_order(&mut self, mut order: Order, notice: Option<OrderNotice>) -> CommandResult {
         if let Some(notice) = notice {
             self.notify_buyer(&order, notice)?;
         }

@@ -4,31 +4,27 @@
 //! its payment is applied as a late payment. It books the same seats if they are free and is refunded
 //! otherwise.
 
-use crate::orders::rules::history::Cause;
-use crate::checkout::rules::orders::set_booked;
-use crate::payments::rules::gateway_updates::AMOUNT_MAX;
-use crate::payments::rules::payment_results::CaptureTiming;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::payments::bank_transfer::EXPIRED_CODE;
+use crate::catalog::terms::PerformanceStatus;
 use crate::change::{OrderNotice, OutboxTask};
+use crate::checkout::rules::orders::set_booked;
 use crate::command::{Outcome, PaymentResult, PricedSeat};
 use crate::exchanges::ExchangeRefusal;
-use crate::orders::history::AuditRemark;
-use crate::orders::history::OrderAction;
 use crate::ids::{HoldId, OrderId};
 use crate::levels;
-use crate::operations::migration::OrderImport;
 use crate::money::currency::Money;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::TicketStatus;
-use crate::refusal::Refusal;
+use crate::operations::migration::OrderImport;
 use crate::orders::eligibility::Prohibition;
+use crate::orders::history::{AuditRemark, OrderAction};
+use crate::orders::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
+use crate::orders::rules::history::Cause;
+use crate::payments::bank_transfer::EXPIRED_CODE;
+use crate::payments::rules::gateway_updates::AMOUNT_MAX;
+use crate::payments::rules::payment_results::CaptureTiming;
+use crate::refusal::Refusal;
 use crate::store::tables;
 use crate::store::tables::order_key;
-use crate::catalog::terms::PerformanceStatus;
 
 impl LedgerEntry<'_> {
     pub(crate) fn restore_order(&mut self, lost: &OrderImport) -> CommandResult {

@@ -1,22 +1,18 @@
 //! Booking the money of orders that come from another history. Their transactions are dated at the import.
 
-use crate::apply::LedgerEntry;
-use crate::payments::bank_transfer::PaymentEvents;
-use crate::money;
-use crate::money::Initiator;
-use crate::money::Purchase;
-use crate::money::Transaction;
-use crate::money::TransactionCause;
 use crate::accounting::documents::read_order_documents;
-use crate::error::FatalError;
-use crate::recovery::lost_payments::TaskHistories;
-use crate::store::rows::OfficeRows;
+use crate::apply::LedgerEntry;
 use crate::box_office::till_tax::RefundTax;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::supplement::OrderExtension;
+use crate::error::FatalError;
+use crate::money;
+use crate::money::{Initiator, Purchase, Transaction, TransactionCause};
+use crate::orders::order::{Buyer, Order};
 use crate::orders::rows::OrderRows;
+use crate::orders::supplement::OrderExtension;
+use crate::payments::bank_transfer::PaymentEvents;
+use crate::recovery::lost_payments::TaskHistories;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 
 impl LedgerEntry<'_> {
@@ -144,10 +140,7 @@ impl LedgerEntry<'_> {
 }
 
 /// Rejects a record that contradicts the orders of its purchase.
-pub(crate) fn check_imported_record(
-    record: Option<&Purchase>,
-    orders: &[Order],
-) -> Result<(), Refusal> {
+pub(crate) fn check_imported_record(record: Option<&Purchase>, orders: &[Order]) -> Result<(), Refusal> {
     if record.is_some_and(|record| !record.is_consistent_with(orders)) {
         return Err(Refusal::AmountMismatch);
     }

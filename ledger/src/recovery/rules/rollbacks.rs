@@ -8,25 +8,16 @@ use crate::error::FatalError;
 use crate::ids::GROUP_PARTITION_FLAG;
 use crate::levels;
 use crate::operations::migration::venue_from_key;
-use crate::store::rows::AllottedSeatList;
-use crate::store::rows::HostedBranch;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::OpenAllotment;
-use crate::store::rows::group_scope;
 use crate::orders::order::Order;
-use crate::refusal::Refusal;
 use crate::recovery::rollback;
-use crate::recovery::rollback::Rollback;
-use crate::recovery::rollback::RollbackCause;
+use crate::recovery::rollback::{Rollback, RollbackCause};
+use crate::refusal::Refusal;
+use crate::store::rows::{AllottedSeatList, HostedBranch, OfficeRows, OpenAllotment, group_scope};
 use crate::store::tables::SeatsKey;
 
 impl LedgerEntry<'_> {
     /// Records a rollback for every venue that this group owns and for the branches that it hosts.
-    pub(crate) fn record_group_rollback(
-        &mut self,
-        cause: RollbackCause,
-        clock_ms: u64,
-    ) -> CommandResult {
+    pub(crate) fn record_group_rollback(&mut self, cause: RollbackCause, clock_ms: u64) -> CommandResult {
         let lost_since_ms = self.journal.head().now_ms.saturating_sub(self.limits.ahead_ms);
         let last_counter = self.numbers.id;
         self.numbers.id = rollback::counter_after_loss(last_counter, lost_since_ms, clock_ms);

@@ -9,13 +9,13 @@ use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::SeatStatus;
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::error::FatalError;
-use crate::ids::{HoldId, PerformanceId};
 use crate::holds::inventory::Inventory;
+use crate::ids::{HoldId, PerformanceId};
+use crate::levels;
 use crate::orders::order::Order;
 use crate::orders::rows::OrderRows;
 use crate::packages::PackageSale;
 use crate::refusal::Refusal;
-use crate::levels;
 use crate::store::tables;
 
 /// The seats of the orders that one command adopts together.

@@ -2,42 +2,27 @@
 
 use redb::ReadableTable;
 
-use crate::orders::rules::history::Cause;
-use crate::money::commit::SeatRelease;
-use crate::catalog::rules::setup::killed_by;
 use crate::apply::state_updates::{FREE_SEAT, booked_by};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::rules::setup::killed_by;
 use crate::change::{OrderNotice, OutboxTask, TicketNotice};
 use crate::command::{Cancellation, CancellingParty, Outcome, SeatOrArea};
-use crate::money::Item;
-use crate::money::Plan;
-use crate::money::PurchaseChange;
-use crate::refunds::command::RefundCommand;
 use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::orders::history::OrderAction;
 use crate::ids::{OrderId, PerformanceId, TicketId};
-use crate::money::currency::Money;
-use crate::money::currency::PostingAccount;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::UsedReturn;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::RefundId;
-use crate::orders::order::RefundStatus;
-use crate::orders::order::TicketStatus;
-use crate::pricing::PricingRefusal;
-use crate::refusal::Refusal;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
-use crate::orders::eligibility::Prohibition;
-use crate::store::tables::KillRecord;
-use crate::store::tables::PairKey;
-use crate::store::tables::order_key;
-use crate::store::tables::split_pair;
 use crate::levels;
-use crate::store::record;
-use crate::store::tables;
+use crate::money::commit::SeatRelease;
+use crate::money::currency::{Money, PostingAccount};
+use crate::money::{Item, Plan, PurchaseChange};
+use crate::orders::eligibility::{Action, Party, Prohibition};
+use crate::orders::history::{Actor, OrderAction};
+use crate::orders::order::{Order, OrderStatus, RefundId, RefundStatus, TicketStatus};
+use crate::orders::rules::history::Cause;
+use crate::pricing::PricingRefusal;
+use crate::refunds::command::RefundCommand;
+use crate::refusal::Refusal;
+use crate::store::rows::{OfficeRows, UsedReturn};
+use crate::store::tables::{KillRecord, PairKey, order_key, split_pair};
+use crate::store::{record, tables};
 
 /// Reason of the kill that keeps the seats of returned, used tickets off sale.
 pub(crate) const OCCUPIED_SEAT_REASON: &str = "Ticket returned after entry";
@@ -157,11 +142,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    pub(crate) fn cancel_orders(
-        &mut self,
-        performance: PerformanceId,
-        limit: u32,
-    ) -> CommandResult {
+    pub(crate) fn cancel_orders(&mut self, performance: PerformanceId, limit: u32) -> CommandResult {
         let mut offer = self.inventory(performance)?.offer.clone();
         let Some(mut called_off) = offer.called_off.take() else {
             return Err(Refusal::Invalid("the performance was not cancelled".to_owned()).into());
@@ -321,11 +302,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns those of `tickets` that were used for entry. Below feature level 9, a return ignores that.
-    pub(crate) fn used_among(
-        &self,
-        order: &Order,
-        tickets: &[usize],
-    ) -> Result<Vec<usize>, FatalError> {
+    pub(crate) fn used_among(&self, order: &Order, tickets: &[usize]) -> Result<Vec<usize>, FatalError> {
         if !self.has_after_sales_rules() {
             return Ok(Vec::new());
         }
@@ -420,22 +397,13 @@ impl LedgerEntry<'_> {
     }
 
     /// Records who canceled tickets for which there is no refund that would name them.
-    pub(crate) fn add_cancellation_remark(
-        &self,
-        order: &mut Order,
-        tickets: &[usize],
-        cause: &Cause<'_>,
-    ) {
+    pub(crate) fn add_cancellation_remark(&self, order: &mut Order, tickets: &[usize], cause: &Cause<'_>) {
         // The cast is safe: an order has at most 200 tickets.
         self.add_remark(order, OrderAction::Cancelled { tickets: tickets.len() as u16 }, cause);
     }
 
     /// Enqueues the task that sends a refund to the gateway.
-    pub(crate) fn send_refund(
-        &mut self,
-        order: &mut Order,
-        id: RefundId,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn send_refund(&mut self, order: &mut Order, id: RefundId) -> Result<(), FatalError> {
         let extras = self.steps.ended_extras(self, std::slice::from_ref(order))?;
         // A ticket that a chargeback canceled may be reissued, so it does not count.
         let void_tickets: Option<Vec<u8>> = (self.level >= levels::ROLLBACK_EPOCHS).then(|| {
@@ -467,10 +435,7 @@ impl LedgerEntry<'_> {
 }
 
 /// Returns the sorted indices of the tickets to cancel. An empty list selects all valid tickets.
-pub(crate) fn resolve_ticket_indices(
-    order: &Order,
-    tickets: &[TicketId],
-) -> Result<Vec<usize>, Refusal> {
+pub(crate) fn resolve_ticket_indices(order: &Order, tickets: &[TicketId]) -> Result<Vec<usize>, Refusal> {
     if tickets.is_empty() {
         return Ok(order.valid_ticket_indices());
     }

@@ -1,18 +1,17 @@
 //! Canceling all remaining dates of a purchase in one step.
 
-use crate::orders::rules::history::Cause;
-use crate::money::commit::SeatRelease;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{CancellingParty, Outcome};
-use crate::refunds::remaining_dates::PurchaseCancellation;
-use crate::money::PurchaseChange;
 use crate::error::FatalError;
 use crate::ids::OrderId;
+use crate::money::PurchaseChange;
+use crate::money::commit::SeatRelease;
 use crate::money::currency::Money;
-use crate::orders::order::Order;
-use crate::orders::order::RefundId;
 use crate::money::quote::RefundQuote;
+use crate::orders::order::{Order, RefundId};
+use crate::orders::rules::history::Cause;
+use crate::refunds::remaining_dates::PurchaseCancellation;
 use crate::refusal::Refusal;
 
 /// The result of canceling one order's tickets.
@@ -23,11 +22,7 @@ struct CanceledDate {
 }
 
 impl LedgerEntry<'_> {
-    pub(super) fn cancel_remaining_dates(
-        &mut self,
-        id: OrderId,
-        cause: &Cause<'_>,
-    ) -> CommandResult {
+    pub(super) fn cancel_remaining_dates(&mut self, id: OrderId, cause: &Cause<'_>) -> CommandResult {
         let state = self.load_purchase(&self.load_order(id)?)?;
         let mut dates: Vec<(&Order, Vec<usize>)> = Vec::new();
         for order in &state.orders {

@@ -3,36 +3,25 @@
 use std::collections::BTreeMap;
 
 use crate::apply::LedgerEntry;
-use crate::reports::campaigns::Campaign;
-use crate::reports::campaigns::CampaignOrder;
 use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::levels;
 use crate::operations::migration::TrackedTable;
+use crate::orders::order::{Order, OrderStatus};
+use crate::reports::campaigns::{Campaign, CampaignOrder};
+use crate::reports::sales_totals::{OrderSales, UtcOffsets};
 use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::reports::sales_totals::OrderSales;
-use crate::reports::sales_totals::UtcOffsets;
 
 impl LedgerEntry<'_> {
     /// Stores the campaign of an order that was just placed, and counts its figures.
-    pub(crate) fn attribute_order(
-        &mut self,
-        id: OrderId,
-        campaign: &Campaign,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn attribute_order(&mut self, id: OrderId, campaign: &Campaign) -> Result<(), FatalError> {
         let order = self.load_linked_order(id)?;
         self.record_campaign(&order, campaign)?;
         self.update_campaign_sales(&order)
     }
 
     /// Stores an order's campaign, unless it has one. Saving the order adds the figures.
-    pub(crate) fn record_campaign(
-        &mut self,
-        order: &Order,
-        campaign: &Campaign,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn record_campaign(&mut self, order: &Order, campaign: &Campaign) -> Result<(), FatalError> {
         // A decoded campaign has not passed through the constructor's limits.
         let Some(campaign) = Campaign::new(campaign.values()) else { return Ok(()) };
         if self.load_campaign(order)?.is_none() {

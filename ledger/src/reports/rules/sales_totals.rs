@@ -11,25 +11,16 @@ use redb::ReadableTable;
 use super::campaigns::recount_campaign;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::money::OrderAccount;
-use crate::money::read_purchase;
 use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::levels;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::store::order_progress::read_order_progress;
-use crate::store::record;
+use crate::money::{OrderAccount, read_purchase};
+use crate::orders::order::{Order, OrderStatus};
 use crate::refusal::Refusal;
-use crate::reports::sales_totals::ALL_ORDERS_COUNTED;
-use crate::reports::sales_totals::OrderSales;
-use crate::reports::sales_totals::SalesTotals;
-use crate::reports::sales_totals::UtcOffsets;
-use crate::store::tables;
-use crate::store::tables::PairKey;
-use crate::store::tables::id_key;
-use crate::store::tables::order_key;
-use crate::store::tables::split_pair;
+use crate::reports::sales_totals::{ALL_ORDERS_COUNTED, OrderSales, SalesTotals, UtcOffsets};
+use crate::store::order_progress::read_order_progress;
+use crate::store::tables::{PairKey, id_key, order_key, split_pair};
+use crate::store::{record, tables};
 
 impl LedgerEntry<'_> {
     pub(crate) fn backfill_sales_totals(
@@ -74,11 +65,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Treated { count: self.count_earlier_orders(performance, limit)?.max(count) })
     }
 
-    pub(crate) fn add_seat_map_views(
-        &mut self,
-        performance: PerformanceId,
-        views: u32,
-    ) -> CommandResult {
+    pub(crate) fn add_seat_map_views(&mut self, performance: PerformanceId, views: u32) -> CommandResult {
         let Some(turnover) = self.memory.sales_totals_mut(&self.tables, performance)? else {
             return Ok(Outcome::Treated { count: 0 });
         };
@@ -105,11 +92,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Counts a new hold.
-    pub(crate) fn count_hold(
-        &mut self,
-        performance: PerformanceId,
-        hold: HoldId,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn count_hold(&mut self, performance: PerformanceId, hold: HoldId) -> Result<(), FatalError> {
         if let Some(turnover) = self.memory.sales_totals_mut(&self.tables, performance)?
             && turnover.counts_hold(hold)
         {

@@ -25,9 +25,7 @@ use serde::Deserialize;
 
 use crate::ids::{COUNTER_MAX, HoldId, OrderId};
 use crate::money::currency::Currency;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::RefundStatus;
+use crate::orders::order::{Order, OrderStatus, RefundStatus};
 
 /// Maximum number of UTC offsets in a [`UtcOffsets`].
 pub const MAX_UTC_OFFSETS: usize = 64;

@@ -10,21 +10,15 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Day, DaySales, MoneyTotals, SalesTotals, UtcOffsets, update_map_entry};
-use crate::reports::campaigns::CampaignSales;
-use crate::money::Item;
-use crate::money::Line;
-use crate::money::OrderAccount;
-use crate::money::Purchase;
 use crate::error::FatalError;
 use crate::ids::OrderId;
-use crate::money::currency::PostingAccount;
-use crate::store::rows::OfficeRows;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::order::PaymentStatus;
-use crate::orders::order::TicketStatus;
 use crate::legacy::quotes::full_refund_quote;
+use crate::money::currency::PostingAccount;
+use crate::money::{Item, Line, OrderAccount, Purchase};
+use crate::orders::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
+use crate::reports::campaigns::CampaignSales;
 use crate::store::read::Reader;
+use crate::store::rows::OfficeRows;
 
 /// An order's part of the sales totals. It is stored only once it differs from the [derived](Self::derive) value, so a
 /// plain purchase needs no row.

@@ -34,8 +34,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::RequestKey;
 use crate::error::FatalError;
 use crate::log_position::LogPosition;
-use crate::operations::migration::Blob;
-use crate::operations::migration::StoredAnswer;
+use crate::operations::migration::{Blob, StoredAnswer};
 use crate::store::visitor::TableVisitor;
 
 /// Result of looking up an idempotency key.

@@ -4,13 +4,10 @@ use redb::ReadableTable;
 
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::waiting_room::on_sales::OnSaleRecord;
-use crate::waiting_room::on_sales::RECORDS_PER_VENUE_MAX;
-use crate::waiting_room::on_sales::record_item;
 use crate::refusal::Refusal;
+use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables::id_key;
+use crate::waiting_room::on_sales::{OnSaleRecord, RECORDS_PER_VENUE_MAX, record_item};
 
 impl LedgerEntry<'_> {
     pub(crate) fn record_on_sale(&mut self, record: &OnSaleRecord) -> CommandResult {

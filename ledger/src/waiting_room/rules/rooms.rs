@@ -4,19 +4,18 @@ use std::collections::BTreeSet;
 
 use redb::ReadableTable;
 
-use crate::holds::rules::lifecycle::ValidatedHold;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::terms::PerformanceStatus;
 use crate::command::{Outcome, Secret};
 use crate::error::FatalError;
 use crate::holds::hold::CustomerKey;
+use crate::holds::rules::lifecycle::ValidatedHold;
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
 use crate::orders::order::Order;
 use crate::refusal::Refusal;
+use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables::id_key;
-use crate::catalog::terms::PerformanceStatus;
 use crate::waiting_room::{
     ADMISSIONS_PER_MINUTE_RANGE, Admissions, DRAW_DELAY_MS, MESSAGE_CHARS_MAX, PassHolds, RoomCommand,
     RoomLink, RoomPass, RoomSettings, SHARING_PERFORMANCES_MAX, WaitingRoom, read_room,

@@ -2,28 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use crate::holds::rules::lifecycle::ValidatedHold;
 use super::party_seating::{acceptable_categories, seat_party};
-use crate::pricing::rules::hold_prices::PriceRequest;
-use crate::holds::rules::seat_selection;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, Ledger, LedgerEntry};
+use crate::catalog::terms::PerformanceStatus;
 use crate::command::{HoldRequest, Holder, Outcome, PricedSeat, Secret, Selection};
 use crate::error::FatalError;
-use crate::holds::hold::CustomerKey;
-use crate::holds::hold::Hold;
-use crate::ids::{HoldId, PerformanceId};
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::holds::inventory::Inventory;
+use crate::holds::rules::lifecycle::ValidatedHold;
+use crate::holds::rules::seat_selection;
+use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::group_scope;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
+use crate::orders::order::{Buyer, Order, OrderStatus};
 use crate::pricing::SaleKind;
+use crate::pricing::rules::hold_prices::PriceRequest;
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;
-use crate::catalog::terms::PerformanceStatus;
 use crate::waitlist::{
     CLOSED_PARTIES_MAX, OFFER_STEPS_MAX, OpenOffer, PARTY_SIZE_MAX, Party, PartyEntry, PartyOfPerson,
     QueueCursor, QueuedParty, WAITING_PARTIES_MAX, Waitlist, WaitlistCommand, WaitlistRefusal,
@@ -106,11 +102,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Deletes the entry of a guest or an account that is being erased.
-    pub(crate) fn erase_party(
-        &mut self,
-        performance: PerformanceId,
-        who: &Buyer,
-    ) -> Result<(), FatalError> {
+    pub(crate) fn erase_party(&mut self, performance: PerformanceId, who: &Buyer) -> Result<(), FatalError> {
         let key = CustomerKey::from_email(&who.email);
         match self.tables.offices.one::<PartyEntry>(performance.0, key.0)? {
             Some(entry) if entry.contact.account == who.account => self.withdraw_party(performance, &entry),

@@ -1,10 +1,10 @@
 //! Choosing the seats to offer to a waiting party.
 
-use crate::holds::rules::seat_selection;
+use crate::command::{PricedSeat, SeatOrArea};
 use crate::holds::best_available;
 use crate::holds::best_available::SeatCriteria;
-use crate::command::{PricedSeat, SeatOrArea};
 use crate::holds::inventory::Inventory;
+use crate::holds::rules::seat_selection;
 use crate::waitlist::Party;
 
 /// Offers are priced with the first ticket type. The buyer can change it at checkout.

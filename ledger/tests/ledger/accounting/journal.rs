@@ -6,20 +6,11 @@ use std::sync::Arc;
 use marquee_ledger::accounting::{JournalSelection, PeriodClosing, series_start};
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::orders::purchase::{PurchasePart, TillMethod, TillPayment};
 use marquee_ledger::pricing::{Fee, FeeScope, LineRefund, Percent, SalesRules, Tax, TaxRounding};
-use marquee_ledger::orders::purchase::PurchasePart;
-use marquee_ledger::orders::purchase::TillMethod;
-use marquee_ledger::orders::purchase::TillPayment;
 use marquee_ledger::recovery::rollback::RollbackCause;
-use marquee_ledger::AccountId;
-use marquee_ledger::Command;
+use marquee_ledger::{AccountId, Command, OrderId, OrganizationId, Outcome, Refusal, VenueId, levels};
 use marquee_schema::Level;
-use marquee_ledger::OrderId;
-use marquee_ledger::OrganizationId;
-use marquee_ledger::Outcome;
-use marquee_ledger::Refusal;
-use marquee_ledger::VenueId;
-use marquee_ledger::levels;
 
 use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger, VENUE};
 

@@ -3,11 +3,10 @@
 use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::JournalSelection;
+use marquee_ledger::accounting::statement::{
+    StatementCommand, StatementItem, StatementItemKind, StatementRefusal,
+};
 use marquee_ledger::money::Initiator;
-use marquee_ledger::accounting::statement::StatementCommand;
-use marquee_ledger::accounting::statement::StatementItem;
-use marquee_ledger::accounting::statement::StatementItemKind;
-use marquee_ledger::accounting::statement::StatementRefusal;
 use marquee_ledger::{Command, Money, OrganizationId, Refusal, levels};
 
 use crate::fixture::{FirstLevel, START_MS, TestLedger, VENUE};

@@ -1,45 +1,25 @@
 //! Worked examples of refunds and chargebacks. The ledger is audited after every change, and every cancellation is
 //! compared with its preview.
 
+use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::command::CancellingParty::{self, Buyer, Seller};
 use marquee_ledger::command::{Cancellation, OrderRequest, Selection};
-use marquee_ledger::money::ChangeContext;
-use marquee_ledger::money::Item;
-use marquee_ledger::money::OrderAccount;
-use marquee_ledger::money::PurchaseChange;
-use marquee_ledger::money::PurchaseView;
-use marquee_ledger::refunds::command::RefundCommand;
-use marquee_ledger::money::Tender;
-use marquee_ledger::money::plan;
-use marquee_ledger::money::plan;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
+use marquee_ledger::door::{DoorCommand, Scan};
 use marquee_ledger::exchanges::ExchangeRequest;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
-use marquee_ledger::orders::order::GatewayRefundState::Refunded;
-use marquee_ledger::pricing::{FeeScope, LineRefund};
 use marquee_ledger::money::quote::Payout;
+use marquee_ledger::money::{ChangeContext, Item, OrderAccount, PurchaseChange, PurchaseView, Tender, plan};
 use marquee_ledger::orders::eligibility::Prohibition;
-use marquee_ledger::AccountId;
-use marquee_ledger::Command;
+use marquee_ledger::orders::history::Actor;
+use marquee_ledger::orders::order::GatewayRefundState;
+use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, Refunded};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
+use marquee_ledger::pricing::{FeeScope, LineRefund};
+use marquee_ledger::refunds::command::RefundCommand;
+use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, Refusal, levels};
 use marquee_schema::Level;
-use marquee_ledger::Order;
-use marquee_ledger::OrderId;
-use marquee_ledger::Outcome;
-use marquee_ledger::Refusal;
-use marquee_ledger::levels;
 
 use crate::fixture::{self, PERFORMANCE, SHOW_START_MS, TestLedger, VENUE};
-use crate::pricing::order_lines::sale::Sale;
-use crate::pricing::order_lines::sale::cancel;
-use crate::pricing::order_lines::sale::sale;
+use crate::pricing::order_lines::sale::{Sale, cancel, sale};
 
 const STAFF: AccountId = AccountId(5);
 

@@ -1,8 +1,7 @@
 //! The rules of feature level 9: disputes, debts, invoices, clerks' permissions and the limits of an order's history.
 
 use marquee_ledger::command::BuyerChange;
-use marquee_ledger::orders::history::MAX_BUYER_CHANGES;
-use marquee_ledger::orders::history::MAX_REMARKS_FOR_TRANSFERS;
+use marquee_ledger::orders::history::{MAX_BUYER_CHANGES, MAX_REMARKS_FOR_TRANSFERS};
 use marquee_ledger::{Command, Refusal, Request};
 
 use super::script::run_script;

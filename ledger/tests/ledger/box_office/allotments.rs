@@ -2,19 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::OrderImport;
 use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::BranchRequest;
-use marquee_ledger::box_office::allotment::CounterSale;
-use marquee_ledger::box_office::allotment::SalesLogEntry;
+use marquee_ledger::box_office::allotment::{AllotmentCommand, BranchRequest, CounterSale, SalesLogEntry};
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::operations::migration::{ConflictVerdict, MigrationAction, OrderImport};
 
 use super::script::{ScriptRunner, continue_script, run_script};
-use crate::fixture::FirstLevel;
-use crate::fixture::PERFORMANCE;
+use crate::fixture::{FirstLevel, PERFORMANCE};
 use crate::operations::migration_coordinator::migration_command;
 
 #[test]

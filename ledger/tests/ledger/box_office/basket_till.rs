@@ -5,35 +5,20 @@
 use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::{Account, JournalSelection};
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardCredential;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::command::{Secret, Selection};
 use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Session;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::Till;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketSale;
-use marquee_ledger::box_office::till_basket::BasketTrade;
-use marquee_ledger::box_office::till_basket::TillBasket;
+use marquee_ledger::box_office::till::{
+    DeviceJob, Operation, RequestedSeats, Return, Sale, Session, Tender, Till, TillCommand, TillTransaction,
+};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::command::{Secret, Selection};
+use marquee_ledger::gift_cards::products::{CardProduct, CardProductKind};
+use marquee_ledger::gift_cards::{CardCode, CardCredential, CardState};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{PackageAction, PackageCommand, PackageDefinition, PackageKind, PackagePrice};
 use marquee_ledger::{Command, EventId, OrderId, Outcome, PackageId, PerformanceId, Refusal, TillId, levels};
 
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::terms;
+use crate::checkout::baskets::{Shop, performance, terms};
 use crate::fixture::VENUE;
 use crate::gift_cards::SELLER;
 

@@ -1,29 +1,21 @@
 //! Baskets, packages and cards at a till.
 
+use marquee_ledger::box_office::OfficeRefusal;
+use marquee_ledger::box_office::till::{Operation, RequestedSeats, Tender};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketTrade};
 use marquee_ledger::checkout::basket::BasketRefusal;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardStatus;
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{SeatOrArea, Secret};
-use marquee_ledger::box_office::OfficeRefusal;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketTrade;
+use marquee_ledger::gift_cards::{CardRefusal, CardStatus};
+use marquee_ledger::orders::eligibility::Prohibition;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::packages::{PackageAction, PackageKind, PackageRefusal, RenewalTerms, Subscriber};
+use marquee_ledger::pricing::promo_codes::{PromoAction, PromoCode, PromoCommand, PromoRefusal};
 use marquee_ledger::pricing::{Percent, Reduction};
-use marquee_ledger::pricing::promo_codes::PromoAction;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::PromoCommand;
-use marquee_ledger::pricing::promo_codes::PromoRefusal;
-use marquee_ledger::orders::eligibility::Prohibition;
 use marquee_ledger::{Command, Refusal, VenueId};
 
 use super::basket_till::{BasketTill, CASH, SERIES, seat, series_definition, tickets, till_id, whole};
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::terms;
+use crate::checkout::baskets::{performance, terms};
 use crate::fixture::{START_MS, VENUE, guest_buyer};
 use crate::gift_cards::SELLER;
 

@@ -4,27 +4,18 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use marquee_ledger::accounting::{Account, JournalSelection};
-use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::BranchRequest;
-use marquee_ledger::box_office::allotment::CounterSale;
-use marquee_ledger::box_office::allotment::SalesLogEntry;
+use marquee_ledger::box_office::allotment::{AllotmentCommand, BranchRequest, CounterSale, SalesLogEntry};
 use marquee_ledger::box_office::counter_pricing::SaleQuery;
 use marquee_ledger::box_office::till::Tender;
+use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::checkout::input::HoldOptions;
+use marquee_ledger::pricing::promo_codes::{PromoAction, PromoCode, PromoCommand};
 use marquee_ledger::pricing::{
     AddOn, Donation, Fee, FeeScope, LineRefund, Percent, Reduction, SalesRules, Tax, TaxRounding, TaxTotal,
 };
-use marquee_ledger::pricing::promo_codes::PromoAction;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::PromoCommand;
-use marquee_ledger::catalog::terms::Terms;
-use marquee_ledger::Command;
-use marquee_schema::Level;
-use marquee_ledger::Order;
-use marquee_ledger::VenueId;
-use marquee_ledger::levels;
-use marquee_schema::Stored;
+use marquee_ledger::{Command, Order, VenueId, levels};
+use marquee_schema::{Level, Stored};
 
 use super::script::{ScriptRunner, continue_script, run_script};
 use crate::fixture::{FirstLevel, PERFORMANCE, VENUE, default_terms};

@@ -1,15 +1,13 @@
 //! Tills and branches after a restore.
 
 use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::box_office::allotment::RecoveredSales;
-use marquee_ledger::box_office::allotment::SalesLogEntry;
+use marquee_ledger::box_office::allotment::{RecoveredSales, SalesLogEntry};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::{Command, OfficeId, Outcome, Refusal, levels};
 
 use super::script::{ScriptRunner, continue_script, run_script};
 use crate::fixture::{FirstLevel, VENUE, secret_for};
-use crate::recovery::rollbacks::is_lost;
-use crate::recovery::rollbacks::roll_back;
+use crate::recovery::rollbacks::{is_lost, roll_back};
 
 #[test]
 fn till_keeps_selling_and_starts_a_new_receipt_series() {

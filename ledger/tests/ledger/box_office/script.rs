@@ -5,44 +5,23 @@
 //! numbered from 0 in creation order; `0.1` is the second ticket of the first order. Both ledgers are audited
 //! and reopened after each line.
 
+use marquee_ledger::box_office::allotment::{
+    AllotmentCommand, AllotmentGrant, AllotmentSeats, AutoAllotmentRule, Branch, BranchCommand,
+    BranchRequest, SeatShare,
+};
+use marquee_ledger::box_office::member::{ClerkPermission, ClerkPermissions};
+use marquee_ledger::box_office::till::{
+    DeskCommand, DeviceJob, DoorNote, Operation, ReceiptEvent, RequestedSeats, Reservation, Return, Sale,
+    Tender, TillCommand, TillTransaction,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::catalog::terms::{HallOccupancy, Terms};
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{BestAvailable, CancellingParty, Selection};
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::AllotmentGrant;
-use marquee_ledger::box_office::allotment::AllotmentSeats;
-use marquee_ledger::box_office::allotment::AutoAllotmentRule;
-use marquee_ledger::box_office::allotment::Branch;
-use marquee_ledger::box_office::allotment::BranchCommand;
-use marquee_ledger::box_office::allotment::BranchRequest;
-use marquee_ledger::box_office::allotment::SeatShare;
-use marquee_ledger::door::AdmissionRules;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
-use marquee_ledger::door::ScanUndo;
-use marquee_ledger::box_office::member::ClerkPermission;
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeskCommand;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::DoorNote;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Reservation;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::door::{AdmissionRules, DoorCommand, Scan, ScanUndo};
+use marquee_ledger::orders::order::{Buyer, GatewayRefundState, RefundId};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{
     AccountId, AllotmentId, Command, HoldId, Limits, OfficeId, Options, OrderId, Outcome, Refusal, TicketId,
 };

@@ -1,20 +1,18 @@
 //! A performance's own capacity and withheld tickets, with comps, waitlists, new layouts and recovery.
 
-use marquee_ledger::catalog::capacity::AreaChange;
-use marquee_ledger::catalog::capacity::CapacityChange;
-use marquee_ledger::command::{AreaRequest, CancellingParty, Selection};
+use marquee_ledger::catalog::capacity::{AreaChange, CapacityChange};
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::checkout::comps::CompRequest;
+use marquee_ledger::command::{AreaRequest, CancellingParty, Selection};
 use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::operations::sandbox::SandboxSales;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::waitlist::{Party, WaitlistCommand};
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 use proptest::prelude::*;
 use redb::Durability;
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger};
-use crate::recovery::two_histories::Fork;
-use crate::recovery::two_histories::PATHS;
+use crate::recovery::two_histories::{Fork, PATHS};
 
 fn open(capacity: u32) -> TestLedger {
     let mut ledger =

@@ -1,7 +1,6 @@
 //! Performances in the same hall must not overlap unless the hall is marked as shared.
 
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::catalog::terms::{HallOccupancy, Terms};
 use marquee_ledger::{Command, Outcome, PerformanceId, Refusal};
 
 use crate::fixture::{self, HALL, SHOW_START_MS, TestLedger, VENUE};

@@ -1,13 +1,9 @@
 //! Rules that apply to performances with an `HallOccupancy`: the end of sales, refunds after rescheduling, refund
 //! rounding, and per-account ticket limits.
 
+use marquee_ledger::catalog::terms::{HallOccupancy, RefundPolicy, Rescheduling, Terms};
 use marquee_ledger::command::{CancellingParty, Holder, OrderRequest};
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Rescheduling;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::{AccountId, Command, HoldId, OrderId, Outcome, Refusal};
 
 use crate::fixture::{self, FirstLevel, HALL, PERFORMANCE, SHOW_START_MS, START_MS, TestLedger};

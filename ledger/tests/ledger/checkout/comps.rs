@@ -1,9 +1,9 @@
 //! Complimentary tickets that an organizer issues.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::checkout::comps::CompRequest;
 use marquee_ledger::orders::history::OrderAction;
 use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, Command, Outcome, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger};

@@ -1,11 +1,8 @@
 //! Adding guests to a guest list.
 
-use marquee_ledger::catalog::capacity::AreaChange;
-use marquee_ledger::catalog::capacity::CapacityChange;
+use marquee_ledger::catalog::capacity::{AreaChange, CapacityChange};
+use marquee_ledger::checkout::guest_list::{Guest, GuestAddition, GuestPlacement};
 use marquee_ledger::command::Secret;
-use marquee_ledger::checkout::guest_list::Guest;
-use marquee_ledger::checkout::guest_list::GuestAddition;
-use marquee_ledger::checkout::guest_list::GuestPlacement;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, Command, Outcome, Refusal, levels};
 

@@ -1,25 +1,18 @@
 //! Reservations with a payment link. They are for two standing tickets, so a second sale would find free places.
 
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::Repricing;
-use marquee_ledger::command::{AreaRequest, OrderRequest, PaymentResult, Selection};
-use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::box_office::member::ClerkPermissions;
 use marquee_ledger::box_office::phone_orders::PaymentLinkRequest;
-use marquee_ledger::box_office::till::DeskCommand;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Reservation;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::till::{
+    DeskCommand, DeviceJob, Operation, RequestedSeats, Reservation, Sale, Tender, TillCommand,
+    TillTransaction,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::checkout::input::{HoldOptions, Repricing};
+use marquee_ledger::command::{AreaRequest, OrderRequest, PaymentResult, Selection};
+use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, HoldId, Order, OrderId, Outcome, Refusal, levels};
 
 use crate::exchanges::exchange_as_support;

@@ -1,15 +1,15 @@
 //! New names and e-mail addresses, merges and erasures.
 
-use marquee_ledger::tickets::attendees::NameChange;
+use marquee_ledger::box_office::till::RequestedSeats;
 use marquee_ledger::command::{SeatOrArea, Secret};
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{
     AccountEmailChange, CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef, CustomerRefusal,
     EMAIL_CODE_MS, EmailRequest,
 };
-use marquee_ledger::box_office::till::RequestedSeats;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{PackageAction, Subscriber};
+use marquee_ledger::tickets::attendees::NameChange;
 use marquee_ledger::{AccountId, Command, CustomerId, OrderId, Refusal};
 
 use super::{ann, buyer, new_shop, note, reservation, sale, with_contact, with_pick};

@@ -1,26 +1,22 @@
 //! Which customer a record belongs to.
 
+use marquee_ledger::box_office::till::RequestedSeats;
+use marquee_ledger::box_office::till_basket::BasketItem;
 use marquee_ledger::command::{BuyerChange, OrderRequest, Secret};
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{CustomerAction, CustomerCommand, CustomerRef, CustomerRefusal};
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::{AccountId, Command, Refusal, levels};
 use redb::{ReadableTable, TableDefinition};
 
 use super::{
     GUEST_SELLER, GUEST_SHOW, ann, buyer, new_shop, note, reservation, sale, with_contact, with_pick,
 };
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::box_office::basket_till::{seat, tickets};
+use crate::checkout::baskets::{Shop, performance, seat_request};
 use crate::fixture::{self, NAMESPACE, VENUE};
 use crate::gift_cards::SELLER;
-use crate::box_office::basket_till::seat;
-use crate::box_office::basket_till::tickets;
 use crate::packages::{DEADLINE_MS, NEXT, renewal_request};
 
 #[test]

@@ -1,33 +1,27 @@
 //! Crosses the paths by which details travel with people and endings. Each person's details are unique markers, which
 //! must be in exactly one row until their erasure, and in none afterward.
 
+use marquee_ledger::box_office::till::RequestedSeats;
 use marquee_ledger::command::{OrderRequest, SeatOrArea, Secret};
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{Customer, CustomerAction, CustomerField};
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
-use marquee_ledger::imports::ImportBatch;
 use marquee_ledger::ids::ImportId;
-use marquee_ledger::imports::ImportKey;
-use marquee_ledger::imports::ImportedOrder;
-use marquee_ledger::imports::ImportedTicket;
-use marquee_ledger::box_office::till::RequestedSeats;
+use marquee_ledger::imports::{ImportBatch, ImportKey, ImportedOrder, ImportedTicket};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{PackageAction, Subscriber};
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::{AccountId, Command, OrderId, Outcome};
 
 use super::{buyer, new_shop, reservation, sale, with_contact, with_pick};
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
+use crate::box_office::basket_till::{seat, tickets};
+use crate::checkout::baskets::{Shop, performance};
+use crate::checkout::phone_orders::link_command;
 use crate::fixture::{self, VENUE};
 use crate::gift_cards::SELLER;
 use crate::imports::imported_orders::go_live;
-use crate::box_office::basket_till::seat;
-use crate::box_office::basket_till::tickets;
 use crate::packages::added_dates::ADDED;
 use crate::packages::{DEADLINE_MS, NEXT, renewal_request};
-use crate::checkout::phone_orders::link_command;
 use crate::recovery::two_histories;
 use crate::recovery::two_histories::Fork;
 

@@ -5,40 +5,26 @@ mod identity;
 mod markers;
 mod recovery;
 
+use marquee_ledger::box_office::member::ClerkPermissions;
+use marquee_ledger::box_office::till::{
+    DeskCommand, DeviceJob, Operation, RequestedSeats, Reservation, Sale, TillCommand, TillTransaction,
+};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::command::Secret;
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{Customer, CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef};
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeskCommand;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Reservation;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketSale;
-use marquee_ledger::box_office::till_basket::BasketTrade;
-use marquee_ledger::box_office::till_basket::TillBasket;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{
     Command, CustomerId, EventId, HoldId, OrderId, OrganizationId, Outcome, Refusal, TableVisitor, levels,
 };
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, Value};
 
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::basket;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::box_office::basket_till::{CASH, seat, till_id};
+use crate::checkout::baskets::{Shop, basket, performance, seat_request};
 use crate::fixture::{self, VENUE};
 use crate::gift_cards::SELLER;
-use crate::box_office::basket_till::CASH;
-use crate::box_office::basket_till::seat;
-use crate::box_office::basket_till::till_id;
 use crate::packages::SERIES;
 
 /// Sells the event of [`GUEST_SHOW`].

@@ -1,21 +1,18 @@
 //! Customers that a takeover or a restore lost.
 
 use marquee_ledger::Command;
+use marquee_ledger::box_office::till::RequestedSeats;
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::customers::{CustomerAction, CustomerChange};
-use marquee_ledger::recovery::discarded::DiscardedCommand;
-use marquee_ledger::box_office::till::RequestedSeats;
 use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::recovery::discarded::DiscardedCommand;
 use marquee_ledger::recovery::unmerged::RecordDifference;
 
 use super::{ann, buyer, new_shop, note, sale, with_pick};
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
-use crate::fixture::TestLedger;
 use crate::box_office::basket_till::seat;
-use crate::recovery::two_histories::Fork;
-use crate::recovery::two_histories::PATHS;
-use crate::recovery::two_histories::Path;
+use crate::checkout::baskets::{Shop, performance};
+use crate::fixture::TestLedger;
+use crate::recovery::two_histories::{Fork, PATHS, Path};
 
 #[test]
 fn a_lost_sale_brings_its_customer_or_joins_the_same_person() {

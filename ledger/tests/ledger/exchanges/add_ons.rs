@@ -1,8 +1,8 @@
 //! Refunding, moving and ending add-ons, and the payment that a refund draws on. Two parking spaces cost 2.00.
 
 use marquee_ledger::Command;
-use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::pricing::{FeeScope, LineRefund};
+use marquee_ledger::refunds::command::RefundCommand;
 
 use super::stock::tier_rules;
 use super::*;

@@ -1,10 +1,8 @@
 //! The names on tickets in exchanges, restores and retention.
 
-use marquee_ledger::tickets::attendees::NameChange;
-use marquee_ledger::tickets::attendees::NamingRefusal;
 use marquee_ledger::command::{BuyerChange, Secret};
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
+use marquee_ledger::tickets::attendees::{NameChange, NamingRefusal};
 use marquee_ledger::{AccountId, Command, OrderId, Refusal, levels};
 
 use super::discarded::histories;

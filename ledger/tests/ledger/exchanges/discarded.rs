@@ -1,24 +1,14 @@
 //! Adopting the changes that a restore discarded.
 
+use marquee_ledger::checkout::order_input::{OrderPlacement, OrderSeats};
 use marquee_ledger::command::{CancellingParty, PaymentChoice};
 use marquee_ledger::customers::contact::ContactInput;
-use marquee_ledger::customers::contact_records::ContactCorrection;
-use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
-use marquee_ledger::recovery::discarded::Difference;
-use marquee_ledger::recovery::discarded::DiscardedChange;
-use marquee_ledger::recovery::discarded::DiscardedCommand;
-use marquee_ledger::recovery::discarded::DiscardedRefusal;
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::checkout::order_input::OrderPlacement;
-use marquee_ledger::checkout::order_input::OrderSeats;
+use marquee_ledger::customers::contact_records::{ContactCorrection, CustomerRecord};
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer, GatewayRefundState, RefundId};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::pricing::{PayLater, SalesRules};
+use marquee_ledger::recovery::discarded::{Difference, DiscardedChange, DiscardedCommand, DiscardedRefusal};
+use marquee_ledger::recovery::lost_payments::GatewayRefund;
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 

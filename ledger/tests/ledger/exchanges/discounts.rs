@@ -1,14 +1,12 @@
 //! Tiers, codes and group discounts in an exchange at feature level 15.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::CancellingParty::{Buyer, Seller};
 use marquee_ledger::command::{HoldRequest, Selection};
 use marquee_ledger::exchanges::ExchangeRequest;
+use marquee_ledger::pricing::promo_codes::{PromoAction, PromoCode, PromoCommand};
 use marquee_ledger::pricing::{GroupDiscount, Percent, PricingRefusal, Reduction, SalesRules, Tier, TierEnd};
-use marquee_ledger::pricing::promo_codes::PromoAction;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::PromoCommand;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, EventId, OrderId, Outcome, VenueId, levels};
 
 use super::{LATER, SUPPORT, Theater, exchange_rules, request, request_one, terms_with};

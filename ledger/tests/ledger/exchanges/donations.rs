@@ -2,8 +2,8 @@
 
 use marquee_ledger::Command;
 use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::pricing::Donation;
+use marquee_ledger::refunds::command::RefundCommand;
 use marquee_schema::Level;
 
 use super::*;

@@ -1,7 +1,7 @@
 //! The cancellation deadline of free orders, and of the tickets that replace them.
 
-use marquee_ledger::command::CancellingParty;
 use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::command::CancellingParty;
 use marquee_ledger::{Command, OrderId, Outcome, Refusal, levels};
 
 use super::{LATER, Theater, WEEK_MS, exchange_rules, request, terms_with};

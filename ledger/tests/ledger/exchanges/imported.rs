@@ -4,17 +4,12 @@ use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::JournalSelection;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
 use marquee_ledger::imports::ImportedTicket;
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::pricing::{Percent, Tax, TaxRounding};
 
 use super::*;
-use crate::imports::imported_orders::books;
-use crate::imports::imported_orders::go_live;
-use crate::imports::imported_orders::import;
-use crate::imports::imported_orders::order;
-use crate::imports::imported_orders::ticket;
+use crate::imports::imported_orders::{books, go_live, import, order, ticket};
 
 impl Theater {
     /// Gives `PERFORMANCE` a tax of 25 %, and imports a ticket for `seat` that cost `price` with that tax.

@@ -1,12 +1,8 @@
 //! Merging a box office's changes into the group that took over its venue.
 
 use marquee_ledger::command::{AreaRequest, CancellingParty, HoldRequest, Selection};
-use marquee_ledger::operations::migration::MergeStep;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::operations::migration::SeatClaim;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::operations::migration::{MergeStep, MigrationAction, OrderImport, SeatClaim};
+use marquee_ledger::orders::order::{OrderStatus, RefundId};
 use marquee_ledger::{Command, OrderId, Outcome, Refusal, levels};
 
 use super::Theater;

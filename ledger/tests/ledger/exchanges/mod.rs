@@ -26,18 +26,15 @@ mod tills;
 
 use std::sync::Arc;
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::{OrderNotice, OutboxTask};
 use marquee_ledger::command::{
     Cancellation, CancellingParty, HoldRequest, OrderRequest, PaymentChoice, PlacedHold,
 };
 use marquee_ledger::exchanges::ExchangeRequest;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::order::{Buyer, GatewayRefundState, OrderStatus, RefundStatus};
 use marquee_ledger::pricing::SalesRules;
 use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, PerformanceId, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};

@@ -1,18 +1,16 @@
 //! The conditions and the price of an exchange at feature level 12.
 
+use marquee_ledger::catalog::terms::{RefundPolicy, Terms};
 use marquee_ledger::change::{OrderNotice, OutboxTask};
 use marquee_ledger::checkout::input::Checkout;
 use marquee_ledger::command::{CancellingParty, PaymentChoice};
+use marquee_ledger::exchanges::{ExchangeRefusal, ExchangeRequest};
+use marquee_ledger::orders::eligibility::Prohibition;
+use marquee_ledger::orders::purchase::MAX_ORDERS;
 use marquee_ledger::payments::connected_charge::ConnectedCharge;
-use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::pricing::{
     Fee, FeeScope, GroupDiscount, LineRefund, Percent, PricingRefusal, Question, SalesRules,
 };
-use marquee_ledger::orders::purchase::MAX_ORDERS;
-use marquee_ledger::orders::eligibility::Prohibition;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, Outcome, PerformanceId, Refusal, levels};
 
 use super::{LATER, SUPPORT, Theater, exchange_rules, request, terms_with};

@@ -1,16 +1,12 @@
 //! Refunds, disputes and totals across the orders of a purchase.
 
-use marquee_ledger::Command;
-use marquee_ledger::OrderId;
 use marquee_ledger::command::CancellingParty;
-use marquee_ledger::privacy::erasure::Erasure;
 use marquee_ledger::exchanges::ExchangeRequest;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
-use marquee_ledger::orders::order::GatewayRefundState::Refunded;
-use marquee_ledger::orders::order::Order;
 use marquee_ledger::orders::eligibility::Prohibition;
+use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, Refunded};
+use marquee_ledger::orders::order::Order;
+use marquee_ledger::privacy::erasure::Erasure;
+use marquee_ledger::{Command, OrderId};
 
 use super::{LATER, Theater, request};
 use crate::fixture::PERFORMANCE;

@@ -1,15 +1,11 @@
 //! Changes to the old tickets between the start of an exchange and the capture of its payment.
 
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::command::{CancellingParty, PaymentResult};
-use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::exchanges::ExchangeRequest;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::door::{DoorCommand, Scan};
+use marquee_ledger::exchanges::{ExchangeRefusal, ExchangeRequest};
 use marquee_ledger::orders::eligibility::Prohibition;
+use marquee_ledger::orders::order::{GatewayRefundState, OrderStatus};
 use marquee_ledger::{Command, OrderId, Outcome, levels};
 
 use super::{LATER, SUPPORT, Theater, request};

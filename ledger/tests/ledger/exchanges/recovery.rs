@@ -5,19 +5,14 @@ use std::ops::ControlFlow;
 use marquee_ledger::accounting::JournalSelection;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::command::{CancellingParty, PaymentChoice};
-use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::recovery::lost_payments::PaymentRecovery;
-use marquee_ledger::recovery::lost_payments::PurchaseHistory;
-use marquee_ledger::recovery::lost_payments::RecoveryCommand;
-use marquee_ledger::operations::migration::ConflictOutcome;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
+use marquee_ledger::operations::migration::{ConflictOutcome, ConflictVerdict, MigrationAction, OrderImport};
+use marquee_ledger::orders::order::GatewayRefundState::{DisputeWon, Disputed};
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::payments::connected_charge::ConnectedCharge;
+use marquee_ledger::recovery::lost_payments::{
+    GatewayRefund, PaymentRecovery, PurchaseHistory, RecoveryCommand,
+};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::{Command, Money, Order, OrderId, Refusal, levels};
 

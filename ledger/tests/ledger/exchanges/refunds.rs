@@ -1,20 +1,16 @@
 //! Refunds that the gateway must be able to pay, and those that cross an exchange, at feature level 15.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::command::CancellingParty::{Buyer, Seller};
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
 use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
-use marquee_ledger::orders::order::GatewayRefundState::RefundFailed;
-use marquee_ledger::orders::order::GatewayRefundState::Refunded;
+use marquee_ledger::orders::order::GatewayRefundState::{
+    DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded,
+};
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::pricing::{FeeScope, Percent, SalesRules, Tax, TaxRounding};
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::recovery::lost_payments::GatewayRefund;
 use marquee_ledger::{AccountId, Command, OrderId, Refusal, levels};
 
 use super::prices::fee;

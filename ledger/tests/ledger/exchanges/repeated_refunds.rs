@@ -1,18 +1,11 @@
 //! Refunds that the gateway has paid without the ledger's knowledge.
 
 use marquee_ledger::command::CancellingParty::Seller;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::recovery::lost_payments::PaymentRecovery;
-use marquee_ledger::recovery::lost_payments::RecoveryCommand;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
-use marquee_ledger::orders::order::GatewayRefundState::Refunded;
+use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, Refunded};
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::pricing::FeeScope;
+use marquee_ledger::recovery::lost_payments::{GatewayRefund, PaymentRecovery, RecoveryCommand};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::{Command, Money};
 

@@ -1,13 +1,10 @@
 //! Reductions, fees and refund terms in an exchange at feature level 15.
 
+use marquee_ledger::catalog::terms::{HallOccupancy, RefundPolicy, Rescheduling, Terms};
 use marquee_ledger::command::CancellingParty::Buyer;
 use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::pricing::{Fee, FeeScope, LineRefund, Percent, SalesRules, Tax, TaxRounding};
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Rescheduling;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, OrderId, Refusal, levels};
 
 use super::prices::fee;

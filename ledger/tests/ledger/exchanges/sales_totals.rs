@@ -4,11 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::{Account, JournalSelection};
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
 use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, RefundId};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::pricing::PayLater;
 
 use super::*;

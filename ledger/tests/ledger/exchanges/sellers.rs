@@ -1,7 +1,7 @@
 //! The recorded seller of an event, which limits exchanges and moves with its venue.
 
-use marquee_ledger::exchanges::ExchangeRefusal;
 use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::exchanges::ExchangeRefusal;
 use marquee_ledger::{AccountId, Command, EventId, OrganizationId, PerformanceId, levels};
 
 use super::{Theater, request};

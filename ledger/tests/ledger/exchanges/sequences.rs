@@ -1,8 +1,8 @@
 //! Seeded random exchanges by a buyer between two performances with different prices, fees, refund terms and tax.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::command::CancellingParty::Buyer;
 use marquee_ledger::pricing::{Fee, FeeScope, LineKind, LineRefund, Percent, SalesRules, Tax, TaxRounding};
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Order, OrderId};
 
 use super::prices::fee;

@@ -1,9 +1,8 @@
 //! Tiers by quantity and add-on stock. `Blind` takes 4.00 off, and `Early` 2.00. Each has two tickets.
 
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::Repricing;
-use marquee_ledger::command::PaymentResult;
 use marquee_ledger::checkout::comps::CompRequest;
+use marquee_ledger::checkout::input::{HoldOptions, Repricing};
+use marquee_ledger::command::PaymentResult;
 use marquee_ledger::pricing::{
     AddOn, GroupDiscount, Percent, PricingRefusal, QuantityLimits, Reduction, Tier, TierEnd,
 };

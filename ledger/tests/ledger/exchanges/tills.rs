@@ -1,32 +1,19 @@
 //! Exchanges at a till, and returns of the orders that they create.
 
+use marquee_ledger::Command;
 use marquee_ledger::accounting::JournalAccount;
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::money::PaymentReversal;
-use marquee_ledger::refunds::command::RefundCommand;
-use marquee_ledger::money::TillSettlement;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
-use marquee_ledger::door::Denial;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::Till;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::box_office::OfficeRefusal;
+use marquee_ledger::box_office::till::{
+    DeviceJob, Operation, RequestedSeats, Return, Sale, Tender, Till, TillCommand, TillTransaction,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::checkout::input::HoldOptions;
+use marquee_ledger::door::{Denial, DoorCommand, Scan};
+use marquee_ledger::money::{PaymentReversal, TillSettlement};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::pricing::{Donation, FeeScope, Percent, Tax, TaxRounding};
 use marquee_ledger::recovery::rollback::RollbackCause;
-use marquee_ledger::Command;
+use marquee_ledger::refunds::command::RefundCommand;
 use marquee_schema::Level;
 
 use super::*;

@@ -3,23 +3,14 @@
 use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::{Account, JournalSelection};
-use marquee_ledger::gift_cards::BalanceCorrection;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardCommand;
-use marquee_ledger::gift_cards::CardComparison;
-use marquee_ledger::gift_cards::CardField;
-use marquee_ledger::gift_cards::CardPayout;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardStatus;
-use marquee_ledger::gift_cards::CardTerms;
-use marquee_ledger::gift_cards::ImportedCard;
-use marquee_ledger::gift_cards::MAX_CARDS_PER_WRITE_OFF;
-use marquee_ledger::gift_cards::PassTerms;
 use marquee_ledger::command::CancellingParty;
+use marquee_ledger::gift_cards::{
+    BalanceCorrection, CardAction, CardCode, CardCommand, CardComparison, CardField, CardPayout, CardRefusal,
+    CardStatus, CardTerms, ImportedCard, MAX_CARDS_PER_WRITE_OFF, PassTerms,
+};
 use marquee_ledger::ids::CardId;
-use marquee_ledger::orders::order::GatewayRefundState;
 use marquee_ledger::orders::eligibility::Prohibition;
+use marquee_ledger::orders::order::GatewayRefundState;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{SELLER, Shop, refused, worth};

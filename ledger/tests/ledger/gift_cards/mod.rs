@@ -2,62 +2,42 @@
 //!
 //! Seats 0 to 9 cost 10.00, and seats 10 to 19 cost 20.00. The gateway charges at least 0.50.
 
-mod products;
 mod corrections;
+mod products;
 mod recovery;
 
 use std::sync::Arc;
 
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::BasketOrder;
-use marquee_ledger::reports::campaigns::Campaign;
-use marquee_ledger::gift_cards::products::CardHoldRequest;
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardCommand;
-use marquee_ledger::gift_cards::CardCredential;
-use marquee_ledger::gift_cards::CardEvent;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CardStatus;
-use marquee_ledger::gift_cards::CardTerms;
-use marquee_ledger::gift_cards::CreditSource;
-use marquee_ledger::gift_cards::ImportedCard;
-use marquee_ledger::gift_cards::PassTerms;
-use marquee_ledger::gift_cards::RENEWAL_MS;
+use marquee_ledger::accounting::documents::{InvoiceRequest, InvoiceSettings, IssueMode, MissingContent};
+use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::checkout::basket::{BasketHold, BasketOrder};
 use marquee_ledger::checkout::input::Checkout;
 use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty, Holder, PaymentResult, Secret};
-use marquee_ledger::refunds::command::RefundCommand;
-use marquee_ledger::recovery::discarded::DiscardedCommand;
-use marquee_ledger::accounting::documents::InvoiceRequest;
-use marquee_ledger::accounting::documents::InvoiceSettings;
-use marquee_ledger::accounting::documents::IssueMode;
-use marquee_ledger::accounting::documents::MissingContent;
-use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::exchanges::ExchangeRequest;
+use marquee_ledger::exchanges::{ExchangeRefusal, ExchangeRequest};
+use marquee_ledger::gift_cards::products::{CardHoldRequest, CardProduct, CardProductKind};
+use marquee_ledger::gift_cards::{
+    CardAction, CardCode, CardCommand, CardCredential, CardEvent, CardRefusal, CardState, CardStatus,
+    CardTerms, CreditSource, ImportedCard, PassTerms, RENEWAL_MS,
+};
 use marquee_ledger::ids::CardId;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::pricing::{FeeScope, PricingRefusal, SalesRules};
-use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::orders::eligibility::Prohibition;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::orders::order::{Buyer, GatewayRefundState, OrderStatus, RefundStatus};
+use marquee_ledger::pricing::{FeeScope, PricingRefusal, SalesRules};
+use marquee_ledger::recovery::discarded::DiscardedCommand;
+use marquee_ledger::recovery::rollback::RollbackCause;
+use marquee_ledger::refunds::command::RefundCommand;
+use marquee_ledger::reports::campaigns::Campaign;
 use marquee_ledger::{
     AccountId, Command, EventId, HoldId, Order, OrderId, OrganizationId, Outcome, PerformanceId, Refusal,
     levels,
 };
 
 use crate::checkout::baskets::basket;
+use crate::checkout::phone_orders::{link_command, reserve_command};
 use crate::exchanges::prices::fee;
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
 use crate::imports::imported_orders::go_live;
-use crate::checkout::phone_orders::link_command;
-use crate::checkout::phone_orders::reserve_command;
 
 pub(crate) const SELLER: OrganizationId = OrganizationId(1);
 const PRODUCT: PerformanceId = PerformanceId::from_parts(2, VENUE, 30);

@@ -1,12 +1,8 @@
 //! Selling gift cards and passes through an undated performance.
 
-use marquee_ledger::gift_cards::products::CardHoldRequest;
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
-use marquee_ledger::gift_cards::products::InvalidProduct;
 use marquee_ledger::command::{AreaRequest, HoldRequest, Holder, OrderRequest, Selection};
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
+use marquee_ledger::gift_cards::products::{CardHoldRequest, CardProduct, CardProductKind, InvalidProduct};
+use marquee_ledger::orders::eligibility::{Action, Party};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{Command, Outcome, PerformanceId, Refusal, levels};
 

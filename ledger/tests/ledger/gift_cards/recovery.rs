@@ -1,18 +1,13 @@
 //! Listing the cards that differ after a takeover or a restore.
 
-use marquee_ledger::gift_cards::BalanceCorrection;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardEvent;
-use marquee_ledger::gift_cards::CardPayout;
 use marquee_ledger::command::Secret;
+use marquee_ledger::gift_cards::{BalanceCorrection, CardAction, CardEvent, CardPayout};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::levels;
-use marquee_ledger::recovery::unmerged::CardVersion;
-use marquee_ledger::recovery::unmerged::RecordDifference;
+use marquee_ledger::recovery::unmerged::{CardVersion, RecordDifference};
 
 use super::{Shop, worth};
-use crate::recovery::two_histories::Fork;
-use crate::recovery::two_histories::PATHS;
+use crate::recovery::two_histories::{Fork, PATHS};
 
 /// A card's balance, and its changes since the histories diverged.
 type Side = (i64, Vec<CardEvent>);
@@ -51,12 +46,7 @@ fn side(card: &CardVersion) -> Side {
 
 #[test]
 fn a_card_is_listed_if_adopting_the_purchases_leaves_it_different() {
-    use marquee_ledger::gift_cards::CardEvent::Blocked;
-use marquee_ledger::gift_cards::CardEvent::Corrected;
-use marquee_ledger::gift_cards::CardEvent::Issued;
-use marquee_ledger::gift_cards::CardEvent::PaidOut;
-use marquee_ledger::gift_cards::CardEvent::Replaced;
-use marquee_ledger::gift_cards::CardEvent::Spent;
+    use marquee_ledger::gift_cards::CardEvent::{Blocked, Corrected, Issued, PaidOut, Replaced, Spent};
     let unchanged = || Some((1_500, Vec::new()));
     let cases: [(&str, &str, Option<Listed>); 11] = [
         ("sell", "nothing", None),

@@ -1,10 +1,10 @@
 //! Changing the number of a hold's standing tickets. The audit runs after every change.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::checkout::input::HoldResize;
 use marquee_ledger::command::{AreaRequest, OrderRequest, PaymentResult, Selection};
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::pricing::{QuantityLimits, Reduction, SalesRules, Tier, TierEnd};
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::waitlist::{Party, WaitlistCommand};
 use marquee_ledger::{Command, Hold, HoldId, Outcome, Refusal, levels};
 

@@ -2,19 +2,17 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::payments::bank_transfer::BankTransferRefusal;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::command::{
     AreaRequest, BuyerChange, OrderRequest, PaymentChoice, PaymentResult, Selection,
 };
-use marquee_ledger::privacy::erasure::Erasure;
 use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::holds::hold::CustomerKey;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::holds::person::mailbox;
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer, OrderStatus};
+use marquee_ledger::payments::bank_transfer::BankTransferRefusal;
 use marquee_ledger::pricing::{PayLater, SalesRules};
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::privacy::erasure::Erasure;
 use marquee_ledger::waiting_room::RoomPass;
 use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, Refusal, Request, levels};
 

@@ -4,41 +4,24 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::JournalSelection;
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::command::SeatOrArea::{self, Area, Seat};
-use marquee_ledger::payments::debts::DebtKind;
-use marquee_ledger::imports::RowVerdict;
-use marquee_ledger::imports::RowVerdict::AlreadyImported;
-use marquee_ledger::imports::RowVerdict::AreaFull;
-use marquee_ledger::imports::RowVerdict::Canceled;
-use marquee_ledger::imports::RowVerdict::CheckedIn;
-use marquee_ledger::imports::RowVerdict::Differs;
-use marquee_ledger::imports::RowVerdict::DuplicateBarcode;
-use marquee_ledger::imports::RowVerdict::Imported;
-use marquee_ledger::imports::RowVerdict::Invalid;
-use marquee_ledger::imports::RowVerdict::PerformanceUnavailable;
-use marquee_ledger::imports::RowVerdict::SeatTaken;
-use marquee_ledger::imports::RowVerdict::Skipped;
-use marquee_ledger::imports::RowVerdict::UnknownSeat;
-use marquee_ledger::imports::ImportBatch;
+use marquee_ledger::door::{Denial, DoorCommand, Scan};
 use marquee_ledger::ids::ImportId;
-use marquee_ledger::imports::ImportKey;
-use marquee_ledger::imports::ImportRecord;
-use marquee_ledger::imports::ImportRefusal;
-use marquee_ledger::imports::ImportStatus;
-use marquee_ledger::imports::ImportedOrder;
-use marquee_ledger::imports::ImportedTicket;
-use marquee_ledger::imports::MAX_BATCH_ORDERS;
-use marquee_ledger::imports::OLD_BARCODE_SERIAL;
-use marquee_ledger::door::Denial;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::reports::sales_totals::UtcOffsets;
+use marquee_ledger::imports::RowVerdict::{
+    AlreadyImported, AreaFull, Canceled, CheckedIn, Differs, DuplicateBarcode, Imported, Invalid,
+    PerformanceUnavailable, SeatTaken, Skipped, UnknownSeat,
+};
+use marquee_ledger::imports::{
+    ImportBatch, ImportKey, ImportRecord, ImportRefusal, ImportStatus, ImportedOrder, ImportedTicket,
+    MAX_BATCH_ORDERS, OLD_BARCODE_SERIAL, RowVerdict,
+};
 use marquee_ledger::operations::sandbox::SandboxSales;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::payments::debts::DebtKind;
+use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{
     AccountId, BookingNumber, Command, Order, OrganizationId, Outcome, PerformanceId, Refusal, TicketId,
     levels,

@@ -2,24 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use marquee_ledger::accounting::documents::{
+    Document, DocumentCommand, DocumentHeading, DocumentItem, DocumentKind, DocumentNumber, DocumentRequest,
+    InvoiceRequest, InvoiceSettings, IssueMode, TicketLabel,
+};
 use marquee_ledger::accounting::{JournalAccount, JournalEntry, JournalRow, PeriodClosing};
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentCommand;
-use marquee_ledger::accounting::documents::DocumentHeading;
-use marquee_ledger::accounting::documents::DocumentItem;
-use marquee_ledger::accounting::documents::DocumentKind;
-use marquee_ledger::accounting::documents::DocumentNumber;
-use marquee_ledger::accounting::documents::DocumentRequest;
-use marquee_ledger::accounting::documents::InvoiceRequest;
-use marquee_ledger::accounting::documents::InvoiceSettings;
-use marquee_ledger::accounting::documents::IssueMode;
-use marquee_ledger::accounting::documents::TicketLabel;
 use marquee_ledger::{Command, OrderId, OrganizationId};
 
 use super::books::journal_rows;
+use super::oracle::Invariant;
 use super::steps::checkout::VENUE_ID;
 use super::steps::online::ORGANIZER;
-use super::oracle::Invariant;
 use super::steps::staff::SELLER;
 use super::world::{Method, World};
 use crate::fixture::{TestLedger, VENUE};
@@ -132,16 +125,10 @@ impl World {
 
     /// Checks the invariants of feature levels 12 to 14 once all messages have arrived.
     pub(super) fn check_bookkeeping(&mut self) {
-        use marquee_ledger::accounting::JournalAccount::AddOns;
-use marquee_ledger::accounting::JournalAccount::BookingFees;
-use marquee_ledger::accounting::JournalAccount::Cash;
-use marquee_ledger::accounting::JournalAccount::CashRounding;
-use marquee_ledger::accounting::JournalAccount::Donations;
-use marquee_ledger::accounting::JournalAccount::ExchangeClearing;
-use marquee_ledger::accounting::JournalAccount::Gateway;
-use marquee_ledger::accounting::JournalAccount::Resellers;
-use marquee_ledger::accounting::JournalAccount::Terminal;
-use marquee_ledger::accounting::JournalAccount::Tickets;
+        use marquee_ledger::accounting::JournalAccount::{
+            AddOns, BookingFees, Cash, CashRounding, Donations, ExchangeClearing, Gateway, Resellers,
+            Terminal, Tickets,
+        };
         self.check_records();
         self.check_code_limits();
         let journal = journal(&self.ledger);

@@ -4,25 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use marquee_ledger::accounting::{JournalRow, JournalSelection, TaxClass};
-use marquee_ledger::money::Amount;
-use marquee_ledger::money::ChargeKind;
-use marquee_ledger::money::Tender;
-use marquee_ledger::money::Transaction;
-use marquee_ledger::money::TransactionCause;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::money::{Amount, ChargeKind, Tender, Transaction, TransactionCause};
+use marquee_ledger::orders::order::{GatewayRefundState, OrderStatus, TicketStatus};
 use marquee_ledger::pricing::{LineKind, LineRefund, Percent};
 use marquee_ledger::reports::sales_totals::Day;
 use marquee_ledger::{Order, OrderId};
 
-use super::steps::cancellations::Cancellations;
 use super::oracle::Invariant;
 use super::policy::{ChainHistory, Intent};
 use super::prices::TicketOffer;
 use super::receipts::TaxShares;
 use super::reports::{ByRate, local_day};
 use super::rounding::{WHOLE, divide};
+use super::steps::cancellations::Cancellations;
 use super::world::World;
 use crate::fixture::{TestLedger, VENUE};
 

@@ -7,10 +7,10 @@ use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::pricing::{CodeUse, LineKind, LineRefund, OrderLine, Pricing};
 
 use super::books::OrderBooks;
-use super::steps::codes::code_use;
 use super::policy::{group_of, policy_refund};
 use super::prices::{Quote, TicketOffer, ticket_lines};
 use super::sale_prices::{Fare, Tariff, TicketType, set_amount};
+use super::steps::codes::code_use;
 
 pub(super) struct Exchange<'e> {
     pub(super) tariff: Tariff<'e>,

@@ -1,15 +1,11 @@
 //! Recovering exchanges from the histories at the gateway, in the steps of the node's reconciliation. It needs feature
 //! level 15.
 
-use marquee_ledger::recovery::lost_payments::PaymentRecovery;
-use marquee_ledger::recovery::lost_payments::PurchaseHistory;
-use marquee_ledger::recovery::lost_payments::RecoveryCommand;
+use marquee_ledger::recovery::lost_payments::{PaymentRecovery, PurchaseHistory, RecoveryCommand};
 use marquee_ledger::{Command, Money, Order, OrderId};
 
-use super::steps::gateway::GatewayItem;
-use super::steps::gateway::ItemKind;
-use super::steps::gateway::Stage;
 use super::policy::Agreed;
+use super::steps::gateway::{GatewayItem, ItemKind, Stage};
 use super::world::{Method, World};
 use crate::fixture::sandbox_payment;
 

@@ -7,21 +7,16 @@
 use std::mem::discriminant;
 
 use marquee_ledger::exchanges::Replacement;
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::recovery::lost_payments::PurchaseHistory;
-use marquee_ledger::recovery::lost_payments::RecoveryCommand;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{GatewayRefundState, RefundStatus, TicketStatus};
 use marquee_ledger::pricing::OrderLine;
+use marquee_ledger::recovery::lost_payments::{GatewayRefund, PurchaseHistory, RecoveryCommand};
 use marquee_ledger::{Command, Order, OrderId};
 
 use super::books::OrderBooks;
-use super::steps::cancellations::Cancellations;
-use super::steps::gateway::ItemKind;
-use super::steps::gateway::Stage;
 use super::oracle::Invariant;
 use super::policy::{ChainHistory, Step, ended_tickets};
+use super::steps::cancellations::Cancellations;
+use super::steps::gateway::{ItemKind, Stage};
 use super::world::World;
 
 /// The content of a recovery command, according to the model.

@@ -3,10 +3,9 @@
 use marquee_ledger::OrderId;
 
 use super::books::OrderBooks;
-use super::steps::gateway::ItemKind;
-use super::steps::gateway::Stage;
 use super::oracle::Invariant;
 use super::policy::{Agreed, ChainHistory, Intent, Step};
+use super::steps::gateway::{ItemKind, Stage};
 use super::steps::staff::bank_payment;
 use super::transactions::final_level;
 use super::world::{Method, World};

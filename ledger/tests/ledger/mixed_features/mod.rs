@@ -69,7 +69,6 @@
 //! An archive may omit a chargeback that only replaced a pending refund. The model then replays the gateway's events
 //! for that order before it compares the adopted books with the discarded ones.
 
-mod steps;
 mod baskets;
 mod bookkeeping;
 mod books;
@@ -90,6 +89,7 @@ mod reports;
 mod rounding;
 mod sale_prices;
 mod sellers;
+mod steps;
 mod stock;
 mod ticket_limits;
 mod tills;
@@ -99,8 +99,8 @@ mod world;
 
 use std::ops::Range;
 
-use marquee_schema::Level;
 use marquee_ledger::levels;
+use marquee_schema::Level;
 
 use self::coverage::Seeds;
 use self::oracle::Invariant;

@@ -4,18 +4,15 @@
 //! share of the chain's money and the chargeback balance come from the postings that predate the upgrade, and the
 //! model checks their sums.
 
-use marquee_ledger::money::Amount;
-use marquee_ledger::money::Tender;
 use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::money::{Amount, Tender};
 use marquee_ledger::pricing::LineRefund;
 
 use super::books::{LineBooks, OpenBalances, OrderBooks};
-use super::steps::gateway::GatewayItem;
-use super::steps::gateway::ItemKind;
-use super::steps::gateway::Stage;
 use super::oracle::Invariant;
 use super::reports::{ByRate, by_rate, percent};
 use super::rounding::{apportion, divide, round_shares};
+use super::steps::gateway::{GatewayItem, ItemKind, Stage};
 use super::world::{Method, Purchase, World};
 
 /// The amounts that decide a purchase's chargeback balance under the older rules.

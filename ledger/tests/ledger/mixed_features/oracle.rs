@@ -8,14 +8,11 @@ use std::fmt::Debug;
 
 use marquee_ledger::audit::audit;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::orders::order::{OrderStatus, RefundId};
 use marquee_ledger::{Order, OrderId, TicketId, TillId};
 
 use super::steps::counter::BRANCH_SEATS;
-use super::steps::gateway::GatewayItem;
-use super::steps::gateway::ItemKind;
-use super::steps::gateway::Stage;
+use super::steps::gateway::{GatewayItem, ItemKind, Stage};
 use super::world::{Admission, Incident, Method, Purchase, SEAT_COUNT, World};
 use crate::fixture::{NAMESPACE, PERFORMANCE, VENUE};
 use crate::recovery::rollbacks::id_counter;

@@ -6,8 +6,8 @@
 
 use std::fmt::Write as _;
 
-use marquee_schema::Level;
 use marquee_ledger::levels;
+use marquee_schema::Level;
 
 use super::world::World;
 use super::{run_sequence, transactions};

@@ -4,22 +4,20 @@ use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
 
 use marquee_ledger::command::{Cancellation, CancellingParty};
-use marquee_ledger::refunds::command::RefundCommand;
-use marquee_ledger::payments::debts::DebtAction;
 use marquee_ledger::exchanges::Replacement;
 use marquee_ledger::orders::history::Actor;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{GatewayRefundState, RefundStatus, TicketStatus};
+use marquee_ledger::payments::debts::DebtAction;
 use marquee_ledger::pricing::{LineKind, LineRefund};
+use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::{Command, Order, OrderId};
 
-use super::steps::abandoned_exchanges::AbandonedRefunds;
 use super::books::{Books, LineBooks, OpenBalances, OrderBooks};
-use super::steps::corrections::refunds_only_line;
 use super::oracle::Invariant;
 use super::prices::ticket_lines;
 use super::rounding::{apportion, round_shares};
+use super::steps::abandoned_exchanges::AbandonedRefunds;
+use super::steps::corrections::refunds_only_line;
 use super::world::World;
 use crate::fixture::PERFORMANCE;
 
@@ -224,9 +222,7 @@ impl World {
         earlier: &BTreeMap<OrderId, OrderBooks>,
         intent: Intent,
     ) {
-        use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Refunded;
+        use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Refunded};
         let after: Vec<OrderBooks> = self.books.chain(first).cloned().collect();
         let before: Vec<&OrderBooks> =
             after.iter().map(|books| earlier.get(&books.order.id).unwrap_or(books)).collect();

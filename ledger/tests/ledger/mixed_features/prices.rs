@@ -5,10 +5,10 @@ use marquee_ledger::pricing::{LineKind, OrderLine, Pricing};
 use marquee_ledger::{Order, OrderId};
 
 use super::books::OrderBooks;
-use super::steps::codes::code_use;
 use super::oracle::Invariant;
 use super::quotes::quote_key;
 use super::rounding::apportion;
+use super::steps::codes::code_use;
 use super::world::World;
 
 /// The model's price for a sale or exchange.

@@ -1,16 +1,11 @@
 //! Prices each accepted command from its arguments. A seat has one hold or order at a time, so it identifies the quote.
 
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::Repricing;
-use marquee_ledger::command::{PricedSeat, SeatOrArea, Selection};
-use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::allotment::BranchCommand;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillCommand;
+use marquee_ledger::box_office::till::{Operation, RequestedSeats, Sale, Tender, TillCommand};
+use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::checkout::input::{HoldOptions, Repricing};
+use marquee_ledger::command::{PricedSeat, SeatOrArea, Selection};
 use marquee_ledger::pricing::{LineKind, SaleKind};
 use marquee_ledger::{Command, OfficeId, PerformanceId, TicketId, levels};
 

@@ -3,24 +3,17 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::accounting::TaxClass;
-use marquee_ledger::money::Amount;
-use marquee_ledger::money::ChargeKind;
-use marquee_ledger::money::Initiator;
-use marquee_ledger::money::Tender;
-use marquee_ledger::money::Transaction;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::Session;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::box_office::till::{Receipt, ReceiptEvent, Session};
 use marquee_ledger::money::quote::Payout;
+use marquee_ledger::money::{Amount, ChargeKind, Initiator, Tender, Transaction};
+use marquee_ledger::orders::order::RefundStatus;
 use marquee_ledger::{OrderId, TillId};
 
 use super::books::OrderBooks;
-use super::steps::counter::BRANCH_TILL;
-use super::steps::counter::TillContents;
 use super::oracle::Invariant;
 use super::reports::{ByRate, by_rate, percent};
 use super::rounding::{apportion, divide};
+use super::steps::counter::{BRANCH_TILL, TillContents};
 use super::world::World;
 
 pub(super) type TaxShares = BTreeMap<TaxClass, Amount>;

@@ -7,29 +7,24 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::accounting::Account;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::money::Amount;
-use marquee_ledger::recovery::discarded::DiscardedCommand;
-use marquee_ledger::recovery::discarded::DiscardedRefusal;
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::recovery::lost_payments::PaymentRecovery;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::store::read::Reader;
+use marquee_ledger::orders::order::{OrderStatus, RefundStatus};
+use marquee_ledger::recovery::discarded::{DiscardedCommand, DiscardedRefusal};
+use marquee_ledger::recovery::lost_payments::{GatewayRefund, PaymentRecovery};
 use marquee_ledger::recovery::rollback::RollbackCause;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::waitlist::WaitlistCommand;
 use marquee_ledger::{Command, Money, OrderId, Refusal};
 use redb::Savepoint;
 
 use super::books::{Books, OpenBalances, OrderBooks, journal_rows};
-use super::steps::checkout::Shop;
-use super::steps::counter::Counters;
-use super::steps::gateway::GatewayItem;
-use super::steps::gateway::ItemKind;
-use super::steps::gateway::Stage;
 use super::lost_refunds::LostRefunds;
 use super::oracle::{Identifier, Invariant};
+use super::steps::checkout::Shop;
+use super::steps::counter::Counters;
+use super::steps::gateway::{GatewayItem, ItemKind, Stage};
 use super::world::{Admission, Message, Method, Purchase, World};
 use crate::fixture::{NAMESPACE, PERFORMANCE, TestLedger, sandbox_payment};
 use crate::operations::migration_coordinator::TestCoordinator;

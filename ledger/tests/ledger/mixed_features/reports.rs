@@ -3,12 +3,9 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::accounting::{Account, JournalRow, TaxClass, TicketRevenue};
-use marquee_ledger::money::Amount;
-use marquee_ledger::money::Tender;
-use marquee_ledger::money::TransactionCause;
+use marquee_ledger::money::{Amount, Tender, TransactionCause};
 use marquee_ledger::pricing::{LineKind, Percent};
-use marquee_ledger::reports::sales_totals::Day;
-use marquee_ledger::reports::sales_totals::SalesTotals;
+use marquee_ledger::reports::sales_totals::{Day, SalesTotals};
 use marquee_ledger::{Order, OrderId};
 
 use super::books::{OrderBooks, journal_rows};

@@ -3,15 +3,15 @@
 
 use std::cmp::Reverse;
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::pricing::{
     CodeUse, Fee, FeeScope, LineKind, LineRefund, OrderLine, Percent, Pricing, SaleKind, TaxRounding, TierEnd,
 };
-use marquee_ledger::catalog::terms::Terms;
 
+use super::rounding::{WHOLE, apportion, divide, round_shares};
 use super::steps::checkout::TIER_DISCOUNT;
 use super::steps::codes::CODE_DISCOUNT;
-use super::rounding::{WHOLE, apportion, divide, round_shares};
 use super::stock::is_comp;
 
 /// A price category and a concession.

@@ -2,14 +2,13 @@
 //! unchanged.
 
 use marquee_ledger::command::PaymentChoice;
-use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_ledger::customers::marketing::MarketingChoice;
+use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_ledger::{Command, OrderId, levels};
 
-use super::steps::gateway::ItemKind;
-use super::steps::gateway::Stage;
 use super::oracle::Invariant;
 use super::rounding::divide;
+use super::steps::gateway::{ItemKind, Stage};
 use super::world::{Method, World};
 use crate::fixture::sandbox_payment;
 

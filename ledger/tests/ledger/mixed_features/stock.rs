@@ -1,17 +1,16 @@
 //! Sequences with a limited tier and add-on. After each step, both are recounted from the prices in holds and orders.
 
-use marquee_ledger::command::{Holder, PricedSeat};
 use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::command::{Holder, PricedSeat};
 use marquee_ledger::pricing::{LineKind, OrderLine, Pricing, QuantityLimits};
-use marquee_ledger::Command;
-use marquee_ledger::Hold;
 use marquee_ledger::store::record;
+use marquee_ledger::{Command, Hold};
 use redb::{ReadableTable, TableDefinition};
 
-use super::steps::checkout::TIER_DISCOUNT;
 use super::coverage::Seeds;
 use super::quotes::quote_key;
 use super::rounding::WHOLE;
+use super::steps::checkout::TIER_DISCOUNT;
 use super::transactions::final_level;
 use super::world::World;
 use super::{Action, RECOVERY_ACTIONS, SEARCH_SEQUENCES_MAX, STEPS, selected_seeds, take_steps};

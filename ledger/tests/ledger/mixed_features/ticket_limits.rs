@@ -5,28 +5,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use marquee_ledger::catalog::terms::{HallOccupancy, Terms};
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::{
     BuyerChange, CancellingParty, HoldRequest, Holder, OrderRequest, PaymentResult, Secret,
 };
-use marquee_ledger::privacy::erasure::Erasure;
 use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::pricing::SalesRules;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::privacy::erasure::Erasure;
 use marquee_ledger::waiting_room::RoomPass;
 use marquee_ledger::waitlist::{Party, WaitlistCommand};
-use marquee_ledger::AccountId;
-use marquee_ledger::Command;
-use marquee_ledger::HoldId;
+use marquee_ledger::{AccountId, Command, HoldId, Order, OrderId, Outcome, PerformanceId, levels};
 use marquee_schema::Level;
-use marquee_ledger::Order;
-use marquee_ledger::OrderId;
-use marquee_ledger::Outcome;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::levels;
 
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};

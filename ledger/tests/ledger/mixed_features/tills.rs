@@ -1,22 +1,16 @@
 //! Exchanges that wait for a card, and closing a till. They need feature level 15.
 
 use marquee_ledger::Command;
-use marquee_ledger::command::CancellingParty;
-use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::till::{
+    Operation, Receipt, ReceiptEvent, Return, TillCommand, TillTransaction,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::command::CancellingParty;
 
-use super::steps::counter::BRANCH_TILL;
-use super::steps::counter::OPENING_FLOAT;
-use super::steps::counter::ring;
 use super::oracle::Invariant;
+use super::steps::counter::{BRANCH_TILL, OPENING_FLOAT, ring};
 use super::world::{Method, World};
 
 /// An exchange whose cash part is in the drawer, and whose card part is at the terminal.

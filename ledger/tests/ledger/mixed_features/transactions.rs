@@ -1,7 +1,7 @@
 //! The sequences at the newest feature level and at the latest release's. Some start at a lower level, and in some only buyers act.
 
-use marquee_schema::Level;
 use marquee_ledger::levels;
+use marquee_schema::Level;
 
 use super::coverage::Seeds;
 use super::world::World;

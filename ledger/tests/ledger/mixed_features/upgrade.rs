@@ -1,21 +1,18 @@
 //! Raising the feature level to the newest one in the middle of a sequence.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::money::OrderAccount;
 use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::catalog::terms::Terms;
-use marquee_ledger::Command;
+use marquee_ledger::{Command, Order, levels};
 use marquee_schema::Level;
-use marquee_ledger::Order;
-use marquee_ledger::levels;
 
 use super::books::{OpenBalances, OrderBooks, journal_rows};
-use super::steps::checkout::sales_rules;
-use super::steps::codes::create_codes;
-use super::steps::counter::BRANCH_TILL;
-use super::steps::counter::OPENING_FLOAT;
 use super::oracle::Invariant;
 use super::policy::Intent;
+use super::steps::checkout::sales_rules;
+use super::steps::codes::create_codes;
+use super::steps::counter::{BRANCH_TILL, OPENING_FLOAT};
 use super::world::World;
 use crate::fixture::PERFORMANCE;
 

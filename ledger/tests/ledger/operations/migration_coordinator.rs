@@ -1,15 +1,10 @@
 //! A test coordinator that migrates a venue between two ledgers step by step.
 
 use marquee_ledger::audit::{audit_arriving_venue, find_ownership_conflicts};
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::DestinationProgress;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase as At;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::operations::migration::RowBatch;
-use marquee_ledger::operations::migration::RowUpdate;
-use marquee_ledger::operations::migration::check_untrusted_batch;
+use marquee_ledger::operations::migration::{
+    Cutover, DestinationProgress, MigrationAction, MigrationPhase as At, MigrationState, MigrationStep,
+    RowBatch, RowUpdate, check_untrusted_batch,
+};
 use marquee_ledger::{Command, FatalError, Outcome, Refusal};
 
 use crate::fixture::{TestLedger, VENUE};
@@ -56,7 +51,10 @@ impl TestCoordinator {
             let mut rows = Vec::new();
             if through == 0 {
                 let all = reader.each_row::<FatalError>(VENUE, |name, value| {
-                    rows.push(RowUpdate { name, value: Some(marquee_ledger::operations::migration::Blob(value)) });
+                    rows.push(RowUpdate {
+                        name,
+                        value: Some(marquee_ledger::operations::migration::Blob(value)),
+                    });
                     Ok(())
                 });
                 all.unwrap();

@@ -1,17 +1,12 @@
 //! Canceling a venue's migration at the source, and taking the venue back.
 
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MoveDecision;
+use marquee_ledger::operations::migration::{Cutover, MigrationAction, MoveDecision};
 use marquee_ledger::{Command, Outcome, Refusal};
 use marquee_schema::Level;
 
 use crate::fixture::{FirstLevel, TestLedger, VENUE};
-use crate::operations::migration_coordinator::TestCoordinator;
-use crate::operations::migration_coordinator::cutover_command;
-use crate::operations::migration_coordinator::migration_command;
-use crate::operations::venue_migration::buy;
-use crate::operations::venue_migration::ledger_on_sale;
+use crate::operations::migration_coordinator::{TestCoordinator, cutover_command, migration_command};
+use crate::operations::venue_migration::{buy, ledger_on_sale};
 
 fn decide(source: &mut TestLedger, decision: MoveDecision) -> Option<MoveDecision> {
     let command = Command::DecideMove { venue: VENUE, epoch: 1, decision };

@@ -2,32 +2,18 @@
 
 use marquee_ledger::audit::audit_arriving_venue;
 use marquee_ledger::change::OutboxTask;
-use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::RowBatch;
-use marquee_ledger::operations::migration::RowKey;
-use marquee_ledger::operations::migration::RowUpdate;
-use marquee_ledger::operations::migration::StoredAnswer;
-use marquee_ledger::operations::migration::TableKind;
-use marquee_ledger::operations::migration::check_untrusted_batch;
-use marquee_ledger::Command;
-use marquee_ledger::FatalError;
-use marquee_ledger::HoldId;
-use marquee_ledger::OfficeId;
-use marquee_ledger::Order;
-use marquee_ledger::OrderId;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::Refusal;
-use marquee_ledger::RequestKey;
-use marquee_ledger::levels;
+use marquee_ledger::operations::migration::{
+    Blob, Cutover, MigrationAction, MigrationPhase, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind,
+    check_untrusted_batch,
+};
 use marquee_ledger::store::record;
+use marquee_ledger::{
+    Command, FatalError, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, RequestKey, levels,
+};
 
 use crate::fixture::{self, PERFORMANCE, TestLedger, VENUE};
 use crate::operations::migration_coordinator::migration_command;
-use crate::operations::venue_migration::buy;
-use crate::operations::venue_migration::ledger_on_sale;
+use crate::operations::venue_migration::{buy, ledger_on_sale};
 
 const OTHER_VENUE: u32 = VENUE + 1;
 const FOREIGN_ORDER: OrderId = OrderId::from_parts(1, OTHER_VENUE, 1);

@@ -2,16 +2,12 @@
 
 use marquee_ledger::audit::find_ownership_conflicts;
 use marquee_ledger::change::Change;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase as At;
-use marquee_ledger::operations::migration::RowBatch;
-use marquee_ledger::operations::migration::RowUpdate;
+use marquee_ledger::operations::migration::{MigrationAction, MigrationPhase as At, RowBatch, RowUpdate};
 use marquee_ledger::{Command, HallId, Outcome, PerformanceId, Refusal, Request, RequestKey};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
 use crate::operations::migration_coordinator;
-use crate::operations::migration_coordinator::TestCoordinator;
-use crate::operations::migration_coordinator::migration_command;
+use crate::operations::migration_coordinator::{TestCoordinator, migration_command};
 
 /// Returns a ledger that sells a hall with `rows` rows of ten seats.
 pub(crate) fn ledger_on_sale(rows: usize) -> TestLedger {

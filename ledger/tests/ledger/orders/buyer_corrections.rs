@@ -1,7 +1,7 @@
 //! Buyers who correct their own e-mail address.
 
-use marquee_ledger::orders::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
 use marquee_ledger::command::BuyerChange;
+use marquee_ledger::orders::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
 use marquee_ledger::orders::eligibility::Prohibition;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, Request, levels};
 

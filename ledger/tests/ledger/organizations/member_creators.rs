@@ -1,9 +1,7 @@
 //! The creators of office members.
 
 use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::member::MemberCommand;
-use marquee_ledger::box_office::member::OfficeRole;
+use marquee_ledger::box_office::member::{ClerkPermissions, MemberCommand, OfficeRole};
 use marquee_ledger::{AccountId, Command, OfficeId, Refusal, RequestKey, levels};
 
 use crate::fixture::{self, HALL, TestLedger, VENUE};

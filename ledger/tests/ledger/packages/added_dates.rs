@@ -1,18 +1,15 @@
 //! A series that gains a date. The races between its sales and releases are in `mixed_features`.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::command::{AreaRequest, BuyerChange, SeatOrArea, Secret, Selection};
 use marquee_ledger::packages::{
     ActiveSubscription, AddedDateRequest, AddedDateStatus, PackageAction, PackageCommand, PackageKind,
     PackageRefusal, RENEWALS_PER_STEP, RenewalTerms,
 };
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{DEADLINE_MS, NEXT, SERIES, definition, renewal_request, request, request_for, terms};
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::basket;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::checkout::baskets::{Shop, basket, performance, seat_request};
 use crate::fixture::{self, HALL};
 use crate::imports::imported_orders::go_live;
 

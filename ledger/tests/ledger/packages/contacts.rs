@@ -1,14 +1,11 @@
 //! Contact details of subscriptions and renewals.
 
 use marquee_ledger::command::{BuyerChange, SeatOrArea, Secret};
-use marquee_ledger::customers::contact::ContactInput;
-use marquee_ledger::customers::contact::InvalidContact;
-use marquee_ledger::customers::contact_records::ContactCorrection;
-use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
+use marquee_ledger::customers::contact::{ContactInput, InvalidContact};
+use marquee_ledger::customers::contact_records::{ContactCorrection, CustomerRecord};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{PackageAction, Subscriber};
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{DEADLINE_MS, NEXT, SERIES, renewal_request, request};

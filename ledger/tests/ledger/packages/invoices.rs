@@ -1,19 +1,14 @@
 //! The one debt of a package on invoice, and marking all refunds of a purchase as paid.
 
-use marquee_ledger::money::PaymentReversal;
-use marquee_ledger::money::RefundsPayment;
 use marquee_ledger::box_office::till::Tender;
 use marquee_ledger::box_office::till_basket::BasketItem;
+use marquee_ledger::money::{PaymentReversal, RefundsPayment};
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 use marquee_schema::Level;
 
 use super::remaining_dates::remaining;
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
-use crate::box_office::basket_till::BasketTill;
-use crate::box_office::basket_till::SERIES;
-use crate::box_office::basket_till::seat;
-use crate::box_office::basket_till::tickets;
+use crate::box_office::basket_till::{BasketTill, SERIES, seat, tickets};
+use crate::checkout::baskets::{Shop, performance};
 
 const STAFF: AccountId = AccountId(9);
 

@@ -12,19 +12,17 @@ mod renewals;
 mod sales;
 mod seat_moves;
 
-use marquee_ledger::checkout::basket::PlacedBasket;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::SeatStatus;
+use marquee_ledger::checkout::basket::PlacedBasket;
 use marquee_ledger::command::{Holder, Selection};
 use marquee_ledger::packages::{
     PackageAction, PackageCommand, PackageDefinition, PackageHoldRequest, PackageKind, PackagePrice, Renewal,
     RenewalTerms,
 };
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, EventId, HoldId, OrganizationId, Outcome, PackageId, Refusal, levels};
 
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::basket;
-use crate::checkout::baskets::performance;
+use crate::checkout::baskets::{Shop, basket, performance};
 use crate::fixture::{self, HALL, START_MS, TestLedger, VENUE};
 use crate::operations::migration_coordinator::TestCoordinator;
 

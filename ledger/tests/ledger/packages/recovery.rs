@@ -2,8 +2,7 @@
 
 use marquee_ledger::command::{SeatOrArea, Secret};
 use marquee_ledger::customers::contact::ContactInput;
-use marquee_ledger::customers::contact_records::ContactCorrection;
-use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_ledger::customers::contact_records::{ContactCorrection, CustomerRecord};
 use marquee_ledger::packages::{AddedDateStatus, PackageAction, RenewalStatus, Subscriber};
 use marquee_ledger::recovery::unmerged::RecordDifference;
 use marquee_ledger::{Command, OrderId, levels};
@@ -13,9 +12,7 @@ use super::remaining_dates::subscription;
 use super::{DEADLINE_MS, NEXT, SERIES, renewal_request, request};
 use crate::checkout::baskets::Shop;
 use crate::fixture::{self, VENUE};
-use crate::recovery::two_histories::Fork;
-use crate::recovery::two_histories::PATHS;
-use crate::recovery::two_histories::Path;
+use crate::recovery::two_histories::{Fork, PATHS, Path};
 
 fn fork(path: Path, lost: &mut Shop) -> (Fork, Shop) {
     let (fork, current) = Fork::new(path, &mut lost.0);

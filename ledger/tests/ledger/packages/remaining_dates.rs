@@ -1,26 +1,21 @@
 //! Refunding all remaining dates, and transfers by staff. `mixed_features` has the means of payment.
 
+use marquee_ledger::box_office::OfficeCommand;
+use marquee_ledger::box_office::till::Tender;
 use marquee_ledger::change::{OrderNotice, OutboxTask, TicketNotice};
 use marquee_ledger::command::{BuyerChange, Secret};
-use marquee_ledger::refunds::command::RefundCommand;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::door::{DoorCommand, Scan};
 use marquee_ledger::orders::eligibility::Prohibition;
+use marquee_ledger::orders::history::Actor;
+use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::transfers::staff_transfer::StaffTransfer;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::{DAY_MS, SERIES, SHARES, request, terms};
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::box_office::basket_till::{BasketTill, CASH, tickets};
+use crate::checkout::baskets::{Shop, performance, seat_request};
 use crate::fixture;
-use crate::box_office::basket_till::BasketTill;
-use crate::box_office::basket_till::CASH;
-use crate::box_office::basket_till::tickets;
 
 const STAFF: AccountId = AccountId(5);
 

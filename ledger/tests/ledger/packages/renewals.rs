@@ -1,19 +1,15 @@
 //! Renewals. The races with payments and releases are in `mixed_features`.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::command::{AreaRequest, BuyerChange, CancellingParty, SeatOrArea, Secret, Selection};
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::packages::{
     PackageAction, PackageCommand, PackageRefusal, RENEWALS_PER_STEP, RenewalStatus, Subscriber,
 };
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::{Command, Outcome, Refusal};
 
 use super::{DAY_MS, DEADLINE_MS, NEXT, SERIES, renewal_request, request, request_for, terms};
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::basket;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::checkout::baskets::{Shop, basket, performance, seat_request};
 use crate::fixture::{self, HALL};
 use crate::imports::imported_orders::go_live;
 use crate::pricing::order_lines::sale::cancel;

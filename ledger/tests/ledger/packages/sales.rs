@@ -2,26 +2,19 @@
 
 use std::sync::Arc;
 
+use marquee_ledger::catalog::terms::{HallOccupancy, Rescheduling, Terms};
 use marquee_ledger::checkout::basket::BasketRefusal;
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::HoldResize;
-use marquee_ledger::checkout::input::Repricing;
+use marquee_ledger::checkout::input::{HoldOptions, HoldResize, Repricing};
 use marquee_ledger::command::{AreaRequest, BestAvailable, BuyerChange, Secret, Selection};
-use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::door::Denial;
+use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::packages::{PackageAction, PackageDefinition, PackageKind, PackageRefusal};
-use marquee_ledger::pricing::{Donation, Reduction, SalesRules, Tier, TierEnd};
 use marquee_ledger::pricing::promo_codes::PromoRefusal;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::Rescheduling;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::pricing::{Donation, Reduction, SalesRules, Tier, TierEnd};
 use marquee_ledger::{AccountId, Command, Refusal, levels};
 
 use super::{CHOICE, DAY_MS, NEXT, SERIES, SHARES, definition, request, request_for, terms};
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::basket;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::checkout::baskets::{Shop, basket, performance, seat_request};
 use crate::fixture::{self, START_MS};
 
 fn standing(quantity: u16) -> Selection {

@@ -1,21 +1,18 @@
 //! Moving a subscriber, and swapping a date. `mixed_features` has the competition for seats and the renewals.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::command::{BuyerChange, OrderRequest, SeatOrArea, Secret};
-use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::exchanges::ExchangeRequest;
-use marquee_ledger::orders::history::Actor;
 use marquee_ledger::door::Denial;
+use marquee_ledger::exchanges::{ExchangeRefusal, ExchangeRequest};
+use marquee_ledger::orders::history::Actor;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{SeatMoveRefusal, SeatMoveRequest};
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Refusal, levels};
 
 use super::added_dates::ADDED;
 use super::remaining_dates::{admit, subscription};
 use super::{CHOICE, DEADLINE_MS, SHARES, request, terms};
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::checkout::baskets::{Shop, performance, seat_request};
 use crate::fixture::{self, HALL};
 
 const STAFF: AccountId = AccountId(5);

@@ -4,28 +4,19 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use marquee_ledger::accounting::JournalSelection;
-use marquee_ledger::payments::bank_transfer::BankPayment;
-use marquee_ledger::payments::bank_transfer::BankTransferRefusal::CapReached;
-use marquee_ledger::payments::bank_transfer::BankTransferRefusal::NotOffered;
-use marquee_ledger::payments::bank_transfer::BankTransferRefusal::TooManyOpenOrders;
-use marquee_ledger::payments::bank_transfer::BankTransferRefusal::Underpaid;
-use marquee_ledger::payments::bank_transfer::PaymentEventKind::Ended;
-use marquee_ledger::payments::bank_transfer::PaymentEventKind::Recorded;
-use marquee_ledger::payments::bank_transfer::PaymentEventKind::Requested;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::{OrderNotice, OutboxTask};
 use marquee_ledger::command::{CancellingParty, PaymentChoice};
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtKind;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::money::currency::Money;
-use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::money::currency::{Money, PostingAccount};
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer, OrderStatus, RefundId};
+use marquee_ledger::payments::bank_transfer::BankPayment;
+use marquee_ledger::payments::bank_transfer::BankTransferRefusal::{
+    CapReached, NotOffered, TooManyOpenOrders, Underpaid,
+};
+use marquee_ledger::payments::bank_transfer::PaymentEventKind::{Ended, Recorded, Requested};
+use marquee_ledger::payments::debts::{DebtAction, DebtKind, DebtSettlement};
 use marquee_ledger::pricing::{PayLater, SalesRules};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, Change, Command, Order, OrderId, Outcome, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, SHOW_START_MS, START_MS, TestLedger, VENUE};

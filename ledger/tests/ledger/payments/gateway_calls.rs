@@ -1,8 +1,6 @@
 //! The gateway call log: deduplication, size limits, retention and migration.
 
-use marquee_ledger::payments::gateway_calls::GatewayCall;
-use marquee_ledger::payments::gateway_calls::MAX_CALLS_PER_ORDER;
-use marquee_ledger::payments::gateway_calls::MAX_RESPONSE_BYTES;
+use marquee_ledger::payments::gateway_calls::{GatewayCall, MAX_CALLS_PER_ORDER, MAX_RESPONSE_BYTES};
 use marquee_ledger::{Command, OrderId, Outcome, Refusal};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger};

@@ -1,9 +1,7 @@
 //! Gateway-initiated refunds and disputes are recorded exactly once, even if events are duplicated, late or
 //! reordered.
 
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::Order;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{GatewayRefundState, Order, OrderStatus};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{Command, OrderId, Outcome, Refusal};
 
@@ -48,11 +46,9 @@ fn record_gateway_update(
 #[test]
 fn every_event_sequence_ends_in_the_gateways_state() {
     let _level = FirstLevel::enter();
-    use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
-use marquee_ledger::orders::order::GatewayRefundState::RefundFailed;
-use marquee_ledger::orders::order::GatewayRefundState::Refunded;
+    use marquee_ledger::orders::order::GatewayRefundState::{
+        DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded,
+    };
     for (news, refunded, is_blocked) in [
         (&[Refunded][..], 500, false),
         (&[Refunded, Refunded], 500, false),

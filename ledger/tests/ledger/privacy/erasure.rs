@@ -1,23 +1,16 @@
 //! Erasure of personal data: scopes, deferral, the retention cursor and redacted receipts.
 
-use marquee_ledger::change::OutboxTask;
-use marquee_ledger::command::{BuyerChange, PaymentChoice, Selection};
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
-use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::box_office::till::{
+    DeviceJob, Operation, RequestedSeats, Sale, Tender, TillCommand, TillTransaction,
+};
+use marquee_ledger::change::OutboxTask;
+use marquee_ledger::command::{BuyerChange, PaymentChoice, Selection};
+use marquee_ledger::customers::marketing::MarketingChoice;
+use marquee_ledger::orders::order::{Buyer, RefundId};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE, guest_buyer, secret_for};

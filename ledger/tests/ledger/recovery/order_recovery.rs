@@ -2,9 +2,7 @@
 
 use marquee_ledger::command::BuyerChange;
 use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::orders::order::Order;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::order::{Order, OrderStatus, RefundStatus};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{Command, OrderId, Outcome, Refusal};
 

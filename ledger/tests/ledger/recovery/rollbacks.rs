@@ -4,16 +4,12 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::command::{BuyerChange, CancellingParty, OrderRequest};
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::OrderImport;
+use marquee_ledger::operations::migration::{Cutover, MigrationAction, OrderImport};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::{BookingNumber, Command, OrderId, Outcome, Refusal, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
-use crate::operations::migration_coordinator::TestCoordinator;
-use crate::operations::migration_coordinator::cutover_command;
-use crate::operations::migration_coordinator::migration_command;
+use crate::operations::migration_coordinator::{TestCoordinator, cutover_command, migration_command};
 
 fn empty_ledger() -> TestLedger {
     let mut stage = TestLedger::new();

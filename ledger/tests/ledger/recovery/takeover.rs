@@ -2,26 +2,12 @@
 //! the takeover.
 
 use marquee_ledger::command::{CancellingParty, PaymentResult};
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
-use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::operations::migration::ConflictCause;
-use marquee_ledger::operations::migration::ConflictOutcome;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::GatewayResult;
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase as At;
-use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::operations::migration::RowBatch;
-use marquee_ledger::operations::migration::RowUpdate;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::Order;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::operations::migration::{
+    Blob, ConflictCause, ConflictOutcome, ConflictVerdict, Cutover, GatewayResult, HandoverPoint,
+    MigrationAction, MigrationPhase as At, OrderImport, RowBatch, RowUpdate,
+};
+use marquee_ledger::orders::order::{GatewayRefundState, Order, OrderStatus, RefundId, RefundStatus};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::{AccountId, Command, FatalError, OrderId, Outcome, Refusal};
 
 use crate::fixture::{self, FirstLevel, HALL, PERFORMANCE, TestLedger, VENUE};

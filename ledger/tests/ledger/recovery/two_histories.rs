@@ -2,42 +2,25 @@
 
 use std::collections::BTreeSet;
 
+use marquee_ledger::box_office::till::{RequestedSeats, Sale};
+use marquee_ledger::box_office::till_basket::{BasketSale, BasketTrade, TillBasket};
 use marquee_ledger::command::Secret;
-use marquee_ledger::recovery::discarded::ChangeSummary;
-use marquee_ledger::recovery::discarded::DiscardedChange;
-use marquee_ledger::recovery::discarded::DiscardedCommand;
-use marquee_ledger::recovery::discarded::DiscardedRefusal;
-use marquee_ledger::operations::migration::ConflictOutcome;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MergeStep;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::operations::migration::SeatClaim;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till_basket::BasketSale;
-use marquee_ledger::box_office::till_basket::BasketTrade;
-use marquee_ledger::box_office::till_basket::TillBasket;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::operations::migration::{
+    ConflictOutcome, ConflictVerdict, HandoverPoint, MergeStep, MigrationAction, OrderImport, SeatClaim,
+};
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::orders::rows::OrderRows;
+use marquee_ledger::recovery::discarded::{
+    ChangeSummary, DiscardedChange, DiscardedCommand, DiscardedRefusal,
+};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::recovery::unmerged::RecordDifference;
 use marquee_ledger::{Command, OrderId, Outcome, Refusal, levels};
 
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::box_office::basket_till::{BasketTill, CASH, code, seat, tickets, till_id, whole};
+use crate::checkout::baskets::{Shop, performance, seat_request};
 use crate::fixture::{TestLedger, VENUE};
 use crate::operations::migration_coordinator::migration_command;
-use crate::box_office::basket_till::BasketTill;
-use crate::box_office::basket_till::CASH;
-use crate::box_office::basket_till::code;
-use crate::box_office::basket_till::seat;
-use crate::box_office::basket_till::tickets;
-use crate::box_office::basket_till::till_id;
-use crate::box_office::basket_till::whole;
 use crate::recovery::takeover::take_over;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

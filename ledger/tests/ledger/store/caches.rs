@@ -1,19 +1,11 @@
 //! In-memory caches and indexes affect only speed, never results.
 
+use marquee_ledger::catalog::terms::{HallOccupancy, Terms};
 use marquee_ledger::holds::category_counts::SeatCounter;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase;
+use marquee_ledger::operations::migration::{MigrationAction, MigrationPhase};
 use marquee_ledger::store::rows_read::RowCounter;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::Terms;
-use marquee_ledger::Command;
-use marquee_ledger::HallId;
+use marquee_ledger::{Command, HallId, Options, Outcome, PerformanceId, Refusal, levels};
 use marquee_schema::Level;
-use marquee_ledger::Options;
-use marquee_ledger::Outcome;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::Refusal;
-use marquee_ledger::levels;
 use redb::{ReadableTable, TableDefinition};
 
 use crate::fixture::{self, HALL, TestLedger};

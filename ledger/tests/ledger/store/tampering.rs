@@ -2,11 +2,9 @@
 
 use marquee_ledger::audit::{IncrementalCheck, Report, audit};
 use marquee_ledger::command::{CancellingParty, SeatOrArea};
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{Command, FatalError, Hold, LogPosition, Order, Outcome, Request, SalesTotals};
 use redb::{ReadableTable, TableDefinition, WriteTransaction};
 

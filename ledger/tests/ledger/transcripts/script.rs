@@ -35,27 +35,20 @@
 
 use std::fmt::Write as _;
 
+use marquee_ledger::catalog::terms::{HallOccupancy, Rescheduling, Terms};
 use marquee_ledger::change::{OutboxTask, SeatStatus, SellerEvent};
 use marquee_ledger::command::{
     AreaRequest, BestAvailable, BuyerChange, Cancellation, CancellingParty, OrderRequest, PaymentResult,
     PlacedHold, SeatOrArea, Selection,
 };
-use marquee_ledger::operations::migration;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationState;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::history::AuditRemark;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::history::OrderAction;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::reports::sales_totals::CurrencySales;
-use marquee_ledger::reports::sales_totals::DaySales;
-use marquee_ledger::reports::sales_totals::MoneyTotals;
-use marquee_ledger::reports::sales_totals::TicketTypeSales;
-use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::Rescheduling;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::operations::migration;
+use marquee_ledger::operations::migration::{MigrationAction, MigrationState};
+use marquee_ledger::orders::history::{AuditRemark, OrderAction};
+use marquee_ledger::orders::order::{Buyer, RefundId};
+use marquee_ledger::reports::sales_totals::{
+    CurrencySales, DaySales, MoneyTotals, TicketTypeSales, UtcOffsets,
+};
 use marquee_ledger::{AccountId, Command, HoldId, OrderId, Outcome, SalesTotals};
 
 use crate::fixture::{self, HALL, PERFORMANCE, START_MS, TestLedger};

@@ -1,7 +1,6 @@
 //! The records of past on-sales.
 
-use marquee_ledger::waiting_room::on_sales::OnSaleRecord;
-use marquee_ledger::waiting_room::on_sales::RECORDS_PER_VENUE_MAX;
+use marquee_ledger::waiting_room::on_sales::{OnSaleRecord, RECORDS_PER_VENUE_MAX};
 use marquee_ledger::{Command, EventId, levels};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger};

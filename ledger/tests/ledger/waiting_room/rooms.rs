@@ -1,8 +1,8 @@
 //! Waiting rooms: the draw, passes and their limits, room time and venue moves.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::command::{PlacedHold, Secret};
 use marquee_ledger::holds::hold::CustomerKey;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::waiting_room::{DRAW_DELAY_MS, RoomCommand, RoomPass, RoomSettings, WaitingRoom};
 use marquee_ledger::{Command, HoldPreview, Options, Outcome, Refusal, Request, RequestKey, levels};
 

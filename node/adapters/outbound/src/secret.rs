@@ -1,6 +1,7 @@
 //! A string that must not appear in logs.
 
-use std::{fmt, sync::Arc};
+use std::fmt;
+use std::sync::Arc;
 
 use zeroize::Zeroizing;
 

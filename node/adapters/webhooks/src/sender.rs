@@ -11,8 +11,7 @@ use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use jiff::Timestamp;
-use marquee_outbound::{Secret, StandardWebhook};
-use marquee_outbound::{connector_with_resolver, format_error_chain};
+use marquee_outbound::{Secret, StandardWebhook, connector_with_resolver, format_error_chain};
 
 use crate::payload::WebhookPayload;
 use crate::ssrf::{DestinationPolicy, FilteringResolver, ForbiddenUrl, check_url, filtering_resolver};

@@ -1,21 +1,16 @@
 //! Routes for deferred revenue and for the money that sellers are owed.
 
-use marquee_ledger::{Currency, OrganizationId, PerformanceId};
-use marquee_services::RequestContext;
-use marquee_services::accounting::balances::BalanceDay;
-use marquee_services::accounting::balances::BalanceReport;
-use serde::Serialize;
-use utoipa::ToSchema;
-
-use marquee_views::accounting::params::PeriodChoice;
-use marquee_views::accounting::params::VenueChoice;
-use marquee_http::extract::Access;
-use marquee_http::extract::Query;
+use marquee_http::extract::{Access, Query};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
+use marquee_http::{App, routes};
+use marquee_ledger::{Currency, OrganizationId, PerformanceId};
+use marquee_services::RequestContext;
+use marquee_services::accounting::balances::{BalanceDay, BalanceReport};
 use marquee_services::problem::Problem;
-use marquee_http::routes;
+use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
+use serde::Serialize;
+use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,25 +1,20 @@
 //! An organization's account mapping, and the daily summary that uses it.
 
 use axum::response::{IntoResponse, Response};
-use marquee_services::accounting::daily_summary::DailySummary;
-use marquee_services::accounting::daily_summary::FileChoice;
+use marquee_http::extract::{Access, Json, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::RequestContext;
+use marquee_services::accounting::daily_summary::{DailySummary, FileChoice};
 use marquee_services::organizations::account_mapping::{AccountMappingForm, read_mapping, save_mapping};
+use marquee_services::problem::Problem;
 use marquee_services::reports::params::ReportPeriod;
+use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::organizations::OrganizationRequest;
-use marquee_http::extract::Access;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_views::accounting::params::PeriodChoice;
-use marquee_views::accounting::params::VenueChoice;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

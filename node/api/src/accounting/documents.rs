@@ -1,42 +1,30 @@
 //! Routes for receipts, invoices and credit notes.
 
-use marquee_services::accounting::document_use_cases;
-use marquee_views::accounting::documents::BillingDocumentBody;
-use marquee_views::accounting::documents::document_pdf_response;
-use marquee_views::accounting::documents::purchase_documents_response;
-use marquee_views::accounting::documents::render_document;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_compile_once::compile_once;
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentDetails;
-use marquee_ledger::accounting::documents::DocumentNumber;
-use marquee_ledger::accounting::documents::MissingContent;
-use marquee_ledger::accounting::documents::TaxDescription;
-use marquee_ledger::{BookingNumber, OrderId, VenueId};
-use marquee_services::RequestContext;
-use marquee_services::orders::permissions::CallerCredentials;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
-use marquee_views::accounting::document_pdf::document_response;
-use marquee_views::accounting::document_pdf::render_joined;
-use marquee_views::tickets::pdf::named_pdf_response;
-use marquee_views::references::MoneyBody;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Access;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
+use marquee_http::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::accounting::documents::{
+    Document, DocumentDetails, DocumentNumber, MissingContent, TaxDescription,
+};
+use marquee_ledger::{BookingNumber, OrderId, VenueId};
+use marquee_services::RequestContext;
+use marquee_services::accounting::document_use_cases;
+use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::problem::{Problem, kinds};
+use marquee_views::accounting::document_pdf::{document_response, render_joined};
+use marquee_views::accounting::documents::{
+    BillingDocumentBody, document_pdf_response, purchase_documents_response, render_document,
+};
+use marquee_views::references::MoneyBody;
+use marquee_views::tickets::pdf::named_pdf_response;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -63,12 +51,6 @@ struct DocumentForm {
     #[serde(default)]
     whole_purchase: bool,
 }
-
-
-
-
-
-
 
 /// An invoice that has no number yet, because it lacks required content.
 #[derive(Debug, Serialize, ToSchema)]
@@ -204,7 +186,8 @@ async fn list_venue_documents(
 ) -> Result<axum::Json<PagedList<BillingDocumentBody>>, Problem> {
     let after = page.decode_cursor()?;
     let (documents, next) =
-        document_use_cases::venue_documents(&context, venue, grant.organization, None, after, page.limit).await?;
+        document_use_cases::venue_documents(&context, venue, grant.organization, None, after, page.limit)
+            .await?;
     render_list(&context, &documents, next)
 }
 
@@ -254,12 +237,6 @@ async fn issue_waiting_invoices(
     Ok(StatusCode::NO_CONTENT)
 }
 
-
-
-
-
-
-
 fn render_list(
     context: &RequestContext,
     documents: &[Document],
@@ -274,5 +251,3 @@ fn render_list(
     }
     Ok(axum::Json(PagedList::new(items, next)))
 }
-
-

@@ -1,28 +1,21 @@
 //! Routes for the list of donations and for net ticket revenue by event.
 
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Access, PagedList, Pagination, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::money::TransactionCause;
 use marquee_ledger::{BookingNumber, Currency, EventId, OrderId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::accounting::books::JournalCursor;
-use marquee_services::accounting::items::Donations;
-use marquee_services::accounting::items::TicketRevenueReport;
-use marquee_services::reports::params::ReportPeriod;
+use marquee_services::accounting::items::{Donations, TicketRevenueReport};
 use marquee_services::accounting::settlement::local_date;
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::ReportPeriod;
+use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 use serde::Serialize;
 use utoipa::ToSchema;
-
-use marquee_views::accounting::params::PeriodChoice;
-use marquee_views::accounting::params::VenueChoice;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Access;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,43 +1,30 @@
 //! Routes for the accounting journal, its periods and the settlement report.
 
-use marquee_views::accounting::params::GatewayChoice;
-use marquee_views::accounting::params::PeriodChoice;
-use marquee_views::accounting::params::VenueChoice;
 use axum::http::{HeaderMap, StatusCode};
-use marquee_services::accounting::queries::books::BookEntry;
-use marquee_services::accounting::queries::books::BooksPage;
-use marquee_services::accounting::queries::book_sums::BookSums;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{
+    Access, Id, IdempotencyKey, Json, PagedList, Pagination, Query, selected_organization,
+};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::accounting::{AccountingPeriod, Method};
 use marquee_ledger::{AccountId, BookingNumber, Currency, OrderId, OrganizationId, VenueId};
-use marquee_services::accounting::books::JournalCursor;
-use marquee_services::accounting::books::VenueBooks;
-use marquee_services::payments::settlement::ComparisonError;
-use marquee_services::payments::settlement::GatewayComparison;
-use marquee_services::payments::comparison_job::start_comparison;
-use marquee_services::accounting::settlement::local_date;
-use marquee_services::accounting::settlement::period_days;
 use marquee_services::RequestContext;
+use marquee_services::accounting::books::{JournalCursor, VenueBooks};
+use marquee_services::accounting::queries::book_sums::BookSums;
+use marquee_services::accounting::queries::books::{BookEntry, BooksPage};
 use marquee_services::accounting::settlement;
+use marquee_services::accounting::settlement::{local_date, period_days};
+use marquee_services::payments::comparison_job::start_comparison;
+use marquee_services::payments::settlement::{ComparisonError, GatewayComparison};
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::ReportPeriod;
+use marquee_views::accounting::params::{BackgroundChoice, GatewayChoice, PeriodChoice, VenueChoice};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_views::accounting::params::BackgroundChoice;
 use crate::payments::comparison_job::ComparisonJobBody;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Access;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::extract::selected_organization;
-use marquee_services::reports::params::ReportPeriod;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 /// Maximum number of differing orders in an API response.
 const DIFFERENCES_MAX: usize = 1_000;
@@ -49,12 +36,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::ACCOUNTING_PERIODS, routes!(list_accounting_periods))
         .api_route(&routes::VENUE_PERIODS_POST, routes!(close_accounting_period))
 }
-
-
-
-
-
-
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]

@@ -1,28 +1,19 @@
 //! Routes for the journal's entries from the statement of a bank, gateway or reseller.
 
 use axum::http::StatusCode;
-use marquee_ledger::Currency;
-use marquee_services::RequestContext;
-use marquee_services::reports::params::ReportPeriod;
-use marquee_services::accounting::statements;
-use marquee_services::accounting::statements::ListedStatement;
-use marquee_services::accounting::statements::StatementForm;
-use marquee_services::accounting::statements::StatementReversalForm;
-use serde::Serialize;
-use utoipa::ToSchema;
-
-use marquee_views::accounting::params::VenueChoice;
-use marquee_http::extract::Access;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
+use marquee_http::extract::{Access, IdempotencyKey, Json, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
+use marquee_http::{App, routes};
+use marquee_ledger::Currency;
+use marquee_services::RequestContext;
+use marquee_services::accounting::statements;
+use marquee_services::accounting::statements::{ListedStatement, StatementForm, StatementReversalForm};
 use marquee_services::problem::Problem;
-use marquee_http::routes;
+use marquee_services::reports::params::ReportPeriod;
+use marquee_views::accounting::params::VenueChoice;
+use serde::Serialize;
+use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

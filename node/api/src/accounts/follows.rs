@@ -1,27 +1,22 @@
 //! Following events, venues and performers. The leader of the account's Raft group handles these requests.
 
-use marquee_views::accounts::bodies::FollowBody;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Caller, Id, IdempotencyKey, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::EventId;
 use marquee_services::RequestContext;
 use marquee_services::accounts::interests::{self, parse_follow_target};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::{Follow, FollowTarget};
 use marquee_state::catalog::cache::CatalogIndex;
+use marquee_views::accounts::bodies::FollowBody;
 use serde::Serialize;
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::PagedList;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -33,10 +28,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::MOVIE_NOTIFY, routes!(subscribe_to_movie))
         .api_route(&routes::MOVIE_NOTIFY_DELETE, routes!(unsubscribe_from_movie))
 }
-
-
-
-
 
 /// List your follows
 #[utoipa::path(

@@ -1,30 +1,25 @@
 //! An account's watchlist and other event lists. The leader of the account's Raft group handles these
 //! requests.
 
-use marquee_views::accounts::event_lists::new_share_edit;
-use marquee_views::accounts::event_lists::parse_event_id;
-use marquee_views::accounts::bodies::EventListBody;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Caller, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, EventId};
 use marquee_services::RequestContext;
 use marquee_services::accounts::interests;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::event_lists::{EventList, ListEdit};
 use marquee_state::keys::random_bytes;
+use marquee_views::accounts::bodies::EventListBody;
+use marquee_views::accounts::event_lists::{new_share_edit, parse_event_id};
 use serde::Serialize;
 use utoipa::ToSchema;
-
-use marquee_http::extract::Caller;
-use marquee_http::extract::PagedList;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
-use marquee_http::credentials::guest_tokens;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -35,14 +30,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::LIST_SHARE, routes!(share_list))
         .api_route(&routes::LIST_UNSHARE, routes!(unshare_list))
 }
-
-
-
-
-
-
-
-
 
 /// Get your watchlist and other lists
 #[utoipa::path(
@@ -126,5 +113,3 @@ async fn delete_list(context: RequestContext, Path(list): Path<String>) -> Resul
     interests::edit_list(&context, &list, ListEdit::Delete).await?;
     Ok(StatusCode::NO_CONTENT)
 }
-
-

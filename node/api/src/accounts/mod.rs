@@ -6,44 +6,30 @@ pub mod lists;
 pub mod second_factor;
 pub mod sessions;
 
-use marquee_views::accounts::bodies::AccountBody;
-use marquee_views::accounts::bodies::RoleName;
-use marquee_views::accounts::bodies::account_body;
-use marquee_views::accounts::bodies::deserialize_password;
 use std::str::FromStr;
 
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{
+    Caller, ClientIp, ETag, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query, RawBody,
+    VerifiedClaims, parse_json,
+};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::AccountId;
 use marquee_services::RequestContext;
 use marquee_services::accounts::{AccountPatch, NewAccount, authentication, use_cases};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::{Account, EmailAddress, Password, Role};
 use marquee_texts::Locale;
+use marquee_views::accounts::bodies::{AccountBody, RoleName, account_body, deserialize_password};
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 use zeroize::Zeroizing;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::ClientIp;
-use marquee_http::extract::ETag;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::IfMatch;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Query;
-use marquee_http::extract::RawBody;
-use marquee_http::extract::VerifiedClaims;
-use marquee_http::extract::parse_json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
-use marquee_http::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -55,10 +41,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::ACCOUNT_ROLES, routes!(set_roles))
         .api_route(&routes::ACCOUNT_SIGN_OUT, routes!(sign_out_account))
 }
-
-
-
-
 
 /// Details of a new account.
 #[derive(Deserialize, ToSchema)]
@@ -355,12 +337,6 @@ fn etag_header(account: &Account) -> (HeaderName, HeaderValue) {
     (header::ETAG, ETag::from_version(account.version).to_header_value())
 }
 
-
-
-
-
-
-
 /// Collects field errors, so that one response reports all of them.
 #[derive(Default)]
 struct FieldErrors(Option<Problem>);
@@ -385,8 +361,6 @@ impl FieldErrors {
         self.0.unwrap_or_else(|| Problem::new(kinds::INVALID))
     }
 }
-
-
 
 fn deserialize_optional_password<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Password>, D::Error> {
     let text = Option::<String>::deserialize(source)?.map(Zeroizing::new);

@@ -1,30 +1,25 @@
 //! Routes for two-factor authentication, and the confirmation of sensitive changes.
 
-use marquee_views::accounts::second_factor::enrollment_url;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use marquee_http::extract::{Caller, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::RequestContext;
 use marquee_services::accounts::second_factor::Status;
 use marquee_services::accounts::use_cases;
 use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::second_factor::{SecondFactorNotice, TotpSecret};
 use marquee_state::accounts::{EmailAddress, Password};
+use marquee_views::accounts::bodies::deserialize_password;
+use marquee_views::accounts::second_factor::enrollment_url;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::TargetAccount;
-use marquee_views::accounts::bodies::deserialize_password;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
-
-
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -35,12 +30,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::RECOVERY_CODES, routes!(replace_recovery_codes))
         .api_route(&routes::TWO_FACTOR_RESET, routes!(reset_two_factor))
 }
-
-
-
-
-
-
 
 /// The state of your two-factor authentication.
 #[derive(Serialize, ToSchema)]

@@ -1,30 +1,25 @@
 //! Session routes: sign-in, token refresh and sign-out.
 
-use marquee_views::accounts::bodies::SessionInfoBody;
-use marquee_http::extract::headers::user_agent;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{AppendHeaders, IntoResponse, Response};
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::credentials::cookies;
+use marquee_http::extract::headers::user_agent;
+use marquee_http::extract::{Caller, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::accounts::sign_in::SessionRequest;
 use marquee_services::accounts::{Error, SessionTokens, authentication};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::second_factor::OneTimeCode;
 use marquee_state::accounts::{Claims, Password, RefreshToken, Session, SessionId, UserAgent};
+use marquee_views::accounts::bodies::{SessionInfoBody, deserialize_password};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::accounts::GuestContext;
-use marquee_views::accounts::bodies::deserialize_password;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::credentials::cookies;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -74,10 +69,6 @@ struct SessionTokensBody {
     account_id: String,
 }
 
-
-
-
-
 /// Your active sessions.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Stays)]
@@ -85,8 +76,6 @@ struct SessionListBody {
     /// Up to 20 sessions, most recently used first.
     items: Vec<SessionInfoBody>,
 }
-
-
 
 /// List your sessions
 ///

@@ -2,34 +2,26 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_ledger::box_office::allotment::AllotmentSeats;
-use marquee_ledger::box_office::allotment::AllotmentStatus;
-use marquee_ledger::box_office::allotment::AutoAllotmentRule;
-use marquee_ledger::box_office::allotment::Branch;
-use marquee_ledger::box_office::allotment::SeatShare;
+use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::box_office::allotment::{
+    AllotmentSeats, AllotmentStatus, AutoAllotmentRule, Branch, SeatShare,
+};
 use marquee_ledger::{AllotmentId, OfficeId, OrderId, PerformanceId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::allotments;
-use marquee_services::box_office::allotments::BranchRequest;
-use marquee_services::box_office::allotments::Recall;
-use marquee_services::box_office::allotments::VenueAllotment;
+use marquee_services::box_office::allotments::{BranchRequest, Recall, VenueAllotment};
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
+use marquee_services::problem::Problem;
+use marquee_services::sales::input::validate_line;
+use marquee_views::holds::selection::SeatResolver;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::fields::{MINUTE_MS, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_services::sales::input::validate_line;
 use crate::holds::kills;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 /// Allowed range for how many days before a performance a branch's automatic allotment is made.
 pub(crate) const LEAD_DAYS_RANGE: std::ops::RangeInclusive<u32> = 1..=366;

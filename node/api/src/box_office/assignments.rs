@@ -3,20 +3,16 @@
 use axum::extract::State;
 use marquee_cluster::box_office::assignments;
 use marquee_config::PublicUrl;
+use marquee_http::extract::{Caller, Json};
+use marquee_http::{App, routes};
 use marquee_ledger::OfficeId;
+use marquee_services::problem::Problem;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::operations::status_types::PlanStepBody;
-use crate::operations::venue_names::resolve_venue_number;
-use crate::operations::venue_names::venue_label;
-use crate::operations::OperatorContext;
-use crate::operations::PathName;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
+use crate::operations::venue_names::{resolve_venue_number, venue_label};
+use crate::operations::{OperatorContext, PathName};
 
 /// A box office, with a venue to assign to it or a new staff URL.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -1,22 +1,18 @@
 //! The `basket` of a till's trade or quote: several performances, packages, gift cards and passes.
 
-use marquee_ledger::checkout::basket::MAX_HOLDS;
 use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketSale;
-use marquee_ledger::box_office::till_basket::BasketTrade;
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade};
+use marquee_ledger::checkout::basket::MAX_HOLDS;
 use marquee_ledger::{PackageId, PerformanceId, RenewalId};
-use marquee_services::box_office::tills::baskets::paying_cards;
-use marquee_services::box_office::tills::baskets::preprinted_card;
+use marquee_services::box_office::tills::baskets::{paying_cards, preprinted_card};
 use marquee_services::gift_cards::parse_code;
+use marquee_services::problem::{Problem, kinds};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::fields::{TEXT_CHARS_MAX, validate_required_line};
 use super::tills::{ReturnForm, SaleForm, TillContext, till_buyer};
 use crate::customers::contacts::ContactDetailsForm;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 
 /// A trade that gets one receipt for each booking. Only a venue's own box office accepts it.
 #[derive(Debug, Deserialize, ToSchema)]

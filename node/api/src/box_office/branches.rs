@@ -3,10 +3,15 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{AllotmentId, OrderId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::allotments;
 use marquee_services::box_office::allotments::UnsoldSeats;
+use marquee_services::problem::Problem;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -14,16 +19,6 @@ use super::bookings::OfficeBooking;
 use super::fields::RequestLanguage;
 use super::staff::OfficePathId;
 use super::tills::SaleForm;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,21 +1,18 @@
 //! The customers that a venue's own box office knows. It reads only this node's data, so it works offline.
 
+use marquee_http::extract::{Id, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::RequestContext;
 use marquee_services::box_office::contact_privacy;
 use marquee_services::box_office::customer_picks::format_pick;
+use marquee_services::problem::Problem;
+use marquee_views::customers::bodies::{ContactBody, truncate_search};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::staff::OfficePathId;
-use marquee_http::extract::Id;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_views::customers::bodies::ContactBody;
-use marquee_views::customers::bodies::truncate_search;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::OFFICE_CUSTOMERS, routes!(find_customers))

@@ -1,7 +1,6 @@
 //! Signs and prints receipts on the leader of the till's group. Pending jobs are stored in the ledger, so
 //! they survive a printer running out of paper and a power failure.
 
-use marquee_http::box_office::devices::DeviceFaults;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -9,18 +8,19 @@ use futures_util::FutureExt;
 use futures_util::future::join_all;
 use marquee_cluster::workers::Worker;
 use marquee_config::{CashDrawer, TillDevices};
+use marquee_http::App;
+use marquee_http::box_office::devices::DeviceFaults;
 use marquee_ledger::TillId;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::Tender;
+use marquee_ledger::box_office::till::{ReceiptEvent, Tender};
 use marquee_print::escpos;
-use marquee_services::box_office::tills::printer::Printer;
-use marquee_services::box_office::tills::printer::PrinterFault;
-use marquee_services::box_office::tills::printouts::Printout;
-use marquee_services::box_office::tills::receipts::TillReceipt;
-use marquee_services::box_office::tills::receipts::load_receipt;
-use marquee_services::box_office::tills::signer;
 use marquee_services::box_office::tills;
+use marquee_services::box_office::tills::printer::{Printer, PrinterFault};
+use marquee_services::box_office::tills::printouts::Printout;
+use marquee_services::box_office::tills::receipts::{TillReceipt, load_receipt};
+use marquee_services::box_office::tills::signer;
+use marquee_services::problem::Problem;
 use marquee_texts::{Language, Texts};
+use marquee_views::tickets::pdf;
 use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::sync::watch;
@@ -28,23 +28,12 @@ use utoipa::ToSchema;
 
 use super::receipt_layout::build_printout;
 use super::receipts::TillReceiptBody;
-use marquee_views::tickets::pdf;
-use marquee_http::App;
-use marquee_services::problem::Problem;
 
 /// Retry interval for a failed device.
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// The cash drawer opens only if the receipt being printed is younger than this. Otherwise it could open
 /// unattended when a backlog of receipts is printed later.
 const DRAWER_OPEN_WINDOW_MS: u64 = 30_000;
-
-
-
-
-
-
-
-
 
 /// Returns the numbers of a till's receipts that are waiting to be printed, oldest first.
 ///
@@ -178,8 +167,7 @@ impl TillWorker<'_> {
         let printout = Printout::load(&self.app.replica, self.till, number, &receipt.clerk)?;
         let (tickets, slips) = build_printout(self.app, &printout, texts)?;
         let bytes =
-            pdf::run_render_job(move || escpos::encode_roll_job(&tickets, &slips, opens_drawer))
-                .await?;
+            pdf::run_render_job(move || escpos::encode_roll_job(&tickets, &slips, opens_drawer)).await?;
         if let Err(fault) = printer.print(&bytes).await {
             return Ok(Some(fault));
         }

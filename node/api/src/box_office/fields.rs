@@ -2,12 +2,11 @@
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use marquee_services::box_office::office_overview::MINUTES_MAX;
-use marquee_texts::{Language, Texts};
-
-use marquee_services::sales::input::validate_line;
 use marquee_http::App;
+use marquee_services::box_office::office_overview::MINUTES_MAX;
 use marquee_services::problem::Problem;
+use marquee_services::sales::input::validate_line;
+use marquee_texts::{Language, Texts};
 
 /// Maximum length of a reason or note.
 pub(crate) const TEXT_CHARS_MAX: usize = 300;

@@ -3,37 +3,27 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::OfficeId;
-use marquee_ledger::box_office::member::ClerkPermission;
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::member::OfficeRole;
+use marquee_ledger::box_office::member::{ClerkPermission, ClerkPermissions, OfficeRole};
 use marquee_print::qr_code::QrMatrix;
 use marquee_services::RequestContext;
 use marquee_services::box_office::members;
-use marquee_services::box_office::members::EnrolledMember;
-use marquee_services::box_office::members::NewMember;
-use marquee_services::box_office::members::NewRole;
+use marquee_services::box_office::members::{EnrolledMember, NewMember, NewRole};
 use marquee_services::box_office::staff::MemberKey;
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
 use marquee_services::organizations::credentials::{Creators, CredentialCreator};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::passwords::Password;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::fields::validate_required_line;
 use super::staff::{IdAndNumber, OfficePathId};
-use marquee_http::extract::Caller;
-use marquee_http::extract::ClientIp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -13,8 +13,8 @@
 //! Amounts are in minor units of the accompanying currency. Seat labels use the language in
 //! `Accept-Language`.
 
-pub mod assignments;
 pub(crate) mod allotments;
+pub mod assignments;
 mod baskets;
 pub(crate) mod bookings;
 mod branches;
@@ -37,14 +37,10 @@ pub(crate) mod staff;
 mod tills;
 mod vouchers;
 
-use crate::door::checkins;
-use crate::door::rules;
-use crate::door::manifest;
-use crate::door::names;
-use crate::door::attendance;
-use crate::door::sync;
 use marquee_http::App;
 use marquee_http::routing::Routes;
+
+use crate::door::{attendance, checkins, manifest, names, rules, sync};
 
 pub(crate) fn router(app: &App) -> Routes {
     offices::router(app)

@@ -1,23 +1,19 @@
 //! A venue's box office node: its state, its opening and closing, and the offices that it offers to its staff.
 
 use axum::extract::State;
+use marquee_http::extract::{Id, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{OfficeId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::clerk_offices::list_hosted_offices;
 use marquee_services::box_office::nodes;
 use marquee_services::box_office::nodes::BoxOfficeNodeBody;
+use marquee_services::problem::Problem;
+use marquee_views::references::VenueReference;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_views::references::VenueReference;
-use marquee_http::extract::Id;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -90,5 +86,3 @@ async fn switch_box_office_node(
 ) -> Result<axum::Json<BoxOfficeNodeBody>, Problem> {
     Ok(axum::Json(nodes::switch(&context, venue, form.open).await?))
 }
-
-

@@ -1,29 +1,24 @@
 //! A box office and its performances: the data that a till or scanner loads first.
 
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Id, PagedList, Pagination};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::box_office::till::Till;
-use marquee_ledger::pricing::{PriceList, SaleKind};
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::pricing::{PriceList, SaleKind};
 use marquee_ledger::{Currency, OfficeId, PerformanceId, TillId};
 use marquee_services::RequestContext;
-use marquee_services::box_office::clerk_offices;
-use marquee_services::box_office::office_overview;
-use marquee_services::box_office::office_overview::OfferedPerformance;
-use marquee_services::box_office::office_overview::OfficeOverview;
+use marquee_services::box_office::office_overview::{OfferedPerformance, OfficeOverview};
+use marquee_services::box_office::{clerk_offices, office_overview};
+use marquee_services::problem::Problem;
+use marquee_views::references::VenueReference;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::fields::RequestLanguage;
 use super::staff::OfficePathId;
-use marquee_views::references::VenueReference;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

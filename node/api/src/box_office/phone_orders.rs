@@ -1,19 +1,23 @@
 //! Payment links for a reservation, a till's basket or a renewal.
 
-use marquee_views::box_office::links::payment_link_url;
-use marquee_views::box_office::links::renewal_path;
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_ledger::box_office::phone_orders::LINK_MINUTES_MAX;
-use marquee_ledger::box_office::phone_orders::PhoneOrder;
-use marquee_ledger::box_office::phone_orders::link_token;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::box_office::phone_orders::{LINK_MINUTES_MAX, PhoneOrder, link_token};
 use marquee_ledger::packages::Renewal;
 use marquee_ledger::{HoldId, PackageId, PerformanceId, RenewalId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::phone_orders;
 use marquee_services::box_office::phone_orders::BasketLinkRequest;
 use marquee_services::box_office::reservations::ReservedSeats;
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
+use marquee_views::box_office::links::{payment_link_url, renewal_path};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -21,22 +25,8 @@ use super::baskets::TillBasketSaleForm;
 use super::bookings::{OfficeSeat, ReservationBody};
 use super::fields::{RequestLanguage, minutes_to_ms};
 use super::tills::TillContext;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 const DEFAULT_MINUTES: u32 = 24 * 60;
-
-
-
-
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,32 +1,28 @@
 //! A till's lookups of packages, renewals and cards. They read only this node's data, so they work offline.
 
-use marquee_ledger::gift_cards::products::CardProductKind;
-use marquee_ledger::gift_cards::CardState;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Json, PagedList, Pagination, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::gift_cards::CardState;
+use marquee_ledger::gift_cards::products::CardProductKind;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::packages::{PackageKind, PackageOffer, Renewal};
 use marquee_ledger::{Currency, PackageId, PerformanceId, RenewalId};
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
 use marquee_services::box_office::tills::products;
 use marquee_services::box_office::tills::products::OpenRenewal;
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
+use marquee_views::catalog::display_text::format_seat_with_kind;
+use marquee_views::customers::bodies::ContactBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::offices::OfficePrice;
 use super::tills::TillContext;
-use marquee_views::catalog::display_text::format_seat_with_kind;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_views::customers::bodies::ContactBody;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,22 +1,18 @@
 //! The whole purchase of a booking, for counter staff.
 
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::App;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::money::OwedRefund;
-use marquee_ledger::money::owed_refunds;
-use marquee_ledger::money::owed_refunds;
+use marquee_ledger::money::{OwedRefund, owed_refunds};
 use marquee_ledger::packages::MovableSeries;
 use marquee_ledger::{BookingNumber, OrderId, PerformanceId};
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
+use marquee_views::holds::selection::SeatResolver;
+use marquee_views::orders::purchase_details::{PurchaseDetails, PurchaseItem};
+use marquee_views::orders::purchase_summary::outline;
 use serde::Serialize;
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::orders::purchase_details::PurchaseItem;
-use marquee_views::orders::purchase_summary::outline;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_http::App;
-use marquee_services::problem::Problem;
 
 /// A purchase with all of its bookings, worded in the request's language. A series includes the dates that it gained.
 #[derive(Debug, Serialize, ToSchema)]

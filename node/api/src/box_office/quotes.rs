@@ -1,33 +1,28 @@
 //! Quotes: the amounts of a trade before a till makes it. They come from the till's own ledger, so they work offline.
 
+use marquee_http::extract::Json;
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::box_office::payments::PaymentTotals;
+use marquee_ledger::box_office::till_basket::BasketAmounts;
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
-use marquee_ledger::box_office::payments::PaymentTotals;
-use marquee_ledger::box_office::till_basket::BasketAmounts;
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS, tax_totals};
 use marquee_ledger::{HoldId, OrderId, PerformanceId, Refusal, TicketId};
-use marquee_services::box_office::tills::baskets;
-use marquee_services::box_office::tills::quotes;
-use marquee_services::box_office::tills::quotes::QuotedReturn;
-use marquee_services::box_office::tills::quotes::QuotedSale;
-use marquee_services::box_office::tills::quotes::TransactionQuote;
+use marquee_services::box_office::tills::quotes::{QuotedReturn, QuotedSale, TransactionQuote};
+use marquee_services::box_office::tills::{baskets, quotes};
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::input::validate_line;
 use marquee_state::sanitize::normalize_promo_code;
+use marquee_views::holds::selection::SeatResolver;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::baskets::TillBasketForm;
 use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::tills::{TenderType, TillContext};
-use marquee_http::extract::Json;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_services::sales::input::validate_line;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::TILL_QUOTES, routes!(quote_trade))

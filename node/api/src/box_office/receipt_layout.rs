@@ -1,33 +1,28 @@
 //! The printed content of till receipts.
 
+use marquee_http::App;
+use marquee_ledger::box_office::payments::{PaymentTotals, SPLIT_METHOD};
+use marquee_ledger::box_office::till::{Receipt, ReceiptEvent, Session, Tender};
 use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::box_office::payments::PaymentTotals;
-use marquee_ledger::box_office::payments::SPLIT_METHOD;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::Session;
-use marquee_ledger::box_office::till::Tender;
 use marquee_ledger::money::quote::Payout;
 use marquee_ledger::{AccountId, Currency, Order};
 use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
 use marquee_print::ticket::PrintableBooking;
 use marquee_services::NodeServices as _;
-use marquee_services::box_office::tills::printouts::PrintedItem;
-use marquee_services::box_office::tills::printouts::Printout;
-use marquee_services::box_office::tills::receipts::ReceiptTickets;
 use marquee_services::box_office::staff_access::require_venue;
 use marquee_services::box_office::staff_orders::buyer_credentials;
+use marquee_services::box_office::tills::printouts::{PrintedItem, Printout};
+use marquee_services::box_office::tills::receipts::ReceiptTickets;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::tickets::pdf;
 
 use super::bookings::OfficeSeat;
 use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::receipts::{ReceiptLinesBody, TillBasketBody, TillReceiptBody};
 use super::vouchers::{card_payment_lines, card_voucher, move_series_tickets};
-use marquee_views::catalog::start_text::format_start;
-use marquee_views::tickets::pdf;
-use marquee_http::App;
-use marquee_services::problem::Problem;
 
 /// Returns a receipt's valid tickets and its slip. A ticket handout prints only the tickets, unless the slip has
 /// to explain that some have new codes. A basket prints with its vouchers.

@@ -1,21 +1,18 @@
 //! A venue's box office report: till closings, voids and comps, takings by seller, and what resellers owe.
 
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Id, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{Currency, OfficeId, OrganizationId, TillId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::venue_report;
 use marquee_services::box_office::venue_report::PeriodReport;
+use marquee_services::problem::Problem;
 use marquee_services::reports::params::ReportPeriod;
 use serde::Serialize;
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::VENUE_REPORTS, routes!(read_venue_report))

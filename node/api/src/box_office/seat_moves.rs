@@ -2,21 +2,17 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
 use marquee_services::box_office::tills::products;
+use marquee_services::problem::Problem;
+use marquee_views::packages::seat_moves::{SeatMoveForm, describe_refusal};
 
 use super::fields::RequestLanguage;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_views::packages::seat_moves::SeatMoveForm;
-use marquee_views::packages::seat_moves::describe_refusal;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::BOOKING_TILL_SEAT_MOVE, routes!(move_subscriber_at_till))

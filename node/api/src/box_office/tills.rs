@@ -3,47 +3,36 @@
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
+use marquee_http::box_office::devices::DeviceFault;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::box_office::payments::MAX_CASH_INCREMENT;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::box_office::till::{Operation, RequestedSeats, Return, Sale, Tender};
 use marquee_ledger::catalog::terms::PRICE_MAX;
+use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
-use marquee_services::box_office::tills::receipts::IssuedReceipt;
-use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
-use marquee_services::box_office::staff_access::TillClerk;
-use marquee_services::box_office::tills::baskets;
+use marquee_services::box_office::staff_access::{NAME_CHARS_MAX, TillClerk};
 use marquee_services::box_office::tills::baskets::BasketRequest;
-use marquee_services::box_office::tills::operations;
 use marquee_services::box_office::tills::operations::TransactionRequest;
+use marquee_services::box_office::tills::receipts::IssuedReceipt;
+use marquee_services::box_office::tills::{baskets, operations};
+use marquee_services::problem::Problem;
+use marquee_services::sales::input::{validate_contact, validate_line};
 use marquee_services::{NodeServices as _, RequestContext};
 use marquee_texts::Texts;
+use marquee_views::holds::selection::{SeatResolver, SeatSelectionBody};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::baskets::TillBasketForm;
-use marquee_http::box_office::devices::DeviceFault;
 use super::devices::unprinted_receipts;
 use super::fields::{RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
 use super::quotes::{TillAddOnForm, sale_options};
 use super::receipts::{TillReceiptBody, TillSessionBody};
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_services::sales::input::validate_contact;
-use marquee_services::sales::input::validate_line;
 use crate::customers::contacts::ContactDetailsForm;
-use marquee_http::credentials::guest_tokens;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_views::holds::selection::SeatSelectionBody;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -485,8 +474,7 @@ async fn settle_at_till(at: TillContext, Json(form): Json<TillSettlementForm>) -
         SettlementTender::Card => Tender::Card,
     };
     let receipt =
-        operations::settle_balance(&at.clerk, at.key.key(), form.booking_id, form.amount, tender)
-            .await?;
+        operations::settle_balance(&at.clerk, at.key.key(), form.booking_id, form.amount, tender).await?;
     Ok((StatusCode::CREATED, axum::Json(TillReceiptBody::new(&at.app, &receipt, at.texts)?)))
 }
 

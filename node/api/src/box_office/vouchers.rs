@@ -1,16 +1,14 @@
 //! The printed forms of gift cards, passes and series barcodes at a till.
 
-use marquee_ledger::gift_cards::CardOrigin;
-use marquee_ledger::gift_cards::CardState;
+use marquee_http::App;
+use marquee_ledger::gift_cards::{CardOrigin, CardState};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{Order, TicketId, TillId};
 use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
 use marquee_print::ticket::PrintableBooking;
 use marquee_services::box_office::staff_access::require_venue;
-use marquee_texts::Texts;
-
-use marquee_http::App;
 use marquee_services::problem::Problem;
+use marquee_texts::Texts;
 
 /// Replaces the sheet's tickets that have a series barcode with one line each on that barcode's voucher.
 pub(super) fn move_series_tickets(

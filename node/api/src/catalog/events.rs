@@ -1,6 +1,5 @@
 //! Event routes. A movie is an event of kind `movie`.
 
-use marquee_views::search::coordinates_and_times::parse_time_param;
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri};
@@ -8,25 +7,35 @@ use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
 use marquee_formats::datetime::{self, ParseDateTimeError};
 use marquee_formats::forms::EventForm;
+use marquee_formats::timestamps::{format_local_time, format_timestamp};
+use marquee_http::caches::shared_cache::{ListCache, unversioned_response, versioned_response};
+use marquee_http::extract::{
+    Access, BatchJson, Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList,
+    Pagination, Query,
+};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::matching;
-use marquee_services::organizations::branding::single_seller;
 use marquee_services::catalog::CatalogWriter;
+use marquee_services::organizations::branding::single_seller;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::reports::params::{invalid_param, non_empty_param};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, Outcome};
 use marquee_state::catalog::entity::{Event, Performance};
 use marquee_state::catalog::query::{CursorPosition, EventCursor, EventFilter, TimeBound};
 use marquee_state::catalog::{CreatedEntity, EventKind};
 use marquee_state::organizations::{Grant, Permission, Resource};
+use marquee_views::catalog::availability::AvailabilityBody;
+use marquee_views::catalog::reviews::RatingBody;
+use marquee_views::references::{HallReference, MoneyBody, VenueReference};
+use marquee_views::search::coordinates_and_times::parse_time_param;
+use marquee_views::search::locations::LocationParams;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_views::catalog::availability::AvailabilityBody;
-use marquee_views::references::HallReference;
-use marquee_views::references::MoneyBody;
-use marquee_views::references::VenueReference;
-use marquee_formats::timestamps::format_local_time;
-use marquee_formats::timestamps::format_timestamp;
 use crate::catalog::event_request::{EventRequest, TicketPolicyBody};
 use crate::catalog::images::ImageBody;
 use crate::catalog::organizer_access::{
@@ -34,32 +43,7 @@ use crate::catalog::organizer_access::{
 };
 use crate::catalog::performances::PerformanceBody;
 use crate::catalog::publishing::DraftBody;
-use marquee_views::catalog::reviews::RatingBody;
-use marquee_services::reports::params::invalid_param;
 use crate::catalog::venues::location_filter;
-use marquee_services::reports::params::non_empty_param;
-use marquee_http::extract::Access;
-use marquee_http::extract::BatchJson;
-use marquee_http::extract::Caller;
-use marquee_http::extract::DraftAccess;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::IfMatch;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_views::search::locations::LocationParams;
-use marquee_http::caches::shared_cache::ListCache;
-use marquee_http::caches::shared_cache::unversioned_response;
-use marquee_http::caches::shared_cache::versioned_response;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -301,8 +285,6 @@ impl From<EventCursor> for EventListCursor {
         }
     }
 }
-
-
 
 /// List events
 ///

@@ -1,40 +1,27 @@
 //! Halls and their seat maps.
 
-use marquee_http::catalog::hall_body::HallBody;
-use marquee_http::catalog::hall_body::run_blocking;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use marquee_formats::drawing::form::CategoryForm;
 use marquee_formats::drawing::{Drawing, build_seat_map, to_drawing};
+use marquee_http::caches::shared_cache::{unversioned_response, versioned_response};
+use marquee_http::catalog::hall_body::{HallBody, run_blocking};
+use marquee_http::catalog::layout_cache::{HallLayoutCache, LayoutFormat, SerializedLayout};
+use marquee_http::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{HallId, VenueId};
 use marquee_services::catalog::CatalogWriter;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::Hall;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_http::catalog::layout_cache::HallLayoutCache;
-use marquee_http::catalog::layout_cache::LayoutFormat;
-use marquee_http::catalog::layout_cache::SerializedLayout;
 use crate::catalog::organizer_access::{created_response, expected_version, updated_response, validate_form};
-use marquee_http::extract::Access;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::IfMatch;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::caches::shared_cache::unversioned_response;
-use marquee_http::caches::shared_cache::versioned_response;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -46,8 +33,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::HALL_SEAT_MAP, routes!(read_seat_map))
         .api_route(&routes::HALL_SEAT_MAP_PUT, routes!(put_seat_map))
 }
-
-
 
 /// Details of a new hall.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -83,8 +68,6 @@ pub(crate) struct SeatMapQuery {
     #[serde(default)]
     pub(crate) as_drawn: bool,
 }
-
-
 
 /// List a venue's halls
 #[utoipa::path(
@@ -263,5 +246,3 @@ async fn put_seat_map(
 async fn validate_drawing(drawing: Drawing, pointer: &'static str) -> Result<SeatMap, Problem> {
     run_blocking(move || validate_form(|faults| build_seat_map(&drawing, pointer, faults))).await
 }
-
-

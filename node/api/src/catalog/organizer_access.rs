@@ -2,12 +2,10 @@
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use marquee_http::extract::{ETag, IfMatch};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::validation::FieldFaults;
 use serde::Serialize;
-
-use marquee_http::extract::ETag;
-use marquee_http::extract::IfMatch;
-use marquee_services::problem::Problem;
 
 /// Returns the version in an optional `If-Match` header.
 pub(crate) fn expected_version(if_match: Option<IfMatch>) -> Option<u64> {

@@ -13,52 +13,38 @@ use marquee_formats::forms::rules::{
 };
 use marquee_formats::forms::terms::{PriceForm, RefundPolicyForm};
 use marquee_formats::forms::{PartialTermsForm, RulesForm, TermsForm, TimesForm};
+use marquee_formats::timestamps::{format_local_time, format_timestamp};
+use marquee_http::caches::shared_cache::versioned_response;
+use marquee_http::extract::{
+    Access, Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, Query,
+};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::catalog::terms::{PerformanceStatus, Price};
 use marquee_ledger::pricing::SaleKind;
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::Price;
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::RecordExtension;
-use marquee_state::catalog::terms::Resolver;
-use marquee_state::catalog::terms::TermsPrice;
-use marquee_state::catalog::terms::TermsRequest;
 use marquee_services::catalog::{CatalogWriter, strict_times};
 use marquee_services::organizations::payouts::payment_blocks::is_payment_blocked;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer, Refusal};
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::terms::{
+    ListChoice, PartialTerms, RecordExtension, Resolver, TermsPrice, TermsRequest,
+};
 use marquee_state::catalog::validation::{CONCESSIONS_MAX, FieldFaults};
 use marquee_state::organizations::{Permission, Resource};
+use marquee_views::catalog::availability::AvailabilityBody;
+use marquee_views::references::{HallReference, VenueReference};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_views::catalog::availability::AvailabilityBody;
-use marquee_views::references::HallReference;
-use marquee_views::references::VenueReference;
-use marquee_formats::timestamps::format_local_time;
-use marquee_formats::timestamps::format_timestamp;
 use crate::catalog::organizer_access::{
     check_key_unchanged, created_response, expected_version, updated_response, validate_form,
 };
 use crate::pricing::terms::warnings::WarningBody;
-use marquee_http::extract::Access;
-use marquee_http::extract::Caller;
-use marquee_http::extract::DraftAccess;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::IfMatch;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::caches::shared_cache::versioned_response;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 const HOUR_MS: u64 = 60 * 60 * 1_000;
 const MINUTE_MS: u64 = 60 * 1_000;

@@ -3,7 +3,6 @@
 //! Drafts are created through their own route, not through a parameter of `POST /v1/events`. An older node
 //! rejects the unknown route, whereas it would ignore an unknown parameter and publish the event.
 
-use marquee_views::catalog::preview::preview_path;
 use std::collections::BTreeSet;
 
 use axum::extract::State;
@@ -11,32 +10,27 @@ use axum::response::Response;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::EventForm;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::EventId;
 use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::catalog::publishing::{change_publication, withdraw_publication};
 use marquee_services::organizations::moderation::set_takedown;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
 use marquee_state::catalog::publication::{PreviewKey, PublicationAction};
 use marquee_state::catalog::{Event, validation};
+use marquee_views::catalog::preview::preview_path;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_formats::timestamps::format_timestamp;
 use crate::catalog::event_request::EventRequest;
 use crate::catalog::events::EventBody;
 use crate::catalog::organizer_access::{created_response, updated_response, validate_form};
-use marquee_http::extract::Access;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -50,8 +44,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::EVENT_TAKEDOWN_PUT, routes!(take_event_down))
         .api_route(&routes::EVENT_TAKEDOWN_DELETE, routes!(restore_event))
 }
-
-
 
 /// Draft details of an unpublished event.
 #[derive(Debug, Serialize, ToSchema)]

@@ -3,31 +3,25 @@
 use axum::extract::State;
 use marquee_formats::forms::SeriesForm;
 use marquee_formats::forms::series::{SeriesStart, WEEKDAYS, interval_times};
+use marquee_http::extract::{Access, Caller, Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::terms::HallOccupancy;
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::catalog::repetition::Repetition;
 use marquee_services::catalog::scheduling::NewPerformance;
-use marquee_state::catalog::terms::Resolver;
-use marquee_state::catalog::terms::TermsRequest;
 use marquee_services::door::admission_window::AdmissionWindow;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::{Performance, Schedule};
+use marquee_state::catalog::terms::{Resolver, TermsRequest};
 use marquee_state::catalog::validation::FieldFaults;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::catalog::organizer_access::validate_form;
 use crate::catalog::performances::find_performance;
-use marquee_http::extract::Access;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::PERFORMANCE_REPETITIONS, routes!(repeat_performance))

@@ -1,34 +1,26 @@
 //! Event reviews. They are stored in the Raft group that owns all events, whose leader handles these
 //! requests.
 
-use marquee_views::catalog::reviews::RatingBody;
-use marquee_views::catalog::reviews::ReviewBody;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use marquee_cluster::replica::Failure;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::caches::shared_cache::unversioned_response;
+use marquee_http::extract::{Caller, Id, IfNoneMatch, Json, Pagination};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::EventId;
 use marquee_services::catalog::reviews as service;
 use marquee_services::catalog::reviews::validate_text;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::Role;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::reviews::entity::{OrganizerReply, Review, Stars};
+use marquee_views::catalog::reviews::{RatingBody, ReviewBody};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Id;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::extract::Json;
-use marquee_http::extract::Pagination;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::caches::shared_cache::unversioned_response;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -41,16 +33,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::EVENT_REVIEW_HIDDEN_PUT, routes!(hide_review))
         .api_route(&routes::EVENT_REVIEW_HIDDEN_DELETE, routes!(unhide_review))
 }
-
-
-
-
-
-
-
-
-
-
 
 /// A page of an event's reviews.
 #[derive(Debug, Serialize, ToSchema)]

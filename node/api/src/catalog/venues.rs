@@ -5,54 +5,39 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::Response;
 use marquee_formats::forms::VenueForm;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::caches::shared_cache::{ListCache, versioned_response};
+use marquee_http::extract::{
+    Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Pagination, Query,
+};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_search::matching;
-use marquee_search::places::PlaceResolver;
-use marquee_services::organizations::branding::single_seller;
+use marquee_search::places::{CityName, PlaceResolver};
 use marquee_services::catalog::CatalogWriter;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_services::reports::params::invalid_param;
-use marquee_services::reports::params::non_empty_param;
+use marquee_services::organizations::branding::single_seller;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::reports::params::{invalid_param, non_empty_param};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::Venue;
-use marquee_search::places::CityName;
-use marquee_state::catalog::query::EventFilter;
-use marquee_state::catalog::query::ListedEvent;
-use marquee_state::catalog::query::ListedVenue;
-use marquee_state::catalog::query::LocationFilter;
-use marquee_state::catalog::query::PostalCodeArea;
-use marquee_state::catalog::query::TimeBound;
+use marquee_state::catalog::query::{
+    EventFilter, ListedEvent, ListedVenue, LocationFilter, PostalCodeArea, TimeBound,
+};
+use marquee_state::catalog::terms::PartialTerms;
+use marquee_views::search::locations::{LocationParams, RequestedLocation};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_formats::timestamps::format_timestamp;
 use crate::catalog::events::{EventBody, EventQuery, list_events};
 use crate::catalog::images::ImageBody;
 use crate::catalog::organizer_access::{
     check_key_unchanged, created_response, expected_version, updated_response, validate_form,
 };
 use crate::pricing::terms::warnings::WarningBody;
-use marquee_http::extract::Access;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::IfMatch;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_views::search::locations::LocationParams;
-use marquee_views::search::locations::RequestedLocation;
-use marquee_http::caches::shared_cache::ListCache;
-use marquee_http::caches::shared_cache::versioned_response;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 /// Default search radius around a postal code.
 const DEFAULT_RADIUS_KM: f64 = 50.0;

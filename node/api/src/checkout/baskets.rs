@@ -1,37 +1,28 @@
 //! Joining several holds, and booking them with one payment.
 
-use marquee_services::checkout::basket_use_cases;
 use std::collections::BTreeMap;
 
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{IdempotencyKey, Json, PreferHeader, StorefrontUrl};
+use marquee_http::{App, routes};
 use marquee_ledger::{HoldId, OrderId};
 use marquee_services::RequestContext;
+use marquee_services::checkout::basket_use_cases;
 use marquee_services::checkout::basket_use_cases::BasketItem;
-use marquee_services::sales::input::Contact;
 use marquee_services::checkout::use_cases::OrderInput;
+use marquee_services::problem::Problem;
+use marquee_services::sales::input::Contact;
+use marquee_views::checkout::input::{CampaignForm, validate_answers, validate_campaign, validate_checkout};
+use marquee_views::orders::body::OrderBody;
+use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_views::orders::body::OrderBody;
-use crate::orders::PaymentMethodForm;
-use crate::orders::payment_wait;
-use crate::orders::render_new_order;
 use crate::created::created_response;
-use marquee_views::references::MoneyBody;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PreferHeader;
-use marquee_http::extract::StorefrontUrl;
-use marquee_services::problem::Problem;
-use marquee_views::checkout::input::CampaignForm;
-use marquee_views::checkout::input::validate_answers;
-use marquee_views::checkout::input::validate_campaign;
-use marquee_views::checkout::input::validate_checkout;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::App;
-use marquee_http::routes;
+use crate::orders::{PaymentMethodForm, payment_wait, render_new_order};
 
 /// Holds to book together, with payment details.
 #[derive(Debug, Deserialize, ToSchema)]

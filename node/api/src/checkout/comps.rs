@@ -1,37 +1,30 @@
 //! Complimentary tickets that an organizer issues.
 
-use marquee_services::holds::inventory;
 use axum::extract::State;
 use axum::response::Response;
-use marquee_ledger::command::Secret;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::checkout::comps::CompRequest;
+use marquee_ledger::command::Secret;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, OrderId, PerformanceId, RequestKey};
 use marquee_services::RequestContext;
-use marquee_services::sales::input::Contact;
+use marquee_services::holds::inventory;
+use marquee_services::problem::Problem;
+use marquee_services::sales::input::{Contact, validate_contact};
 use marquee_texts::Language;
+use marquee_views::holds::selection::{
+    AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
+};
+use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use marquee_views::orders::body::OrderBody;
-use crate::orders::order_response;
-use marquee_services::sales::input::validate_contact;
 use crate::created::created_response;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::credentials::guest_tokens;
-use marquee_views::holds::selection::AreaTicketsRequest;
-use marquee_views::holds::selection::BestAvailableRequest;
-use marquee_views::holds::selection::SeatRequest;
-use marquee_views::holds::selection::SeatRequestSchema;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_views::holds::selection::SeatSelectionBody;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
+use crate::orders::order_response;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::PERFORMANCE_COMPS, routes!(create_comps))

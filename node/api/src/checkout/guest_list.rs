@@ -1,24 +1,18 @@
 //! A performance's guest list.
 
-use marquee_ledger::{OrderId, PerformanceId};
-use marquee_services::RequestContext;
-use marquee_services::checkout::guest_lines;
-use marquee_services::checkout::guest_lines::GuestLine;
-use marquee_services::checkout::guest_list;
-use marquee_services::checkout::guest_list::NewGuests;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::App;
+use marquee_http::{App, routes};
+use marquee_ledger::{OrderId, PerformanceId};
+use marquee_services::RequestContext;
+use marquee_services::checkout::guest_lines::GuestLine;
+use marquee_services::checkout::guest_list::NewGuests;
+use marquee_services::checkout::{guest_lines, guest_list};
 use marquee_services::problem::Problem;
-use marquee_http::routes;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,19 +1,17 @@
 //! Constraints on box office request bodies.
 
-use marquee_services::sales::input;
-use marquee_ledger::customers::contact::MAX_ADDRESS_CHARS;
-use marquee_ledger::customers::contact::MAX_NOTE_CHARS;
-use marquee_ledger::customers::contact::MAX_PHONE_CHARS;
-use marquee_ledger::ids::{PackageId, RenewalId, TICKETS_PER_ORDER_MAX};
 use marquee_ledger::box_office::member::ClerkPermission;
 use marquee_ledger::box_office::payments::MAX_CASH_INCREMENT;
 use marquee_ledger::box_office::phone_orders::LINK_MINUTES_MAX;
-use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
 use marquee_ledger::catalog::terms::PRICE_MAX;
+use marquee_ledger::customers::contact::{MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS};
+use marquee_ledger::ids::{PackageId, RenewalId, TICKETS_PER_ORDER_MAX};
+use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
 use marquee_ledger::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TicketId};
 use marquee_services::box_office::office_overview::MINUTES_MAX;
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
 use marquee_services::customers::actions::MERGE_FIELDS;
+use marquee_services::sales::input;
 use marquee_state::accounts::passwords::{CHARS_MAX, CHARS_MIN};
 use serde_json::{Value, json};
 
@@ -22,9 +20,9 @@ use super::{
     optional_text, prefixed_id,
 };
 use crate::box_office::allotments::LEAD_DAYS_RANGE;
+use crate::box_office::fields::TEXT_CHARS_MAX;
 use crate::door::checkins::BATCH_SCANS_MAX;
 use crate::door::rules::GATES_MAX;
-use crate::box_office::fields::TEXT_CHARS_MAX;
 
 pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
     let name = non_blank_line(NAME_CHARS_MAX);

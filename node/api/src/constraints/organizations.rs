@@ -2,12 +2,12 @@
 
 use marquee_ledger::accounting::statement::StatementItemKind;
 use marquee_ledger::{OrganizationId, VenueId};
+use marquee_services::accounting::statements::manual_kinds;
 use marquee_services::organizations::account_mapping::RATES_MAX;
 use marquee_services::organizations::invoicing::{
     COMPONENTS_MAX, NOTE_CHARS_MAX, PAYMENT_DAYS_MAX, TAXES_MAX,
 };
 use marquee_services::organizations::{FEE_BASIS_POINTS_MAX, SESSION_MINUTES_RANGE};
-use marquee_services::accounting::statements::manual_kinds;
 use marquee_state::catalog::validation::{DESCRIPTION_CHARS_MAX, TEXT_CHARS_MAX};
 use marquee_state::organizations::command::MEMBER_VENUES_MAX;
 use marquee_state::organizations::{AccountingProgram, MemberRole};

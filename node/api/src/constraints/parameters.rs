@@ -1,8 +1,9 @@
 //! Constraints on path, query and header parameters.
 
-use crate::recovery::conflicts;
 use std::ops::RangeInclusive;
 
+use marquee_http::extract::PAGE_SIZE_RANGE;
+use marquee_http::routes;
 use marquee_ledger::ids::{
     AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OrderId, OrganizationId, PackageId,
     PerformanceId, PriceListId, TicketId, TillId, VenueId,
@@ -11,8 +12,8 @@ use marquee_search::document::Kind;
 use marquee_search::query::{PAGE_SIZE_MAX as RESULTS_MAX, RADIUS_KM_MAX as SEARCH_KM_MAX};
 use marquee_search::text::TEXT_CHARS_MAX as SEARCH_CHARS_MAX;
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
-use marquee_services::orders::view::order_status_name;
 use marquee_services::orders::seller_list;
+use marquee_services::orders::view::order_status_name;
 use marquee_state::accounts::event_lists::LIST_NAME_CHARS_MAX;
 use marquee_state::accounts::follows::PERFORMER_CHARS_MAX;
 use marquee_state::catalog::EventKind;
@@ -27,11 +28,10 @@ use super::{
     non_blank_line, number_range, one_of, optional_line, prefixed_id, token_constraint,
 };
 use crate::catalog::venues::RADIUS_KM_MAX;
-use marquee_http::extract::PAGE_SIZE_RANGE;
-use crate::search::{FEED_RADIUS_KM_RANGE, FEED_SIZE_RANGE};
 use crate::operations;
-use marquee_http::routes;
 use crate::payments::gateway;
+use crate::recovery::conflicts;
+use crate::search::{FEED_RADIUS_KM_RANGE, FEED_SIZE_RANGE};
 
 /// Returns the constraint on parameter `name` of `path`, or `None` if any text is allowed.
 pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {

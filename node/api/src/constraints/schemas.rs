@@ -1,20 +1,19 @@
 //! Constraints on request bodies, by schema and field.
 
-use marquee_services::sales::input;
 use marquee_formats::forms::series::{INTERVAL_MINUTES, WEEKDAYS};
 use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
-use marquee_ledger::checkout::basket::MAX_HOLDS;
-use marquee_ledger::reports::campaigns::CAMPAIGN_CHARS_MAX;
-use marquee_ledger::reports::campaigns::CAMPAIGN_PARAMETERS;
 use marquee_ledger::catalog::capacity::CAPACITY_MAX;
+use marquee_ledger::checkout::basket::MAX_HOLDS;
 use marquee_ledger::checkout::input::MAX_ANSWER_CHARS;
 use marquee_ledger::ids::{
     EventId, HallId, HoldId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId, VenueId,
 };
+use marquee_ledger::reports::campaigns::{CAMPAIGN_CHARS_MAX, CAMPAIGN_PARAMETERS};
 use marquee_ledger::{packages, waiting_room};
-use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::catalog::{REASON_CHARS_MAX, capacity};
+use marquee_services::checkout::use_cases::PAYMENT_METHOD_BYTES_MAX;
 use marquee_services::door::admission_window::WINDOW_MINUTES_MAX;
-use marquee_services::catalog::capacity;
+use marquee_services::sales::input;
 use marquee_state::accounts::passwords::{CHARS_MAX as PASSWORD_CHARS_MAX, CHARS_MIN as PASSWORD_CHARS_MIN};
 use marquee_state::accounts::personal_data::{NAME_CHARS_MAX, ZIP_CHARS_MAX};
 use marquee_state::catalog::command::EVENT_BATCH_MAX;
@@ -35,6 +34,7 @@ use marquee_state::support::ConversationStatus;
 use marquee_state::support::entity::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX as MESSAGE_CHARS_MAX};
 use marquee_state::webhooks::WebhookEventType;
 use marquee_state::webhooks::command::URL_BYTES_MAX;
+use marquee_views::checkout::input::ENTERED_CODE_CHARS_MAX;
 use serde_json::{Value, json};
 
 use super::{
@@ -44,10 +44,7 @@ use super::{
 use crate::catalog::images::IMAGE_ROLES;
 use crate::operations::edge_credentials::EDGE_NAME_CHARS_MAX;
 use crate::operations::signing_keys::KEY_DELAY_SECONDS;
-use crate::operations::SEATS_PER_HOLD_RANGE;
-use crate::operations::TOKEN_LIFETIME_SECONDS;
-use marquee_services::checkout::use_cases::PAYMENT_METHOD_BYTES_MAX;
-use marquee_views::checkout::input::ENTERED_CODE_CHARS_MAX;
+use crate::operations::{SEATS_PER_HOLD_RANGE, TOKEN_LIFETIME_SECONDS};
 
 /// A local date and time, optionally with a UTC offset.
 const DATE_TIME_PATTERN: &str = concat!(

@@ -2,12 +2,10 @@
 
 use marquee_formats::forms::series::WEEKDAYS;
 use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
-use marquee_ledger::gift_cards::products::CARD_VALUE_MAX;
-use marquee_ledger::gift_cards::products::CARDS_PER_ORDER_MAX;
-use marquee_ledger::gift_cards::products::MESSAGE_CHARS_MAX;
-use marquee_ledger::gift_cards::products::NAME_CHARS_MAX;
-use marquee_ledger::gift_cards::products::SUGGESTED_AMOUNTS_MAX;
-use marquee_ledger::gift_cards::products::VISITS_MAX;
+use marquee_http::routes;
+use marquee_ledger::gift_cards::products::{
+    CARD_VALUE_MAX, CARDS_PER_ORDER_MAX, MESSAGE_CHARS_MAX, NAME_CHARS_MAX, SUGGESTED_AMOUNTS_MAX, VISITS_MAX,
+};
 use marquee_ledger::pricing::MAX_RULES;
 use marquee_ledger::{PriceListId, VenueId};
 use marquee_state::catalog::entity::Format;
@@ -21,7 +19,6 @@ use super::{
     ID_SUFFIX_PATTERN, array_of, at_most, matching_pattern, non_blank_line, number_range, one_of,
     optional_text, prefixed_id,
 };
-use marquee_http::routes;
 
 /// Returns the field constraints of each schema, by schema name.
 pub(super) fn terms_constraints() -> Vec<(&'static str, Value)> {

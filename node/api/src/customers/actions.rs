@@ -1,28 +1,22 @@
 //! Routes that merge, move and erase a customer, and that confirm a customer's new e-mail address.
 
-use marquee_views::customers::bodies::CustomerReference;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use marquee_ledger::OrderId;
-use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::customers::CustomerRef;
-use marquee_services::RequestContext;
-use marquee_services::customers::actions;
-use marquee_services::customers::actions::EmailConfirmation;
-use marquee_services::customers::actions::ErasureReview;
-use marquee_services::customers::actions::MERGE_FIELDS;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
+use marquee_http::extract::{IdempotencyKey, Json};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::OrderId;
+use marquee_ledger::customers::CustomerRef;
+use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_services::RequestContext;
+use marquee_services::customers::actions;
+use marquee_services::customers::actions::{EmailConfirmation, ErasureReview, MERGE_FIELDS};
+use marquee_services::problem::{Problem, kinds};
+use marquee_views::customers::bodies::CustomerReference;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -32,8 +26,6 @@ pub(super) fn router(app: &App) -> Routes {
         .api_route(&routes::CUSTOMER_ERASURE_POST, routes!(erase_customer))
         .api_route(&routes::CUSTOMER_EMAIL_CONFIRMATIONS, routes!(confirm_email))
 }
-
-
 
 /// Two customers that are one person.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -123,8 +115,6 @@ struct ErasedRenewal {
     kept_seats: usize,
 }
 
-
-
 /// Merge two customers
 ///
 /// For owners and managers. The customer gets the other's bookings, renewals, reservations and e-mail addresses. Nothing
@@ -150,8 +140,7 @@ async fn merge_customers(
             takes.push(field);
         }
     }
-    actions::merge_customers(&context, idempotency.key(), path.record, &form.customer, &takes)
-        .await?;
+    actions::merge_customers(&context, idempotency.key(), path.record, &form.customer, &takes).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -229,8 +218,7 @@ async fn erase_customer(
     idempotency: IdempotencyKey,
     Json(form): Json<CustomerErasureForm>,
 ) -> Result<StatusCode, Problem> {
-    actions::erase_customer(&context, idempotency.key(), path.record, form.version.as_deref())
-        .await?;
+    actions::erase_customer(&context, idempotency.key(), path.record, form.version.as_deref()).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -248,8 +236,7 @@ async fn confirm_email(
     idempotency: IdempotencyKey,
     Json(form): Json<CustomerEmailConfirmationForm>,
 ) -> Result<StatusCode, Problem> {
-    let result =
-        actions::confirm_email(&context, idempotency.key(), form.token.parse()?, &form.code).await?;
+    let result = actions::confirm_email(&context, idempotency.key(), form.token.parse()?, &form.code).await?;
     if let EmailConfirmation::WrongCode(left) = result {
         return Err(Problem::invalid("/code", "is incorrect").with_extension("attempts_left", left));
     }

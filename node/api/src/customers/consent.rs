@@ -1,20 +1,17 @@
 //! Withdrawing a buyer's marketing consent.
 
-use marquee_services::orders::after_sales;
 use axum::extract::State;
+use marquee_http::extract::{Id, IdempotencyKey, Query};
+use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
 use marquee_services::orders::access::ActingAs;
+use marquee_services::orders::after_sales;
+use marquee_services::problem::Problem;
+use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 
-use marquee_views::orders::body::OrderBody;
 use crate::orders::order_response;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
 
 /// Options for withdrawing consent.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

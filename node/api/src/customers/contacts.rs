@@ -1,30 +1,23 @@
 //! Reading and correcting one customer's name, e-mail address and contact details.
 
-use marquee_views::customers::bodies::ContactBody;
 use axum::extract::Path;
-use marquee_ledger::OrderId;
-use marquee_ledger::customers::contact::ContactDetails;
-use marquee_ledger::customers::contact::ContactInput;
-use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_services::RequestContext;
-use marquee_services::customers::contacts;
-use marquee_services::customers::contacts::CustomerProfile;
-use marquee_services::customers::actions;
-use marquee_services::customers::actions::CustomerEdit;
-use marquee_services::customers::actions::NewEmail;
-use marquee_state::organizations::Permission;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::OrderId;
+use marquee_ledger::customers::contact::{ContactDetails, ContactInput};
+use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_services::RequestContext;
+use marquee_services::customers::actions::{CustomerEdit, NewEmail};
+use marquee_services::customers::contacts::CustomerProfile;
+use marquee_services::customers::{actions, contacts};
+use marquee_services::problem::Problem;
+use marquee_state::organizations::Permission;
+use marquee_views::customers::bodies::ContactBody;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -59,8 +52,6 @@ pub(crate) struct ContactDetailsForm {
     #[serde(default)]
     cancel_pending_email: bool,
 }
-
-
 
 /// A customer with their newest contact details.
 #[derive(Debug, Serialize, ToSchema)]
@@ -104,8 +95,6 @@ impl ContactDetailsForm {
         contacts::parse_contact(self.phone.as_deref(), self.address.as_deref(), self.note.as_deref())
     }
 }
-
-
 
 impl CustomerContact {
     fn new(customer: CustomerProfile, now_ms: u64) -> Self {

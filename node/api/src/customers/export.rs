@@ -1,46 +1,34 @@
 //! The download of one customer's data. Staff hand it to the customer, so it has no ticket codes, no internal order
 //! history and no data of other payers.
 
-use marquee_views::customers::export::ExportBody;
-use marquee_views::customers::export::export_response;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use marquee_compile_once::compile_once;
-use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::{BookingNumber, Order};
-use marquee_services::RequestContext;
-use marquee_services::customers::actions;
-use marquee_services::customers::actions::CustomerExport;
-use marquee_services::catalog::hall::SeatIdPrefix;
-use marquee_services::orders::lifecycle::OrderWithReceipt;
-use marquee_services::orders::permissions::CallerCredentials;
-use serde::Serialize;
-use utoipa::ToSchema;
-
-use marquee_views::orders::body::OrderRenderer;
-use marquee_views::orders::body::OrderBody;
-use marquee_views::customers::bodies::ContactBody;
-use marquee_views::customers::bodies::CustomerReference;
-use marquee_views::accounting::documents::BillingDocumentBody;
-use marquee_views::accounting::documents::render_document;
-use marquee_views::packages::renewal_body::RenewalBody;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
+use marquee_http::{App, routes};
+use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_ledger::{BookingNumber, Order};
+use marquee_services::RequestContext;
+use marquee_services::catalog::hall::SeatIdPrefix;
+use marquee_services::customers::actions;
+use marquee_services::customers::actions::CustomerExport;
+use marquee_services::orders::lifecycle::OrderWithReceipt;
+use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::problem::Problem;
-use marquee_http::routes;
+use marquee_views::accounting::documents::{BillingDocumentBody, render_document};
+use marquee_views::customers::bodies::{ContactBody, CustomerReference};
+use marquee_views::customers::export::{ExportBody, export_response};
+use marquee_views::orders::body::{OrderBody, OrderRenderer};
+use marquee_views::packages::renewal_body::RenewalBody;
+use serde::Serialize;
+use utoipa::ToSchema;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::CUSTOMER_EXPORT, routes!(export_customer))
 }
-
-
-
-
-
-
 
 /// Download a customer's data
 ///
@@ -58,9 +46,3 @@ async fn export_customer(
 ) -> Result<Response, Problem> {
     export_response(&app, &context, path.record).await
 }
-
-
-
-
-
-

@@ -1,39 +1,28 @@
 //! The customer list of an organization, and the withdrawals of marketing consent.
 
-use marquee_views::customers::bodies::truncate_search;
 use axum::extract::State;
-use marquee_services::customers::queries::listed_details::ListedDetails;
-use marquee_services::customers::queries::withdrawals::Withdrawal;
-use marquee_ledger::OrderId;
-use marquee_ledger::customers::marketing::MarketingChoice;
-use marquee_services::customers::audiences::AudienceParams;
-use marquee_services::customers::audiences::WithdrawalParams;
-use marquee_services::customers::queries::customers::Customer;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
-use marquee_views::customers::bodies::ContactBody;
-use marquee_views::references::MoneyBody;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Access;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::extract::encode_cursor;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{Access, Pagination, Query, encode_cursor};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
-
-
+use marquee_http::{App, routes};
+use marquee_ledger::OrderId;
+use marquee_ledger::customers::marketing::MarketingChoice;
+use marquee_services::customers::audiences::{AudienceParams, WithdrawalParams};
+use marquee_services::customers::queries::customers::Customer;
+use marquee_services::customers::queries::listed_details::ListedDetails;
+use marquee_services::customers::queries::withdrawals::Withdrawal;
+use marquee_services::problem::Problem;
+use marquee_views::customers::bodies::{ContactBody, truncate_search};
+use marquee_views::references::MoneyBody;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::CUSTOMERS, routes!(list_customers))
         .api_route(&routes::CONSENT_WITHDRAWALS, routes!(list_withdrawals))
 }
-
-
 
 #[derive(Deserialize)]
 struct CustomerQuery {
@@ -43,10 +32,6 @@ struct CustomerQuery {
     prefix: bool,
     marketing_consent: Option<bool>,
 }
-
-
-
-
 
 /// The purchases of one e-mail address.
 #[derive(Debug, Serialize, ToSchema)]

@@ -1,10 +1,8 @@
 //! The parts of the OpenAPI document that guide its reader: groups of tags, roles and example requests.
 
-use serde_json::{Value, json};
-
 use marquee_http::routes;
-use marquee_http::routing::AccessRule;
-use marquee_http::routing::Route;
+use marquee_http::routing::{AccessRule, Route};
+use serde_json::{Value, json};
 
 /// The tags by reader, in the order in which the reference lists them. Each has its name and its title.
 const TAG_GROUPS: [(&str, &[(&str, &str)]); 3] = [

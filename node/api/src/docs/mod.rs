@@ -8,12 +8,9 @@ use std::sync::LazyLock;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use bytes::Bytes;
-
-use marquee_http::extract::ETag;
-use marquee_http::extract::IfNoneMatch;
+use marquee_http::extract::{ETag, IfNoneMatch};
 use marquee_http::responses::precompressed::CachedBody;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_services::problem::{Problem, kinds};
 
 /// The viewer creates its style sheets at run time. It can load from and connect to this node only.
 const POLICY: HeaderValue = HeaderValue::from_static(

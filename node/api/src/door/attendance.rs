@@ -1,29 +1,23 @@
 //! A performance's attendance and scan conflicts, and undoing its scans.
 
 use jiff::Timestamp;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
-use marquee_ledger::door::GatePassage;
-use marquee_ledger::door::UndoneScan;
+use marquee_ledger::door::{GatePassage, UndoneScan};
 use marquee_services::RequestContext;
-use marquee_services::door::scanning::denial_name;
-use marquee_services::door::attendance;
 use marquee_services::door::attendance::Attendance;
-use marquee_services::door::scan_reset;
+use marquee_services::door::scanning::denial_name;
+use marquee_services::door::{attendance, scan_reset};
+use marquee_services::problem::Problem;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::checkins::{AttendanceBody, ScannedTicket};
 use crate::box_office::fields::RequestLanguage;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

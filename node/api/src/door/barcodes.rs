@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::TicketId;
-use marquee_services::door::lists::BarcodeList;
-use marquee_services::door::lists::BarcodeTicket;
+use marquee_services::door::lists::{BarcodeList, BarcodeTicket};
 use marquee_services::door::snapshot::Door;
 use serde::Serialize;
 use utoipa::ToSchema;

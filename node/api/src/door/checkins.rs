@@ -1,38 +1,30 @@
 //! Ticket scans at the door. An invalid code produces a verdict, not an HTTP error.
 
 use jiff::Timestamp;
-use marquee_ledger::door::Denial;
-use marquee_ledger::door::Visitors;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{IdempotencyKey, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::door::{Denial, Visitors};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::RequestContext;
-use marquee_services::door::check_ins;
-use marquee_services::door::check_ins::ScanRequest;
-use marquee_services::door::check_ins::ScanVerdict;
-use marquee_services::door::scanning::denial_name;
-use marquee_services::door::tickets::DoorTicket;
-use marquee_services::door::tickets::ReplacementTicket;
-use marquee_services::door::tickets::TicketHolder;
 use marquee_services::box_office::seating::Seating;
+use marquee_services::door::check_ins;
+use marquee_services::door::check_ins::{ScanRequest, ScanVerdict};
+use marquee_services::door::scanning::denial_name;
+use marquee_services::door::tickets::{DoorTicket, ReplacementTicket, TicketHolder};
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
+use marquee_views::catalog::display_text::format_seat_with_kind;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::box_office::bookings::OfficeSeat;
 use super::groups::TicketRun;
+use crate::box_office::bookings::OfficeSeat;
 use crate::box_office::fields::RequestLanguage;
-use crate::box_office::order_lines::DoorAddOn;
-use crate::box_office::order_lines::DoorAnswer;
-use marquee_views::catalog::display_text::format_seat_with_kind;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
+use crate::box_office::order_lines::{DoorAddOn, DoorAnswer};
 
 /// Maximum number of scans in a batch.
 pub(crate) const BATCH_SCANS_MAX: usize = 100;

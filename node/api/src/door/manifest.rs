@@ -2,29 +2,24 @@
 
 use std::collections::BTreeMap;
 
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::catalog::hall_body::run_blocking;
+use marquee_http::extract::{Id, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::door::TicketAttendance;
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::RequestContext;
+use marquee_services::door::lists::{KnownVersions, ValidationLists, property_name};
 use marquee_services::door::scanning::denial_name;
-use marquee_services::door::lists::KnownVersions;
-use marquee_services::door::lists::ValidationLists;
-use marquee_services::door::lists::property_name;
-use marquee_services::door::snapshot::Door;
-use marquee_services::door::snapshot::DoorSnapshot;
+use marquee_services::door::snapshot::{Door, DoorSnapshot};
+use marquee_services::problem::Problem;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::barcodes::DoorBarcodes;
 use crate::box_office::fields::RequestLanguage;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::catalog::hall_body::run_blocking;
-use marquee_http::extract::Id;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::DOOR, routes!(read_door_manifest))

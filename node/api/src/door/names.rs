@@ -1,25 +1,21 @@
 //! The encrypted names that a scanner shows while it is offline.
 
+use marquee_http::catalog::hall_body::run_blocking;
+use marquee_http::extract::{Id, PagedList, Pagination};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::RequestContext;
 use marquee_services::door::names::NameBatch;
-use marquee_services::door::snapshot::Door;
-use marquee_services::door::snapshot::DoorSnapshot;
+use marquee_services::door::snapshot::{Door, DoorSnapshot};
 use marquee_services::door::tickets::TicketHolder;
+use marquee_services::problem::Problem;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::checkins::TicketHolderInfo;
 use crate::box_office::fields::RequestLanguage;
-use marquee_http::catalog::hall_body::run_blocking;
-use marquee_http::extract::Id;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::DOOR_NAMES, routes!(list_encrypted_holders))

@@ -1,27 +1,22 @@
 //! Door rules: admission times, re-entry and gate restrictions.
 
 use axum::http::StatusCode;
+use marquee_http::extract::{Id, Json, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
-use marquee_ledger::door::AdmissionRules;
 use marquee_ledger::box_office::till::LATE_SALE_WINDOW_MS;
+use marquee_ledger::door::AdmissionRules;
 use marquee_services::RequestContext;
-use marquee_services::door::scanning;
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
+use marquee_services::door::scanning;
+use marquee_services::problem::Problem;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::box_office::fields::MINUTE_MS;
-use crate::box_office::fields::minutes_to_ms;
-use crate::box_office::fields::validate_required_line;
+use crate::box_office::fields::{MINUTE_MS, minutes_to_ms, validate_required_line};
 use crate::box_office::staff::OfficePathId;
-use marquee_http::extract::Id;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 /// Maximum number of gate rules, and of price categories per gate.
 pub(crate) const GATES_MAX: usize = 256;

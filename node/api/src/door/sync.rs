@@ -5,36 +5,26 @@
 
 use std::collections::BTreeSet;
 
+use marquee_http::catalog::hall_body::run_blocking;
+use marquee_http::extract::{Id, PagedList, Pagination, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::door::attendance;
-use marquee_services::door::lists::KnownVersions;
-use marquee_services::door::lists::ValidationLists;
-use marquee_services::door::names::NameBatch;
-use marquee_services::door::names::names_version;
-use marquee_services::door::snapshot::Door;
-use marquee_services::door::snapshot::DoorSnapshot;
+use marquee_services::door::lists::{KnownVersions, ValidationLists};
+use marquee_services::door::names::{NameBatch, names_version};
+use marquee_services::door::snapshot::{Door, DoorSnapshot};
+use marquee_services::problem::{Problem, kinds};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::attendance::AttendanceTotals;
-use super::manifest::DoorLists;
-use super::manifest::DoorScans;
-use super::names::DoorGuest;
-use super::names::EncryptedTicketHolder;
+use super::manifest::{DoorLists, DoorScans};
+use super::names::{DoorGuest, EncryptedTicketHolder};
 use crate::box_office::fields::RequestLanguage;
 use crate::box_office::staff::OfficePathId;
-use marquee_http::catalog::hall_body::run_blocking;
-use marquee_http::extract::Id;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 /// Maximum number of performances in a request.
 const PERFORMANCES_MAX: usize = 200;

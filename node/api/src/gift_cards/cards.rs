@@ -1,33 +1,21 @@
 //! Gift cards, credit and passes: the routes of staff, and the balance lookup for holders.
 
 use axum::http::StatusCode;
-use marquee_ledger::VenueId;
-use marquee_ledger::gift_cards::CardEntry;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CardTerms;
-use marquee_ledger::ids::CardId;
-use marquee_services::gift_cards;
-use marquee_services::gift_cards::CardChange;
-use marquee_services::gift_cards::CardChangeValues;
-use marquee_services::gift_cards::VenueCards;
-use marquee_services::accounting::statements::parse_currency;
-use marquee_services::RequestContext;
 use marquee_formats::datetime;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Access;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::VenueId;
+use marquee_ledger::gift_cards::{CardEntry, CardState, CardTerms};
+use marquee_ledger::ids::CardId;
+use marquee_services::accounting::statements::parse_currency;
+use marquee_services::gift_cards::{CardChange, CardChangeValues, VenueCards};
+use marquee_services::problem::Problem;
+use marquee_services::{RequestContext, gift_cards};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

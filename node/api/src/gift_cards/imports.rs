@@ -2,38 +2,24 @@
 
 use std::collections::BTreeMap;
 
+use marquee_http::catalog::hall_body::run_blocking;
+use marquee_http::extract::{Access, Id, IdempotencyKey, Query, RawBody};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::VenueId;
+use marquee_ledger::gift_cards::{CardDifference, CardField, ImportedCard};
+use marquee_services::RequestContext;
+use marquee_services::accounting::statements::parse_currency;
+use marquee_services::gift_cards::VenueCards;
 use marquee_services::imports::card_file;
 use marquee_services::imports::card_file::CardFile;
-use marquee_services::imports::order_file::ImportSample;
-use marquee_services::imports::order_file::ImportValue;
-use marquee_services::imports::order_file::OrderFile;
-use marquee_services::imports::order_file::UnusedColumn;
-use marquee_ledger::VenueId;
-use marquee_ledger::gift_cards::CardDifference;
-use marquee_ledger::gift_cards::CardField;
-use marquee_ledger::gift_cards::ImportedCard;
-use marquee_services::RequestContext;
-use marquee_services::gift_cards::VenueCards;
-use marquee_services::accounting::statements::parse_currency;
+use marquee_services::imports::order_file::{ImportSample, ImportValue, OrderFile, UnusedColumn};
+use marquee_services::problem::{FieldError, Problem};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::imports::orders::OrderImportAmount;
-use crate::imports::orders::counted_notes;
-use crate::imports::orders::sheet_options;
-use crate::imports::orders::work_deadline;
-use marquee_http::catalog::hall_body::run_blocking;
-use marquee_http::extract::Access;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Query;
-use marquee_http::extract::RawBody;
-use marquee_services::problem::FieldError;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
+use crate::imports::orders::{OrderImportAmount, counted_notes, sheet_options, work_deadline};
 
 const LISTED_DIFFERENCES_MAX: usize = 1_000;
 /// The column of each value that can differ.

@@ -1,35 +1,27 @@
 //! The gift cards and passes that a venue sells.
 
-use marquee_services::gift_cards::sales;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_ledger::gift_cards::products::CardHoldRequest;
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::gift_cards::products::{CardHoldRequest, CardProduct, CardProductKind};
 use marquee_ledger::{OrderId, PerformanceId, VenueId};
 use marquee_services::RequestContext;
-use marquee_services::gift_cards::products::delete_product;
-use marquee_services::gift_cards::products::find_product;
-use marquee_services::gift_cards::products::list_products;
-use marquee_services::gift_cards::products::save_product;
 use marquee_services::accounting::statements::parse_currency;
+use marquee_services::gift_cards::products::{delete_product, find_product, list_products, save_product};
+use marquee_services::gift_cards::sales;
+use marquee_services::problem::Problem;
+use marquee_views::gift_cards::sold_cards::cards_pdf_response;
+use marquee_views::holds::body::HoldBody;
+use marquee_views::holds::selection::SeatResolver;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::created::created_response;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::credentials::guest_tokens;
-use marquee_views::holds::body::HoldBody;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_views::gift_cards::sold_cards::cards_pdf_response;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,27 +1,21 @@
 //! Kills: taking seats off sale and putting them back on sale.
 
-use marquee_services::holds::inventory;
 use axum::http::StatusCode;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_services::RequestContext;
 use marquee_services::catalog::hall::SeatIdPrefix;
+use marquee_services::holds::inventory;
 use marquee_services::orders::access::authorize_performance;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::organizations::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -3,44 +3,34 @@
 pub(crate) mod kills;
 pub mod seats;
 
-use marquee_views::holds::body::HoldBody;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::Repricing;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::waiting_room::passes::pass_from;
+use marquee_http::{App, routes};
+use marquee_ledger::checkout::input::{HoldOptions, Repricing};
 use marquee_ledger::command::{HoldRequest, PlacedHold, PricedSeat, SeatOrArea, Secret};
 use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::{Currency, Hold, HoldId, Money, OrderId, PerformanceId};
 use marquee_services::RequestContext;
+use marquee_services::problem::Problem;
+use marquee_views::checkout::input::{AddOnChoice, merge_options};
+use marquee_views::exchanges::body::ExchangeBody;
+use marquee_views::holds::body::HoldBody;
+use marquee_views::holds::selection::{
+    AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
+};
+use marquee_views::orders::lines::{OrderLineBody, PriceBreakdown, TaxTotalBody};
+use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
 use crate::created::created_response;
-use marquee_views::references::MoneyBody;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_views::checkout::input::AddOnChoice;
-use marquee_views::checkout::input::merge_options;
-use marquee_views::exchanges::body::ExchangeBody;
-use marquee_views::orders::lines::OrderLineBody;
-use marquee_views::orders::lines::PriceBreakdown;
-use marquee_views::orders::lines::TaxTotalBody;
-use marquee_http::waiting_room::passes::pass_from;
-use marquee_views::holds::selection::AreaTicketsRequest;
-use marquee_views::holds::selection::BestAvailableRequest;
-use marquee_views::holds::selection::SeatRequest;
-use marquee_views::holds::selection::SeatRequestSchema;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_views::holds::selection::SeatSelectionBody;
-use marquee_http::App;
-use marquee_http::routes;
-use marquee_http::credentials::guest_tokens;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -88,12 +78,6 @@ struct HoldPatch {
     donation: Option<i64>,
 }
 
-
-
-
-
-
-
 /// The result of extending a hold.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = HoldExtension)]
@@ -137,7 +121,9 @@ async fn create_hold(
     let pass = pass_from(&app, &headers, id).map(str::to_owned);
     // The headers would keep the request's read buffer allocated until the commit.
     drop(headers);
-    let held = marquee_services::holds::use_cases::place_hold(&context, idempotency.key(), request, pass.as_deref()).await?;
+    let held =
+        marquee_services::holds::use_cases::place_hold(&context, idempotency.key(), request, pass.as_deref())
+            .await?;
     created_response(format!("/v1/holds/{}", held.hold), &resolver.render_new_hold(&held, secret))
 }
 
@@ -245,7 +231,8 @@ async fn extend_hold(
     headers: HeaderMap,
 ) -> Result<axum::Json<HoldExtensionBody>, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
-    let expires_at_ms = marquee_services::holds::use_cases::extend_hold(&context, idempotency.key(), id, token).await?;
+    let expires_at_ms =
+        marquee_services::holds::use_cases::extend_hold(&context, idempotency.key(), id, token).await?;
     Ok(axum::Json(HoldExtensionBody { expires_at: format_timestamp(expires_at_ms) }))
 }
 
@@ -255,5 +242,3 @@ fn null_as_empty<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
 ) -> Result<Option<T>, D::Error> {
     Ok(Some(Option::<T>::deserialize(deserializer)?.unwrap_or_default()))
 }
-
-

@@ -5,40 +5,26 @@ use std::collections::BTreeMap;
 use axum::Extension;
 use marquee_formats::amount::format_decimal;
 use marquee_formats::import::Encoding;
-use marquee_services::imports::order_file;
-use marquee_services::imports::order_file::ImportSample;
-use marquee_services::imports::order_file::ImportValue;
-use marquee_services::imports::order_file::ReadOptions;
-use marquee_services::imports::order_file::UnusedColumn;
+use marquee_http::catalog::hall_body::run_blocking;
+use marquee_http::extract::{Access, Id, IdempotencyKey, PagedList, Pagination, Query, RawBody};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::Currency;
 use marquee_ledger::ids::ImportId;
 use marquee_services::RequestContext;
-use marquee_services::imports::orders;
-use marquee_services::imports::orders::ImportOptions;
-use marquee_services::imports::orders::ImportProgress;
-use marquee_services::imports::orders::OrderImportCounts;
-use marquee_services::imports::orders::OrderImportSummary;
-use marquee_services::imports::orders::UnlistedTickets;
+use marquee_services::imports::order_file::{ImportSample, ImportValue, ReadOptions, UnusedColumn};
+use marquee_services::imports::orders::{
+    ImportOptions, ImportProgress, OrderImportCounts, OrderImportSummary, UnlistedTickets,
+};
+use marquee_services::imports::{order_file, orders};
+use marquee_services::problem::{FieldError, Problem};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::unfinished::UnfinishedImports;
-use marquee_http::catalog::hall_body::run_blocking;
 use crate::imports::schedule::invalid_parameter;
-use marquee_http::extract::Access;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::extract::RawBody;
-use marquee_services::problem::FieldError;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -181,15 +167,9 @@ async fn import_orders(
         file.map_err(|detail| Problem::invalid("", &detail))
     })
     .await?;
-    let progress = orders::import_orders(
-        &context,
-        seller,
-        &mut file.orders,
-        file.report.clone(),
-        options,
-        deadline,
-    )
-    .await?;
+    let progress =
+        orders::import_orders(&context, seller, &mut file.orders, file.report.clone(), options, deadline)
+            .await?;
     let notes =
         file.notes.iter().chain(progress.report.notes()).cloned().chain(warnings(&progress)).collect();
     let report = progress.report;
@@ -255,9 +235,7 @@ async fn undo_order_import(
     _key: IdempotencyKey,
     Id(id): Id<ImportId>,
 ) -> Result<axum::Json<OrderImportSummary>, Problem> {
-    orders::undo_import(&context, grant.organization, id, work_deadline(&context))
-        .await
-        .map(axum::Json)
+    orders::undo_import(&context, grant.organization, id, work_deadline(&context)).await.map(axum::Json)
 }
 
 /// Words the findings that a client would miss if it showed only errors and notes.

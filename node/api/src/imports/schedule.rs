@@ -7,41 +7,27 @@ use axum::extract::State;
 use marquee_cluster::blocking::run_in_place;
 use marquee_config::Settings;
 use marquee_formats::file_format::{ImportFormat, ImportParams};
-use marquee_formats::import::CheckedImport;
-use marquee_services::imports::schedule::importer::Confirmation;
-use marquee_formats::import::Diagnostic;
-use marquee_formats::import::Encoding;
-use marquee_services::imports::schedule::importer::ImportFailure;
-use marquee_formats::import::ImportField;
-use marquee_formats::import::ImportInput;
-use marquee_services::imports::schedule::importer::ImportOptions;
-use marquee_services::imports::schedule::importer::ImportOutcome;
-use marquee_services::imports::schedule::importer::Importer;
-use marquee_services::imports::schedule::plan::Plan;
-use marquee_services::imports::schedule::plan::PlannedAction;
-use marquee_services::imports::schedule::plan::PlannedChange;
-use marquee_services::imports::schedule::plan::Progress;
-use marquee_formats::import::UPLOAD_BYTES_MAX;
+use marquee_formats::import::{
+    CheckedImport, Diagnostic, Encoding, ImportField, ImportInput, UPLOAD_BYTES_MAX,
+};
 use marquee_formats::jsonld::parse_terms;
+use marquee_http::catalog::hall_body::run_blocking;
+use marquee_http::extract::{Access, IdempotencyKey, Query, RawBody};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
+use marquee_services::imports::schedule::importer::{
+    Confirmation, ImportFailure, ImportOptions, ImportOutcome, Importer,
+};
+use marquee_services::imports::schedule::plan::{Plan, PlannedAction, PlannedChange, Progress};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::organizations::Grant;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
-
-use marquee_http::catalog::hall_body::run_blocking;
-use marquee_http::extract::Access;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Query;
-use marquee_http::extract::RawBody;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::IMPORTS, routes!(import_file))

@@ -1,26 +1,19 @@
 //! Import of a series' subscribers from a spreadsheet.
 
-use marquee_services::imports::order_file::subscribers;
-use marquee_ledger::PackageId;
-use marquee_services::RequestContext;
-use marquee_services::imports::orders::ImportOptions;
-use marquee_services::imports::orders::import_subscriber_file;
-use marquee_services::packages;
-use serde::Deserialize;
-
-use crate::gift_cards::imports::SheetImportResult;
-use super::orders::sheet_options;
 use marquee_http::catalog::hall_body::run_blocking;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Query;
-use marquee_http::extract::RawBody;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{Id, IdempotencyKey, Query, RawBody};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::PackageId;
+use marquee_services::imports::order_file::subscribers;
+use marquee_services::imports::orders::{ImportOptions, import_subscriber_file};
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::{RequestContext, packages};
+use serde::Deserialize;
+
+use super::orders::sheet_options;
+use crate::gift_cards::imports::SheetImportResult;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::SUBSCRIBER_IMPORTS, routes!(import_subscribers))

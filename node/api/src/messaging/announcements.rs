@@ -1,26 +1,21 @@
 //! Announcements from organizers to ticket holders. They are stored in the organization's shard, so the
 //! leader of that shard's Raft group handles these requests.
 
-use marquee_views::messaging::bodies::AnnouncementBody;
 use axum::http::StatusCode;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::messaging::organizer_messages;
 use marquee_services::messaging::organizer_messages::AnnouncementForm;
+use marquee_services::problem::Problem;
 use marquee_state::messages::Announcement;
+use marquee_views::messaging::bodies::AnnouncementBody;
 use serde::Serialize;
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -28,10 +23,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::PERFORMANCE_ANNOUNCEMENTS_POST, routes!(announce_for_performance))
         .api_route(&routes::EVENT_ANNOUNCEMENTS_POST, routes!(announce_for_event))
 }
-
-
-
-
 
 /// List your announcements for a performance
 #[utoipa::path(

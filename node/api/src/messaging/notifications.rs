@@ -1,31 +1,24 @@
 //! An account's notifications and e-mail preferences. The leader of the account's Raft group handles these
 //! requests.
 
-use marquee_views::messaging::bodies::NotificationBody;
-use marquee_views::messaging::preferences::EmailPreferencesBody;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
 use marquee_services::messaging::{inbox, preferences};
+use marquee_services::problem::Problem;
 use marquee_state::messages::{HeldTickets, MessageId, MessageSubject, Notification, OptOuts, Topic};
 use marquee_texts::{Locale, Texts};
+use marquee_views::messaging::bodies::NotificationBody;
+use marquee_views::messaging::notification_text::{RenderedNotification, render_notification};
+use marquee_views::messaging::preferences::EmailPreferencesBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_views::messaging::notification_text::RenderedNotification;
-use marquee_views::messaging::notification_text::render_notification;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -35,10 +28,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::NOTIFICATION_CHOICES, routes!(read_email_preferences))
         .api_route(&routes::NOTIFICATION_CHOICES_PUT, routes!(set_email_preferences))
 }
-
-
-
-
 
 /// A page of notifications.
 #[derive(Debug, Serialize, ToSchema)]
@@ -128,13 +117,6 @@ async fn mark_notifications_read(
     Ok(StatusCode::NO_CONTENT)
 }
 
-
-
-
-
-
-
-
 /// Get your e-mail preferences
 #[utoipa::path(
     get, operation_id = "chosen", path = routes::NOTIFICATION_CHOICES.path, tag = "accounts",
@@ -159,5 +141,3 @@ async fn set_email_preferences(
     preferences::save_email_opt_outs(&context, body.into()).await?;
     Ok(axum::Json(body))
 }
-
-

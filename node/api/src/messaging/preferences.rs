@@ -1,29 +1,24 @@
 //! SMS and push preferences, the account's mobile number, and extra reminders. The leader of the account's
 //! Raft group handles these requests.
 
-use marquee_views::messaging::preferences::PhoneBody;
-use marquee_views::messaging::preferences::PreferencesBody;
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Caller, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::RequestContext;
 use marquee_services::messaging::preferences;
+use marquee_services::problem::Problem;
 use marquee_state::messages;
 use marquee_state::messages::command::ProfileChange;
 use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
 use marquee_state::messages::sms_push::{PhoneMessage, PhoneMessageContent, PhoneProfile};
 use marquee_texts::Locale;
+use marquee_views::messaging::preferences::{PhoneBody, PreferencesBody};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -34,20 +29,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::PHONE_DELETE, routes!(delete_phone))
         .api_route(&routes::PHONE_PROOF, routes!(verify_phone))
 }
-
-
-
-
-
-
-
-
-
-
-
-
-
-
 
 /// A mobile number for SMS.
 #[derive(Deserialize, ToSchema)]

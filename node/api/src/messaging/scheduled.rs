@@ -1,29 +1,23 @@
 //! Scheduled messages, sent to ticket holders at a set time before or after each performance. They are stored
 //! in the organization's shard, so the leader of that shard's Raft group handles these requests.
 
-use marquee_views::messaging::bodies::ScheduledMessageBody;
-use marquee_views::messaging::bodies::format_time_of_day;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::EventId;
 use marquee_services::RequestContext;
 use marquee_services::messaging::organizer_messages::ScheduledMessageForm;
 use marquee_services::messaging::{organizer_messages, scheduled};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::messages::{MessageAudience, MessageId, ScheduledMessage, ScheduledMessageSpec};
+use marquee_views::messaging::bodies::{ScheduledMessageBody, format_time_of_day};
 use serde::Serialize;
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -32,14 +26,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::EVENT_MESSAGE_PUT, routes!(update_scheduled_message))
         .api_route(&routes::EVENT_MESSAGE_DELETE, routes!(delete_scheduled_message))
 }
-
-
-
-
-
-
-
-
 
 fn render_message(context: &RequestContext, message: &ScheduledMessage) -> ScheduledMessageBody {
     ScheduledMessageBody::new(&context.replica().catalog_cache().read(), message, context.now_ms())

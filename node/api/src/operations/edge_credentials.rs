@@ -2,20 +2,16 @@
 
 use axum::extract::State;
 use marquee_cluster::membership::edge_protocol::EdgeCredential;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Caller, IdempotencyKey, Json};
+use marquee_http::{App, routes};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::Role;
 use marquee_state::directory::{Command, EdgeCredentialRecord, Refusal};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{PathName, require_cluster};
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 /// Maximum length of a credential's name.
 pub(crate) const EDGE_NAME_CHARS_MAX: usize = 100;

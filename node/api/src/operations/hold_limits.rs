@@ -4,19 +4,16 @@ use std::ops::RangeInclusive;
 
 use axum::extract::State;
 use marquee_cluster::limits::{self, LimitsChange, LimitsChangeError};
+use marquee_http::extract::{Caller, Json, Query};
+use marquee_http::{App, routes};
 use marquee_replication::{GroupId, NodeId};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::Role;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::PlanOnlyQuery;
 use super::status_types::{GroupLimitsBody, LimitsChangeBody};
-use marquee_http::extract::Caller;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
 
 /// Allowed range of the seats-per-hold limit.
 pub(crate) const SEATS_PER_HOLD_RANGE: RangeInclusive<u32> = 1..=1_000;

@@ -9,20 +9,18 @@ use marquee_cluster::migration::standby::has_cutover;
 use marquee_cluster::placement::planning::PlanError;
 use marquee_cluster::queries::venues::VenueStateQuery;
 use marquee_cluster::replica::Failure;
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MoveDecision;
+use marquee_http::App;
+use marquee_ledger::operations::migration::{HandoverPoint, MoveDecision};
 use marquee_replication::{GroupId, NodeId};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::directory::{Change, Command, GroupKind, Placement};
 use tokio::time::{Instant, sleep};
 
 use super::OperatorContext;
 use super::status_types::{ChangePlanBody, PlanStepBody};
-use crate::recovery::takeover::TakeoverForm;
 use super::venue_moves::VenueMoveQuery;
 use super::venue_names::venue_label;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
+use crate::recovery::takeover::TakeoverForm;
 
 /// How long a response waits for the source to take a venue back. The source continues afterward.
 const TAKE_BACK_WAIT: Duration = Duration::from_secs(30);

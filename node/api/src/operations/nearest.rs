@@ -1,25 +1,21 @@
 //! Lookup of the nodes nearest to the caller.
 
-use marquee_views::search::coordinates_and_times::parse_point;
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use marquee_cluster::geo::{ClientLocation, Geography, IpPrefix, RankedNode};
 use marquee_formats::forms::venue::CoordinatesForm;
-use marquee_search::places::{PlaceResolver, Point};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
-use marquee_services::reports::params::invalid_param;
-use marquee_services::reports::params::non_empty_param;
-use marquee_http::extract::ClientIp;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{ClientIp, Query};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_search::places::{PlaceResolver, Point};
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::{invalid_param, non_empty_param};
+use marquee_views::search::coordinates_and_times::parse_point;
 use marquee_views::search::locations::unknown_location_problem;
-use marquee_http::App;
-use marquee_http::routes;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 /// Maximum number of alternative nodes in a response.
 const ALTERNATIVES_MAX: usize = 8;
@@ -146,8 +142,6 @@ async fn find_nearest_node(
     let body = NearestNodesBody::new(app.settings.node.name.to_string(), origin, &ranked);
     Ok(([(header::CACHE_CONTROL, cache)], axum::Json(body)).into_response())
 }
-
-
 
 /// Returns the center of a postal code, if it has a location.
 ///

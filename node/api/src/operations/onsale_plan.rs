@@ -3,19 +3,15 @@
 use std::collections::BTreeMap;
 
 use axum::extract::State;
-use marquee_services::operations::forecast::capacity::nodes_needed;
-use marquee_services::operations::forecast::capacity::plan_sale;
-use marquee_services::operations::forecast::collect_forecast;
-use marquee_services::operations::forecast::list_on_sales;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::Caller;
+use marquee_http::{App, routes};
+use marquee_services::operations::forecast::capacity::{nodes_needed, plan_sale};
+use marquee_services::operations::forecast::{collect_forecast, list_on_sales};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
 
 /// How far ahead the plan looks.
 const LOOKAHEAD_MS: u64 = 30 * 24 * 3_600_000;

@@ -1,7 +1,10 @@
 //! Listing and setting the placement rules of regions.
 
 use axum::extract::State;
+use marquee_http::extract::{Caller, IdempotencyKey, Json, Query};
+use marquee_http::{App, routes};
 use marquee_services::operations::rule_finding;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::directory::{Command, PlacementRule};
 use marquee_state::quoted::QuotedText;
 use serde::{Deserialize, Serialize};
@@ -9,14 +12,6 @@ use utoipa::ToSchema;
 
 use super::status_types::{ChangePlanBody, PlanStepBody};
 use super::{OperatorContext, PlanOnlyQuery};
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 /// The placement rules of a cluster.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]

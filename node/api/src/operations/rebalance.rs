@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use axum::extract::State;
 use futures_util::{FutureExt, StreamExt, stream};
-use marquee_cluster::placement::planning::rebalance::Move;
-use marquee_cluster::placement::planning::rebalance::plan_rebalance;
+use marquee_cluster::placement::planning::rebalance::{Move, plan_rebalance};
 use marquee_cluster::queries::rebalancing::{ActiveRoomsQuery, RemainingWorkQuery};
+use marquee_http::extract::Caller;
+use marquee_http::{App, routes};
 use marquee_replication::GroupId;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::directory::{Command, GroupKind, PlacementRule};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -16,11 +18,6 @@ use utoipa::ToSchema;
 use super::status_types::{ChangePlanBody, PlanStepBody};
 use super::venue_names::venue_label;
 use super::{OperatorContext, PathName, parse_group_id};
-use marquee_http::extract::Caller;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 /// How long a leader has to list its waiting rooms.
 const ROOMS_TIMEOUT: Duration = Duration::from_secs(3);

@@ -1,25 +1,18 @@
 //! Removing a node from the cluster.
 
 use axum::extract::State;
+use marquee_http::extract::{Caller, IdempotencyKey, Query};
+use marquee_http::{App, routes};
 use marquee_replication::NodeId;
-use marquee_services::operations::UnreplicatedSales;
-use marquee_services::operations::check_removal;
-use marquee_services::operations::find_unreplicated_sales;
+use marquee_services::operations::{UnreplicatedSales, check_removal, find_unreplicated_sales};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::directory::{Command, NodeStatus};
 use serde::Deserialize;
 
 use super::status_types::{ChangePlanBody, PlanStepBody};
 use super::venue_names::venue_label;
-use super::OperatorContext;
-use super::PathName;
+use super::{OperatorContext, PathName};
 use crate::recovery::write_off;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]

@@ -1,16 +1,13 @@
 //! Inspecting and pausing self-repair.
 
+use marquee_http::extract::Json;
+use marquee_http::routes;
 use marquee_services::RequestContext;
-use marquee_services::operations::RepairBody;
-use marquee_services::operations::read_repair;
-use marquee_services::operations::set_repair_paused;
+use marquee_services::operations::{RepairBody, read_repair, set_repair_paused};
+use marquee_services::problem::Problem;
 use marquee_texts::{Language, Texts};
 use serde::Deserialize;
 use utoipa::ToSchema;
-
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 /// The new state of self-repair.
 #[derive(Debug, Deserialize, ToSchema)]

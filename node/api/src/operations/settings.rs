@@ -1,6 +1,5 @@
 //! Reading, changing and adopting the replicated cluster settings.
 
-use marquee_http::extract::headers;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,20 +9,16 @@ use axum::http::HeaderMap;
 use marquee_cluster::audit_notes::note_change;
 use marquee_cluster::settings::SettingsStore;
 use marquee_config::SharedSettings;
+use marquee_http::extract::{Caller, Json, Query, headers};
+use marquee_http::{App, routes};
 use marquee_replication::NodeId;
 use marquee_services::RequestContext;
+use marquee_services::problem::{Problem, kinds};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::{OperatorContext, PlanOnlyQuery};
-use marquee_http::extract::Caller;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 /// How long a change waits for the running nodes to confirm it.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(4);

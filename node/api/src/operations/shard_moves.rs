@@ -4,18 +4,15 @@ use std::time::Duration;
 
 use axum::extract::State;
 use marquee_cluster::placement::self_repair::pin_manual_change;
+use marquee_http::extract::{Caller, Json};
+use marquee_http::{App, routes};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::directory::{Command, Outcome, SHARD_COUNT};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::venue_moves::VenueMoveForm;
 use super::{OperatorContext, PathName};
-use marquee_http::extract::Caller;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 /// Time reserved before the request's deadline for reporting that the move is still in progress.
 const DEADLINE_MARGIN: Duration = Duration::from_secs(1);

@@ -7,20 +7,16 @@ use std::sync::LazyLock;
 use axum::extract::State;
 use data_encoding::BASE64URL_NOPAD;
 use marquee_cluster::replica::Failure;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Caller, IdempotencyKey, Json};
+use marquee_http::{App, routes};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::Role;
 use marquee_state::directory::{Command, KeyKind, SigningKeyRecord};
 use marquee_state::key_ring::{KeyRing, public_key_of};
 use marquee_state::keys::{SecretKey, random_bytes};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
 
 /// Allowed delay before a new key signs.
 pub(crate) const KEY_DELAY_SECONDS: RangeInclusive<u64> = 0..=90 * 24 * 3_600;

@@ -2,13 +2,10 @@
 
 use axum::extract::{FromRequest, Request, State};
 use axum::http::StatusCode;
+use marquee_http::extract::{Caller, RawBody};
+use marquee_http::{App, routes};
 use marquee_services::organizations::branding::site;
-
-use marquee_http::extract::Caller;
-use marquee_http::extract::RawBody;
-use marquee_http::App;
 use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 /// Set the site's logo
 ///

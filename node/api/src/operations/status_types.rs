@@ -3,8 +3,7 @@
 use marquee_cluster::migration::progress::MoveProgress;
 use marquee_cluster::placement::planning::Plan;
 use marquee_replication::NodeId;
-use marquee_services::operations::status_types::HoldLimitsBody;
-use marquee_services::operations::status_types::TakeoverBody;
+use marquee_services::operations::status_types::{HoldLimitsBody, TakeoverBody};
 use marquee_state::directory::Placement;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -270,8 +269,7 @@ pub struct TakeoverDrillBody {
 
 impl ChangePlanBody {
     pub(crate) fn new(plan: &Plan, operator: &OperatorContext<'_>, decided: bool) -> Self {
-        use marquee_cluster::placement::planning::PlanStep;
-use marquee_cluster::placement::planning::PlanWarning;
+        use marquee_cluster::placement::planning::{PlanStep, PlanWarning};
         let view = &operator.view;
         let node = |node: NodeId| Some(node.to_string());
         let step = |step: &PlanStep| {

@@ -5,27 +5,21 @@ use std::time::Duration;
 use axum::extract::State;
 use marquee_cluster::migration::pending_cancellations;
 use marquee_cluster::migration::progress::{MovePhase, MoveProgress};
-use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_cluster::placement::self_repair::pin_manual_change;
+use marquee_cluster::queries::venues::MoveProgressQuery;
+use marquee_http::extract::{Caller, IdempotencyKey, Json, Query};
+use marquee_http::{App, routes};
 use marquee_replication::{GroupId, NodeId};
-use marquee_services::operations::LEADER_TIMEOUT;
-use marquee_services::operations::waiting_cancellations;
+use marquee_services::operations::{LEADER_TIMEOUT, waiting_cancellations};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::directory::{Command, DirectoryView, Placement};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::box_office::assignments::suspend_assignment;
 use super::status_types::{ChangePlanBody, PlanStepBody, VenueMoveBody};
 use super::venue_names::resolve_venue_number;
 use super::{OperatorContext, PathName};
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use crate::box_office::assignments::suspend_assignment;
 
 /// How long a request waits for a new node's group. The node creates it within moments of its first start.
 const NEW_GROUP_TIMEOUT: Duration = Duration::from_secs(10);

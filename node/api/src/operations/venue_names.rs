@@ -1,14 +1,12 @@
 //! Venues as operators name them: by number, id or name.
 
+use marquee_http::App;
 use marquee_ledger::VenueId;
 use marquee_search::fold::fold;
+use marquee_services::problem::kinds::ProblemKind;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::entity::Venue;
 use marquee_state::quoted::QuotedText;
-
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_services::problem::kinds::ProblemKind;
-use marquee_services::problem::Problem;
 
 /// `unknown-venue`, whose usual advice is to check an id.
 const UNKNOWN_NAME: &ProblemKind = &ProblemKind {

@@ -1,25 +1,22 @@
 //! Changing the buyer's name, e-mail address or answers on an order, for the event's organizer and support.
 
-use marquee_services::orders::after_sales;
 use std::collections::BTreeMap;
 
 use axum::extract::State;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
+use marquee_services::orders::after_sales;
 use marquee_services::orders::after_sales::BuyerEdit;
+use marquee_services::problem::Problem;
+use marquee_views::checkout::input::validate_answers;
+use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use marquee_views::orders::body::OrderBody;
 use super::order_response;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_views::checkout::input::validate_answers;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
-use marquee_http::credentials::guest_tokens;
 
 /// Buyer details to change. Omitted fields are unchanged.
 #[derive(Debug, Clone, Deserialize, ToSchema)]

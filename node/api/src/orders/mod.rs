@@ -1,72 +1,55 @@
 //! Booking routes: orders, payment, cancellation and refunds.
 
-pub(crate) mod seller_list;
 pub(crate) mod buyer_change;
+pub(crate) mod seller_list;
 
-use crate::checkout::baskets;
-use crate::checkout::comps;
-use crate::checkout::guest_list;
-use crate::tickets::attendees;
-use crate::refunds;
-use crate::customers::consent;
-use crate::payments::balances;
-use crate::packages::seat_move;
-use marquee_services::orders::after_sales;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_views::orders::body::OrderBody;
-use marquee_views::orders::body::OrderRenderer;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{
+    Caller, Id, IdempotencyKey, Json, PagedList, Pagination, PreferHeader, Query, StorefrontUrl,
+};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::waiting_room::passes::pass_from;
+use marquee_http::{App, routes};
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::HoldRequest;
 use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId, TicketId};
 use marquee_services::RequestContext;
+use marquee_services::checkout::use_cases::OrderInput;
+use marquee_services::orders::access::{ActingAs, load_authorized_order};
 use marquee_services::orders::account_lists::OrderFilter;
+use marquee_services::orders::after_sales;
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_services::orders::access::ActingAs;
+use marquee_services::problem::Problem;
+use marquee_services::refunds::use_cases::{RefundInput, RefundScope};
 use marquee_services::sales::input::Contact;
-use marquee_services::checkout::use_cases::OrderInput;
-use marquee_services::refunds::use_cases::RefundInput;
-use marquee_services::refunds::use_cases::RefundScope;
-use marquee_services::orders::access::load_authorized_order;
+use marquee_views::checkout::input::{
+    AddOnChoice, CampaignForm, merge_options, validate_campaign, validate_checkout,
+};
+use marquee_views::holds::selection::{
+    AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
+};
+use marquee_views::orders::body::{OrderBody, OrderRenderer};
+use marquee_views::tickets::pdf;
+use marquee_views::tickets::pdf::PaperSizeQuery;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::checkout::{baskets, comps, guest_list};
 use crate::created::created_response;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::PreferHeader;
-use marquee_http::extract::Query;
-use marquee_http::extract::StorefrontUrl;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_views::checkout::input::AddOnChoice;
-use marquee_views::checkout::input::CampaignForm;
-use marquee_views::checkout::input::merge_options;
-use marquee_views::checkout::input::validate_campaign;
-use marquee_views::checkout::input::validate_checkout;
-use marquee_http::waiting_room::passes::pass_from;
-use marquee_views::holds::selection::AreaTicketsRequest;
-use marquee_views::holds::selection::BestAvailableRequest;
-use marquee_views::holds::selection::SeatRequest;
-use marquee_views::holds::selection::SeatRequestSchema;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_views::holds::selection::SeatSelectionBody;
-use marquee_views::tickets::pdf;
-use marquee_views::tickets::pdf::PaperSizeQuery;
-use marquee_http::App;
-use marquee_http::routes;
-use marquee_http::credentials::guest_tokens;
+use crate::customers::consent;
+use crate::packages::seat_move;
+use crate::payments::balances;
+use crate::refunds;
+use crate::tickets::attendees;
 
 /// Default time that a response waits for the payment. The `PreferHeader` header overrides it.
 const DEFAULT_PAYMENT_WAIT: Duration = Duration::from_secs(5);
@@ -289,7 +272,14 @@ async fn book_hold(
     input.campaign = validate_campaign(body.campaign.as_ref())?;
     (input.method, input.gateway) =
         body.payment.map_or((None, None), |form| (Some(form.method), form.gateway));
-    let id = marquee_services::checkout::use_cases::book_hold(&context, idempotency.key(), body.hold_id, token, input).await?;
+    let id = marquee_services::checkout::use_cases::book_hold(
+        &context,
+        idempotency.key(),
+        body.hold_id,
+        token,
+        input,
+    )
+    .await?;
     await_payment_and_respond(&app, id, &context, prefer).await
 }
 
@@ -336,7 +326,14 @@ async fn hold_and_book(
     let key = idempotency.key();
     let secret = guest_tokens::new_secret(&idempotency);
     let hold = HoldRequest { performance, holder: context.hold_owner(secret), selection, secret, options };
-    let id = marquee_services::checkout::use_cases::buy(&context, key, hold, pass_from(&app, &headers, performance), input).await?;
+    let id = marquee_services::checkout::use_cases::buy(
+        &context,
+        key,
+        hold,
+        pass_from(&app, &headers, performance),
+        input,
+    )
+    .await?;
     await_payment_and_respond(&app, id, &context, prefer).await
 }
 

@@ -1,25 +1,19 @@
 //! The list of an organization's orders.
 
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Pagination, Query, encode_cursor};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{BookingNumber, Order};
+use marquee_services::orders::seller_list::{IMPORT_CHANNEL, OrderListParams, SellerOrders, channel_name};
 use marquee_services::orders::view::OrderView;
-use marquee_services::orders::seller_list::IMPORT_CHANNEL;
-use marquee_services::orders::seller_list::OrderListParams;
-use marquee_services::orders::seller_list::SellerOrders;
-use marquee_services::orders::seller_list::channel_name;
+use marquee_services::problem::Problem;
+use marquee_views::references::MoneyBody;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::organizations::OrganizationRequest;
-use marquee_views::references::MoneyBody;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::extract::encode_cursor;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::ORGANIZATION_ORDERS, routes!(list_organization_orders))

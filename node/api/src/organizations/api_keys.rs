@@ -2,27 +2,23 @@
 
 use axum::http::StatusCode;
 use jiff::Timestamp;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{IdempotencyKey, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::VenueId;
-use marquee_services::organizations::Error;
 use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
 use marquee_services::organizations::credentials::{CredentialCreator, api_key_creators};
-use marquee_services::organizations::use_cases;
+use marquee_services::organizations::{Error, use_cases};
+use marquee_services::problem::Problem;
 use marquee_state::organizations::{ApiKey, Edit, Permission, Refusal};
+use marquee_views::organizations::input::parse_membership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::OrganizationRequest;
-use marquee_views::organizations::input::parse_membership;
 use super::team::venue_ids;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,42 +1,28 @@
 //! Searching the audit log, for the API and the pages.
 
-use marquee_views::organizations::audit_params::AuditParams;
 use axum::extract::Path;
 use jiff::Timestamp;
 use jiff::civil::Date;
-use marquee_services::organizations::audit_queries::AuditQuery;
-use marquee_ledger::{AccountId, OrganizationId};
-use marquee_services::organizations::audit_log::AuditRow;
-use marquee_services::organizations::api_keys::parse_id;
-use marquee_services::RequestContext;
-use marquee_services::organizations::audit_log;
-use marquee_state::audit::{AuditFilter, PLATFORM_LOG};
-use serde::Deserialize;
-
-use marquee_http::extract::Access;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
+use marquee_http::extract::{Access, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
-
-
+use marquee_http::{App, routes};
+use marquee_ledger::{AccountId, OrganizationId};
+use marquee_services::RequestContext;
+use marquee_services::organizations::api_keys::parse_id;
+use marquee_services::organizations::audit_log;
+use marquee_services::organizations::audit_log::AuditRow;
+use marquee_services::organizations::audit_queries::AuditQuery;
+use marquee_services::problem::{Problem, kinds};
+use marquee_state::audit::{AuditFilter, PLATFORM_LOG};
+use marquee_views::organizations::audit_params::AuditParams;
+use serde::Deserialize;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::ORGANIZATION_AUDIT_LOG, routes!(search_organization_audit_log))
         .api_route(&routes::PLATFORM_AUDIT_LOG, routes!(search_platform_audit_log))
 }
-
-
-
-
-
-
 
 async fn list(
     context: &RequestContext,

@@ -1,16 +1,15 @@
 //! The operator's settings for one organization.
 
+use marquee_http::extract::Json;
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::organizations::moderation;
 use marquee_state::organizations::OperatorControls;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{OrganizationBody, OrganizationRequest, OrganizationResult};
-use marquee_http::extract::Json;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::ORGANIZATION_CONTROLS_PUT, routes!(set_organization_controls))

@@ -1,15 +1,14 @@
 //! The list of all credentials of an organization.
 
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::organizations::credentials::{self, CredentialCreator};
+use marquee_services::problem::Problem;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::OrganizationRequest;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::ORGANIZATION_CREDENTIALS, routes!(list_credentials))

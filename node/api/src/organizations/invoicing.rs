@@ -1,14 +1,13 @@
 //! An organization's settings for invoices.
 
-use marquee_services::organizations::invoicing::{InvoiceSettingsForm, read_settings, save_settings};
-
-use super::OrganizationRequest;
 use marquee_http::extract::Json;
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
+use marquee_http::{App, routes};
+use marquee_services::organizations::invoicing::{InvoiceSettingsForm, read_settings, save_settings};
 use marquee_services::problem::Problem;
-use marquee_http::routes;
+
+use super::OrganizationRequest;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

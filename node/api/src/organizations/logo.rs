@@ -2,16 +2,15 @@
 
 use axum::extract::{FromRequest, Request, State};
 use axum::http::StatusCode;
-use marquee_services::organizations::use_cases;
-use marquee_state::organizations::{Edit, ProfileField};
-
-use super::{OrganizationBody, OrganizationRequest, OrganizationResult};
 use marquee_http::extract::RawBody;
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
+use marquee_http::{App, routes};
+use marquee_services::organizations::use_cases;
 use marquee_services::problem::Problem;
-use marquee_http::routes;
+use marquee_state::organizations::{Edit, ProfileField};
+
+use super::{OrganizationBody, OrganizationRequest, OrganizationResult};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,7 +1,7 @@
 //! Organizations: profiles, policies, venue shares and the operator's decisions.
 
-pub mod audit_log;
 mod api_keys;
+pub mod audit_log;
 mod controls;
 mod credentials;
 mod host_name;
@@ -12,9 +12,6 @@ mod shares;
 mod storefront;
 pub mod team;
 
-use crate::accounting::daily_summary;
-use crate::orders::seller_list;
-use marquee_views::organizations::input::parse_color;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -23,33 +20,29 @@ use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
 use futures_util::future::try_join_all;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{OrganizationId, RequestKey, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::organizations::payouts::payout_account;
-use marquee_services::organizations::{fee_for, use_cases};
 use marquee_services::organizations::seller_branding::Logo;
+use marquee_services::organizations::{fee_for, use_cases};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::organizations::{
     Edit, Organization, OrganizationStatus, PlatformFee, ProfileField, SecurityPolicy, VenueShare,
 };
+use marquee_views::organizations::input::parse_color;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use self::controls::ControlsBody;
+use crate::accounting::daily_summary;
 use crate::created::created_response;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use crate::orders::seller_list;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -285,8 +278,6 @@ impl OrganizationBody {
         }
     }
 }
-
-
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]

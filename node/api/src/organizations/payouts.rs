@@ -1,24 +1,20 @@
 //! Routes for an organization's own account at the payment gateway.
 
 use axum::http::StatusCode;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{IdempotencyKey, Json, Query, StorefrontUrl};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::VenueId;
 use marquee_services::organizations::credentials::{Creators, CredentialCreator};
 use marquee_services::organizations::{payouts, record_or_implicit};
+use marquee_services::problem::Problem;
 use marquee_state::organizations::Edit;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::OrganizationRequest;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_http::extract::StorefrontUrl;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

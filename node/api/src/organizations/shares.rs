@@ -1,22 +1,18 @@
 //! Shared venues and their terms.
 
 use axum::http::StatusCode;
+use marquee_http::extract::{IdempotencyKey, Json, PagedList};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::VenueId;
 use marquee_services::organizations::shares;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::organizations::{Edit, TillConsent, VenueShare};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{OrganizationBody, OrganizationRequest, OrganizationResult, ShareBody};
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,17 +1,15 @@
 //! The URL of an organization's storefront.
 
+use marquee_http::extract::{CanonicalUrl, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::organizations::storefront_settings::{StorefrontSettings, read_settings, set_slug};
+use marquee_services::problem::Problem;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::OrganizationRequest;
-use marquee_http::extract::CanonicalUrl;
-use marquee_http::extract::Json;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,30 +1,25 @@
 //! An organization's members and invitations.
 
-use marquee_views::organizations::input::parse_membership;
 use axum::http::StatusCode;
 use futures_util::future::try_join_all;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{IdempotencyKey, Json, PagedList, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{AccountId, VenueId};
 use marquee_services::RequestContext;
-use marquee_services::organizations::Error;
-use marquee_services::organizations::{team, use_cases};
+use marquee_services::organizations::{Error, team, use_cases};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
 use marquee_state::organizations::{Edit, Member, MemberRole, Membership, Refusal};
+use marquee_views::organizations::input::parse_membership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{OrganizationBody, OrganizationRequest};
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 const INVITATION_ID_PREFIX: &str = "inv_";
 
@@ -146,8 +141,6 @@ impl InvitationBody {
 pub(super) fn venue_ids(membership: &Membership) -> Vec<String> {
     membership.venues.iter().map(ToString::to_string).collect()
 }
-
-
 
 fn member_in_path(request: &OrganizationRequest) -> Result<AccountId, Error> {
     match request.parameter("member") {

@@ -7,10 +7,9 @@ use marquee_ledger::packages::{
 };
 use marquee_ledger::{Currency, OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_services::catalog::hall::SeatIdPrefix;
+use marquee_views::customers::bodies::ContactBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_views::customers::bodies::ContactBody;
 
 /// A fixed series or a choose-your-own package.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -94,8 +93,6 @@ struct CurrentPackagePrice {
     singles_amount: i64,
 }
 
-
-
 impl From<PackageForm> for PackageDefinition {
     fn from(form: PackageForm) -> Self {
         let to_ms = |at: Timestamp| u64::try_from(at.as_millisecond()).unwrap_or(0);
@@ -158,5 +155,3 @@ impl From<PackageOffer> for PackageBody {
         }
     }
 }
-
-

@@ -1,38 +1,30 @@
 //! Season tickets: packages, their holds and their renewals.
 
-pub(crate) mod seat_move;
 pub(crate) mod bodies;
+pub(crate) mod seat_move;
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::waiting_room::passes::pass_from;
+use marquee_http::{App, routes};
 use marquee_ledger::{PackageId, PerformanceId, VenueId};
-use marquee_services::RequestContext;
 use marquee_services::catalog::hall::SeatIdPrefix;
-use marquee_services::packages;
 use marquee_services::packages::PackageHoldInput;
+use marquee_services::problem::Problem;
+use marquee_services::{RequestContext, packages};
+use marquee_views::holds::body::HoldBody;
+use marquee_views::holds::selection::{SeatResolver, SeatSelectionBody};
+use marquee_views::packages::renewal_body::RenewalBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use self::bodies::PackageBody;
-use self::bodies::PackageForm;
-use marquee_views::packages::renewal_body::RenewalBody;
-use marquee_http::credentials::guest_tokens;
-use marquee_views::holds::body::HoldBody;
-use marquee_http::waiting_room::passes::pass_from;
-use marquee_views::holds::selection::SeatResolver;
-use marquee_views::holds::selection::SeatSelectionBody;
+use self::bodies::{PackageBody, PackageForm};
 use crate::created::created_response;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,21 +1,17 @@
 //! Moving the subscriber of a booking to other seats.
 
-use marquee_services::packages::seat_moves;
 use axum::extract::State;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
-use marquee_texts::{Language, Texts};
-
-use marquee_views::orders::body::OrderBody;
-use crate::orders::order_response;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
+use marquee_services::packages::seat_moves;
 use marquee_services::problem::Problem;
-use marquee_views::packages::seat_moves::SeatMoveForm;
-use marquee_views::packages::seat_moves::describe_refusal;
-use marquee_http::App;
-use marquee_http::routes;
+use marquee_texts::{Language, Texts};
+use marquee_views::orders::body::OrderBody;
+use marquee_views::packages::seat_moves::{SeatMoveForm, describe_refusal};
+
+use crate::orders::order_response;
 
 /// Move a subscriber to other seats
 ///

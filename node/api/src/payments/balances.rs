@@ -1,35 +1,28 @@
 //! Routes that settle owed refunds and invoices, and that list a venue's open balances and used returns.
 
-use marquee_services::payments::balances;
 use axum::extract::{Path, State};
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::money::PurchaseView;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtKind;
 use marquee_ledger::orders::history::OrderAction;
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::payments::debts::{DebtAction, DebtKind};
 use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId, VenueId};
 use marquee_services::RequestContext;
+use marquee_services::payments::balances;
 use marquee_services::payments::balances::BalanceList;
+use marquee_services::problem::Problem;
+use marquee_views::orders::body::{BankTransferBody, OrderBody};
+use marquee_views::orders::history::HistoryEntryBody;
+use marquee_views::orders::purchase_body::ChargebackBalanceBody;
+use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_views::orders::body::BankTransferBody;
-use marquee_views::orders::body::OrderBody;
-use marquee_views::orders::history::HistoryEntryBody;
 use crate::orders::order_response;
-use marquee_views::orders::purchase_body::ChargebackBalanceBody;
-use marquee_views::references::MoneyBody;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,13 +1,10 @@
 //! The API's view of a comparison with the gateway that runs in the background.
 
+use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::Currency;
 use marquee_services::payments::comparison_job::ComparisonProgress;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-
-
 
 /// A comparison that runs in the background. Repeat the request until it is finished.
 #[derive(Debug, Serialize, ToSchema)]

@@ -1,16 +1,13 @@
 //! Debts and legacy faults, as the operator's payment routes list them.
 
-use marquee_services::payments::queries::debts::OpenChargeback;
-use marquee_services::payments::queries::debts::OpenDebt;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::OrderId;
-use marquee_ledger::payments::debts::DebtKind;
-use marquee_ledger::payments::debts::LegacyFault;
+use marquee_ledger::payments::debts::{DebtKind, LegacyFault};
+use marquee_services::payments::queries::debts::{OpenChargeback, OpenDebt};
 use marquee_services::payments::reconciliation::LegacyFinding;
+use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_views::references::MoneyBody;
-use marquee_formats::timestamps::format_timestamp;
 
 /// A refund that is owed and that is not being paid automatically.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

@@ -1,7 +1,6 @@
 //! Operator routes for payments: pending payments, reconciliation with the gateway, and wallet domain
 //! registration.
 
-use marquee_services::payments::queries::payment_list::fetch_payment_page;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
@@ -11,40 +10,31 @@ use axum::response::{IntoResponse, Response};
 use futures_util::future::join_all;
 use jiff::{SignedDuration, Timestamp};
 use marquee_cluster::recovery::paused_sales;
-use marquee_services::payments::queries::payment_list::PaymentPageQuery;
-use marquee_services::payments::queries::payments::GatewayCallsQuery;
-use marquee_services::payments::queries::payments::PendingPayment;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Caller, IdempotencyKey, Json, Pagination, Query, encode_cursor};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
 use marquee_ledger::payments::gateway_calls::GatewayCall;
 use marquee_payments::EventId;
 use marquee_services::operations::require_confirmed_restore;
-use marquee_services::recovery::discarded::has_open_changes;
+use marquee_services::payments::queries::payment_list::{PaymentPageQuery, fetch_payment_page};
+use marquee_services::payments::queries::payments::{GatewayCallsQuery, PendingPayment};
 use marquee_services::payments::reconciliation::DiscrepancyKind;
 use marquee_services::payments::wallet_domains;
 use marquee_services::payments::wallet_domains::wallet_domains;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::recovery::discarded::has_open_changes;
 use marquee_state::accounts::Role;
 use marquee_state::partition::Partition;
+use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::debts::{LegacyFaultBody, OpenChargebackBody, UnpaidRefundBody};
-use crate::recovery::discarded;
-use crate::recovery::lost_payments;
 use crate::recovery::lost_payments::LostPaymentBody;
-use marquee_views::references::MoneyBody;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::extract::encode_cursor;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use crate::recovery::{discarded, lost_payments};
 
 /// The default `limit` of the lists of payments, debts and chargebacks.
 const DEFAULT_LISTED_PAYMENTS: usize = 1_000;

@@ -1,37 +1,24 @@
 //! Promo and presale codes: the organizer's routes, and the lookup for buyers.
 
-use marquee_views::pricing::reductions::reduction_fields;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{ClientIp, Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::pricing::Reduction;
-use marquee_ledger::pricing::promo_codes::CodeChange;
-use marquee_ledger::pricing::promo_codes::CodeUsage;
-use marquee_ledger::pricing::promo_codes::PromoCode;
+use marquee_ledger::pricing::promo_codes::{CodeChange, CodeUsage, PromoCode};
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::catalog::hall::SeatIdPrefix;
 use marquee_services::pricing::promo_management;
-use marquee_services::pricing::promo_management::PromoCodePatch;
-use marquee_services::pricing::promo_management::PromoCodeForm;
-use marquee_services::pricing::promo_management::WaivedFees;
+use marquee_services::pricing::promo_management::{PromoCodeForm, PromoCodePatch, WaivedFees};
+use marquee_services::problem::{Problem, kinds};
+use marquee_views::pricing::reductions::reduction_fields;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::ClientIp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::extract::encode_cursor;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -278,8 +265,6 @@ async fn look_up_code(
     };
     Ok(([(header::CACHE_CONTROL, "private, no-store")], axum::Json(body)))
 }
-
-
 
 impl PromoCodeBody {
     fn new(code: PromoCode, usage: CodeUsage) -> Self {

@@ -7,47 +7,34 @@ use marquee_cluster::migration::conflicts::{differing_records, unmerged_changes}
 use marquee_cluster::queries::venues::{
     ConflictList, ConflictsQuery, SeatOwnersQuery, VenueManifestQuery, order_seats,
 };
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Caller, Id, Json, Query};
+use marquee_http::{App, routes};
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::operations::migration::Conflict;
-use marquee_ledger::operations::migration::ConflictCause;
-use marquee_ledger::operations::migration::ConflictOutcome;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationStep;
 use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::operations::migration::{
+    Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, MigrationAction, MigrationStep,
+};
 use marquee_ledger::orders::order::Order;
 use marquee_ledger::recovery::unmerged::RecordDifference;
 use marquee_ledger::{HallId, OrderId, PerformanceId, Request, VenueId};
-use marquee_services::operations::LEADER_TIMEOUT;
-use marquee_services::operations::describe_takeover;
+use marquee_services::operations::{LEADER_TIMEOUT, describe_takeover};
+use marquee_services::orders::view::order_status_name;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::migration::{self, ChangedRecord, RecordId, RecordKind};
 use marquee_state::catalog::{self, Action, Actor};
 use marquee_state::directory::{self, ForcedTakeover, NodeStatus, Placement};
 use marquee_state::machine::{Answer, Command};
 use marquee_texts::{Language, Texts};
+use marquee_views::catalog::display_text::format_seat_with_kind;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use crate::operations::status_types::CatalogChange;
-use crate::operations::status_types::ConflictBody;
-use crate::operations::status_types::ConflictSeat;
-use crate::operations::status_types::ConflictsBody;
+use crate::operations::status_types::{CatalogChange, ConflictBody, ConflictSeat, ConflictsBody};
 use crate::operations::venue_names::resolve_venue_number;
-use crate::operations::OperatorContext;
-use crate::operations::PathName;
-use marquee_views::catalog::display_text::format_seat_with_kind;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Id;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_services::orders::view::order_status_name;
+use crate::operations::{OperatorContext, PathName};
 use crate::recovery::discarded::describe_difference;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 /// Default number of orders listed.
 const DEFAULT_PAGE_SIZE: usize = 200;

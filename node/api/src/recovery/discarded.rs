@@ -1,33 +1,19 @@
 //! Operator routes for the changes that a restore discarded.
 
 use axum::extract::State;
-use marquee_ledger::recovery::discarded::ChangeId;
-use marquee_ledger::recovery::discarded::ChangeSummary;
-use marquee_ledger::recovery::discarded::Difference;
-use marquee_ledger::recovery::discarded::PARTNERS_MAX;
+use marquee_http::extract::{Caller, IdempotencyKey, Json, Query};
+use marquee_http::{App, routes};
 use marquee_ledger::ids::CardId;
-use marquee_ledger::recovery::unmerged::CardChange;
-use marquee_ledger::recovery::unmerged::CardVersion;
-use marquee_ledger::recovery::unmerged::RecordDifference;
-use marquee_ledger::recovery::unmerged::UnmergedRecord;
+use marquee_ledger::recovery::discarded::{ChangeId, ChangeSummary, Difference, PARTNERS_MAX};
+use marquee_ledger::recovery::unmerged::{CardChange, CardVersion, RecordDifference, UnmergedRecord};
 use marquee_ledger::{OrderId, PackageId, PerformanceId};
 use marquee_services::operations::require_confirmed_restore;
-use marquee_services::recovery::discarded::adopt_available;
-use marquee_services::recovery::discarded::list_changes;
-use marquee_services::recovery::discarded::resolve_change;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::recovery::discarded::{adopt_available, list_changes, resolve_change};
 use marquee_state::accounts::Role;
+use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_views::references::MoneyBody;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 const PAGE_SIZE: usize = 200;
 

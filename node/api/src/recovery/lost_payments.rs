@@ -1,26 +1,20 @@
 //! The operator's view of payments whose orders a rollback lost, and the route that rebooks or refunds one.
 
 use axum::extract::State;
+use marquee_http::extract::{Caller, IdempotencyKey, Json};
+use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
 use marquee_ledger::recovery::lost_payments::Purchase;
 use marquee_payments::IntentId;
 use marquee_services::operations::require_confirmed_restore;
-use marquee_services::recovery::lost_payments::LostPayment;
-use marquee_services::recovery::lost_payments::RecoveryError;
-use marquee_services::recovery::lost_payments::RecoveryOutcome;
+use marquee_services::problem::Problem;
+use marquee_services::recovery::lost_payments::{LostPayment, RecoveryError, RecoveryOutcome};
 use marquee_state::accounts::Role;
 use marquee_texts::{Language, Texts};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
 use marquee_views::catalog::display_text::format_seat_with_kind;
 use marquee_views::references::MoneyBody;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 /// A captured payment whose order the ledger does not have.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

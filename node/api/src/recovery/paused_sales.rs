@@ -4,23 +4,19 @@ use std::collections::BTreeMap;
 
 use axum::extract::State;
 use marquee_cluster::recovery::paused_sales;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Caller, IdempotencyKey};
+use marquee_http::{App, routes};
 use marquee_services::operations::require_confirmed_restore;
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::recovery::discarded::has_discarded_tickets;
 use marquee_state::accounts::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::operations::PathName;
-use crate::operations::status_types::GroupReopeningBody;
-use crate::operations::status_types::SalesReopeningBody;
+use crate::operations::status_types::{GroupReopeningBody, SalesReopeningBody};
 use crate::operations::venue_names::resolve_venue_number;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 /// The venues whose online sales are paused.
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]

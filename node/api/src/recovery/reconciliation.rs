@@ -2,20 +2,14 @@
 
 use axum::extract::State;
 use marquee_cluster::recovery::divergence_resolution;
+use marquee_http::extract::{Caller, Json, Query};
+use marquee_http::{App, routes};
+use marquee_services::problem::Problem;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::operations::status_types::ChangePlanBody;
-use crate::operations::OperatorContext;
-use crate::operations::PathName;
-use crate::operations::PlanOnlyQuery;
-use crate::operations::parse_group_id;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
+use crate::operations::{OperatorContext, PathName, PlanOnlyQuery, parse_group_id};
 
 /// The replica whose state is authoritative.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -4,16 +4,17 @@ use std::collections::BTreeMap;
 
 use axum::extract::State;
 use marquee_cluster::migration::takeover::replica_lacks_venue;
-use marquee_cluster::placement::planning::Plan;
-use marquee_cluster::placement::planning::PlanWarning;
-use marquee_cluster::placement::planning::ReplicaPosition;
-use marquee_cluster::placement::planning::ReplicaPositions;
-use marquee_cluster::placement::planning::TakeoverTarget;
+use marquee_cluster::placement::planning::{
+    Plan, PlanWarning, ReplicaPosition, ReplicaPositions, TakeoverTarget,
+};
 use marquee_cluster::queries::venues::VenueStateQuery;
 use marquee_cluster::queries::{CopyStatus, Query as GroupQuery};
 use marquee_cluster::rpc::{Reply, RpcRequest};
+use marquee_http::extract::{Caller, Json, Query};
+use marquee_http::{App, routes};
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::operations::LEADER_TIMEOUT;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::directory::{Command, NodeStatus, Placement};
 use serde::Deserialize;
 use tokio::time::Instant;
@@ -21,16 +22,7 @@ use utoipa::ToSchema;
 
 use crate::operations::status_types::ChangePlanBody;
 use crate::operations::venue_names::resolve_venue_number;
-use crate::operations::OperatorContext;
-use crate::operations::PathName;
-use crate::operations::PlanOnlyQuery;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use crate::operations::{OperatorContext, PathName, PlanOnlyQuery};
 
 /// Options for a takeover.
 #[derive(Debug, Default, Deserialize, ToSchema)]

@@ -4,22 +4,18 @@ use std::time::Duration;
 
 use axum::extract::State;
 use marquee_cluster::migration::drill::DrillReport;
-use marquee_cluster::placement::planning::ClusterPlanner;
-use marquee_cluster::placement::planning::PlanError;
+use marquee_cluster::placement::planning::{ClusterPlanner, PlanError};
 use marquee_cluster::rpc::{self, Reply, RpcRequest};
+use marquee_http::extract::Caller;
+use marquee_http::{App, routes};
 use marquee_replication::NodeId;
+use marquee_services::problem::Problem;
 use tokio::time::Instant;
 
 use super::conflicts::render_conflict;
-use crate::operations::status_types::ChangePlanBody;
-use crate::operations::status_types::TakeoverDrillBody;
+use crate::operations::status_types::{ChangePlanBody, TakeoverDrillBody};
 use crate::operations::venue_names::resolve_venue_number;
-use crate::operations::OperatorContext;
-use crate::operations::PathName;
-use marquee_http::extract::Caller;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
+use crate::operations::{OperatorContext, PathName};
 
 /// Time reserved before the request's deadline for reporting that the drill timed out.
 const DEADLINE_MARGIN: Duration = Duration::from_secs(3);

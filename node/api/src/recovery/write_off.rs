@@ -4,12 +4,14 @@ use std::time::Duration;
 
 use axum::extract::State;
 use marquee_cluster::migration::takeover::replica_lacks_venue;
-use marquee_cluster::placement::planning::Plan;
-use marquee_cluster::placement::planning::PlanStep;
+use marquee_cluster::placement::planning::{Plan, PlanStep};
 use marquee_cluster::queries::venues::VenueStateQuery;
 use marquee_cluster::queries::{CopyStatus, Query as GroupQuery};
 use marquee_cluster::rpc::{Reply, RpcRequest};
+use marquee_http::extract::{Caller, Json, Query};
+use marquee_http::{App, routes};
 use marquee_replication::{GroupId, NodeId};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::directory::{Command, DIRECTORY_GROUP, DirectoryView, GroupKind, SHARD_COUNT};
 use serde::Deserialize;
 use tokio::time::Instant;
@@ -17,17 +19,7 @@ use utoipa::ToSchema;
 
 use crate::operations::rebalance::group_step;
 use crate::operations::status_types::ChangePlanBody;
-use crate::operations::OperatorContext;
-use crate::operations::PathName;
-use crate::operations::PlanOnlyQuery;
-use crate::operations::parse_group_id;
-use marquee_http::extract::Caller;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use crate::operations::{OperatorContext, PathName, PlanOnlyQuery, parse_group_id};
 
 /// How long the group's leader and each of its replicas have to respond.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);

@@ -6,40 +6,27 @@ use std::time::Duration;
 
 use axum::extract::State;
 use jiff::civil::Date;
-use marquee_services::reports::queries::campaigns::CampaignReport;
-use marquee_services::reports::queries::campaigns::CampaignReportQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use marquee_services::reports::queries::totals::SalesReportQuery;
-use marquee_services::reports::queries::sales_statistics::DayRange;
-use marquee_ledger::reports::sales_totals::Day;
-use marquee_ledger::reports::sales_totals::DaySales;
-use marquee_ledger::{Currency, EventId, PerformanceId};
-use marquee_services::reports::params::parse_date_param;
-use marquee_services::reports::analysis::SalesAnalysis;
-use marquee_services::reports::analysis::add_daily_sales;
-use marquee_services::reports::analysis::date_to_day;
-use marquee_services::reports::analysis::day_to_date;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Access, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::reports::sales_totals::{Day, DaySales};
+use marquee_ledger::{Currency, EventId, OrganizationId, PerformanceId};
+use marquee_services::problem::Problem;
+use marquee_services::reports::analysis::{SalesAnalysis, add_daily_sales, date_to_day, day_to_date};
 use marquee_services::reports::attendance::attendance_report;
-use marquee_services::reports::scope::latest_performances;
-use marquee_services::reports::scope::reported_selection;
+use marquee_services::reports::params::{invalid_param, non_empty_param, parse_date_param};
+use marquee_services::reports::queries::campaigns::{CampaignReport, CampaignReportQuery};
+use marquee_services::reports::queries::sales_statistics::DayRange;
+use marquee_services::reports::queries::totals::SalesReportQuery;
+use marquee_services::reports::scope::{latest_performances, reported_selection};
 use marquee_services::{RequestContext, kinds};
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Resource;
+use marquee_state::organizations::{Permission, Resource};
 use marquee_state::sales_index::views::campaigns::{CampaignRow, CampaignSubject};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_services::reports::params::invalid_param;
-use marquee_services::reports::params::non_empty_param;
-use marquee_http::extract::Access;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -11,17 +11,14 @@ use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use marquee_cluster::availability::PublicAvailability;
+use marquee_http::App;
+use marquee_http::caches::shared_cache::{CACHE_BYTES_MAX, LIST_TTL_MS, PRIVATE_JSON_HEADERS, encode_json};
+use marquee_http::responses::compression::Encoder;
+use marquee_services::problem::Problem;
 use marquee_services::search::feed::Recommendations;
 use moka::sync::Cache;
 
 use super::recommendations::FeedBody;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::responses::compression::Encoder;
-use marquee_http::caches::shared_cache::CACHE_BYTES_MAX;
-use marquee_http::caches::shared_cache::LIST_TTL_MS;
-use marquee_http::caches::shared_cache::PRIVATE_JSON_HEADERS;
-use marquee_http::caches::shared_cache::encode_json;
 
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 

@@ -2,18 +2,15 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_http::extract::{Caller, IdempotencyKey};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
+use marquee_services::problem::Problem;
 use marquee_services::search::IndexStatus;
 use marquee_state::accounts::Role;
 use serde::Serialize;
 use utoipa::ToSchema;
-
-use marquee_http::extract::Caller;
-use marquee_http::extract::IdempotencyKey;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

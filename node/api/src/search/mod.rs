@@ -4,34 +4,28 @@ mod feed_bodies;
 mod index;
 mod recommendations;
 
-use marquee_views::search::results::search;
 use axum::Extension;
 use axum::extract::State;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
+use marquee_http::caches::shared_cache::{ListCache, private_response};
+use marquee_http::extract::Query;
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::RequestContext;
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::Problem;
 use marquee_services::search::use_cases::{self, Search};
+use marquee_views::search::body::{SearchOutcomeBody, SuggestionListBody};
+use marquee_views::search::locations::LocationParams;
+use marquee_views::search::params::{
+    CallerLocation, ConditionParams, SearchParams, SearchRequest, parse_near,
+};
+use marquee_views::search::results::search;
 pub(crate) use recommendations::{FEED_RADIUS_KM_RANGE, FEED_SIZE_RANGE};
 use serde::Deserialize;
-
-use marquee_views::search::body::SearchOutcomeBody;
-use marquee_views::search::body::SuggestionListBody;
-use marquee_views::search::locations::LocationParams;
-use marquee_views::search::params::CallerLocation;
-use marquee_views::search::params::ConditionParams;
-use marquee_views::search::params::SearchParams;
-use marquee_views::search::params::SearchRequest;
-use marquee_views::search::params::parse_near;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::caches::shared_cache::ListCache;
-use marquee_http::caches::shared_cache::private_response;
-use marquee_http::App;
-use marquee_http::routes;
-use marquee_http::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -41,10 +35,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(recommendations::router(app))
         .merge(index::router(app))
 }
-
-
-
-
 
 /// Autocomplete parameters.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

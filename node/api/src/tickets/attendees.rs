@@ -1,23 +1,20 @@
 //! Changing the names on a booking's tickets.
 
-use marquee_services::tickets::attendee_use_cases;
 use std::collections::BTreeMap;
 
 use axum::extract::State;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::{App, routes};
 use marquee_ledger::{OrderId, TicketId};
 use marquee_services::RequestContext;
 use marquee_services::orders::access::ActingAs;
+use marquee_services::problem::Problem;
+use marquee_services::tickets::attendee_use_cases;
+use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use marquee_views::orders::body::OrderBody;
 use crate::orders::order_response;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 /// New names for some of a booking's tickets.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -54,7 +51,13 @@ pub(crate) async fn name_tickets(
     Json(body): Json<AttendeeNamesForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
     let acting = ActingAs::seller_if(body.as_seller);
-    attendee_use_cases::name_tickets(&context, idempotency.key(), id, acting, body.names.into_iter().collect())
-        .await?;
+    attendee_use_cases::name_tickets(
+        &context,
+        idempotency.key(),
+        id,
+        acting,
+        body.names.into_iter().collect(),
+    )
+    .await?;
     order_response(&app, id, &context)
 }

@@ -4,49 +4,36 @@ use marquee_services::orders::access;
 pub(crate) mod attendees;
 pub mod wallets;
 
-use marquee_views::tickets::body::TicketDetailsBody;
-use marquee_views::tickets::body::render_received_tickets;
-use marquee_views::tickets::body::render_ticket;
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64URL_NOPAD;
+use marquee_formats::timestamps::{format_local_time, format_timestamp};
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{
+    Caller, ETag, Id, IdempotencyKey, IfNoneMatch, Json, PagedList, Pagination, Query, VerifiedClaims,
+};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::orders::order::Order;
 use marquee_ledger::{EventId, OrderId, PerformanceId, TicketId};
 use marquee_print::qr_code::QrMatrix;
 use marquee_services::RequestContext;
 use marquee_services::orders::account_lists::OrderFilter;
-use marquee_services::orders::view::OrderView;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_services::transfers::offers::tickets_transferred_to;
-use marquee_services::sales::input::Contact;
-use marquee_state::directory::ConfinedOffice;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_local_time;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Caller;
-use marquee_http::extract::ETag;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::extract::VerifiedClaims;
+use marquee_services::orders::view::OrderView;
 use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_views::orders::body::OrderRenderer;
-use marquee_views::orders::body::TicketBody;
+use marquee_services::sales::input::Contact;
+use marquee_services::transfers::offers::tickets_transferred_to;
+use marquee_state::directory::ConfinedOffice;
+use marquee_views::orders::body::{OrderRenderer, TicketBody};
+use marquee_views::tickets::body::{TicketDetailsBody, render_received_tickets, render_ticket};
 use marquee_views::tickets::pdf;
 use marquee_views::tickets::pdf::PaperSizeQuery;
-use marquee_http::App;
-use marquee_http::routes;
-use marquee_http::credentials::guest_tokens;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 const QR_PIXELS_MIN: usize = 256;
 
@@ -61,8 +48,6 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::TICKET_ACCEPTANCE, routes!(accept_transfer))
         .api_route(&routes::MY_TICKETS, routes!(list_received_tickets))
 }
-
-
 
 /// The recipient of a ticket transfer.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -247,8 +232,13 @@ async fn transfer_ticket(
     idempotency: IdempotencyKey,
     Json(to): Json<TransferForm>,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    marquee_services::transfers::use_cases::transfer_ticket(&context, idempotency.key(), id, Contact::new(Some(to.email), Some(to.name)))
-        .await?;
+    marquee_services::transfers::use_cases::transfer_ticket(
+        &context,
+        idempotency.key(),
+        id,
+        Contact::new(Some(to.email), Some(to.name)),
+    )
+    .await?;
     ticket_response(&app, id, &context.credentials())
 }
 
@@ -296,7 +286,14 @@ async fn accept_transfer(
     let key = idempotency.key();
     let secret = guest_tokens::new_secret(&idempotency);
     context.ticket_token = guest_tokens::decode(&form.token);
-    marquee_services::transfers::use_cases::accept_transfer(&context, key, secret, id, Contact::new(form.email, form.name)).await?;
+    marquee_services::transfers::use_cases::accept_transfer(
+        &context,
+        key,
+        secret,
+        id,
+        Contact::new(form.email, form.name),
+    )
+    .await?;
     context.ticket_token = Some(secret);
     let mut body = ticket_response(&app, id, &context.credentials())?;
     body.token = context.claims.is_none().then(|| guest_tokens::encode(secret));
@@ -331,8 +328,6 @@ async fn list_received_tickets(
     Ok(axum::Json(PagedList::of_orders(items, &found)))
 }
 
-
-
 /// Renders a ticket code as an SVG QR code.
 pub(crate) fn render_qr_svg(code: &str) -> Result<String, Problem> {
     // Ticket codes are far below the capacity of a QR code.
@@ -348,5 +343,3 @@ fn ticket_response(
     let (order, index, _role) = access::load_authorized_ticket(app, id, credentials)?;
     Ok(axum::Json(render_ticket(app, &order, RemoteRecords::none(), index, credentials)?))
 }
-
-

@@ -1,47 +1,31 @@
 //! The visitor's side of a waiting room: its queue, its public status and its passes.
 
-use marquee_services::waiting_room::queue;
-use marquee_http::waiting_room::passes::QueueForm;
-use marquee_http::waiting_room::passes::QueuePlaceBody;
-use marquee_http::waiting_room::passes::place_response;
-use marquee_http::waiting_room::passes::room_state;
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
-use marquee_cluster::waiting_room::queue::QueueAnswer;
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::RoomStatus;
-use marquee_cluster::waiting_room::queue::SaleState;
 use marquee_cluster::replica::Replica;
-use marquee_ledger::PerformanceId;
-use marquee_services::RequestContext;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
-use marquee_views::catalog::availability::RoomTickets;
+use marquee_cluster::waiting_room::queue::{QueueAnswer, RoomMode, RoomStatus, SaleState};
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::RawBody;
-use marquee_http::extract::parse_json;
-use marquee_services::problem::Problem;
+use marquee_http::credentials::cookies;
+use marquee_http::extract::{Id, RawBody, parse_json};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::credentials::cookies;
-use marquee_http::App;
-use marquee_http::routes;
-
-
+use marquee_http::waiting_room::passes::{QueueForm, QueuePlaceBody, place_response, room_state};
+use marquee_http::{App, routes};
+use marquee_ledger::PerformanceId;
+use marquee_services::RequestContext;
+use marquee_services::problem::Problem;
+use marquee_services::waiting_room::queue;
+use marquee_views::catalog::availability::RoomTickets;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::PERFORMANCE_QUEUE, routes!(read_queue))
         .api_route(&routes::PERFORMANCE_QUEUE_POST, routes!(join_queue))
 }
-
-
-
-
 
 /// The settings and live numbers of a waiting room.
 #[derive(Debug, Serialize, ToSchema)]
@@ -115,8 +99,6 @@ impl WaitingRoomBody {
     }
 }
 
-
-
 /// Get a queue's status
 ///
 /// The response is the same for all callers and may be cached for a second. Any node serves it.
@@ -153,11 +135,3 @@ async fn join_queue(
     let (answer, _status) = queue::enter_queue(&context, id, form.token.as_deref()).await?;
     Ok(place_response(answer))
 }
-
-
-
-
-
-
-
-

@@ -1,26 +1,21 @@
 //! The organizer's side of a waiting room: scheduling, watching, pausing and deleting it.
 
 use axum::http::StatusCode;
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::RoomStatus;
 use marquee_cluster::waiting_room::publish_status;
+use marquee_cluster::waiting_room::queue::{RoomMode, RoomStatus};
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{PerformanceId, Refusal};
 use marquee_services::RequestContext;
-use marquee_services::waiting_room::settings;
-use marquee_services::waiting_room::settings::WaitingRoomForm;
-use marquee_services::waiting_room::settings::WaitingRoomPatch;
 use marquee_services::orders::access::authorize_performance;
+use marquee_services::problem::Problem;
+use marquee_services::waiting_room::settings;
+use marquee_services::waiting_room::settings::{WaitingRoomForm, WaitingRoomPatch};
 use marquee_state::organizations::Permission;
 
 use super::queue::WaitingRoomBody;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

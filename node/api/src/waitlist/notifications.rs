@@ -2,22 +2,17 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_http::extract::{Caller, Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
+use marquee_services::problem::Problem;
 use marquee_services::waitlist::notifications;
 use marquee_state::messages::WaitlistMember;
 use serde::Deserialize;
 use utoipa::ToSchema;
-
-use marquee_http::extract::Caller;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -53,7 +48,8 @@ async fn join_waitlist(
     _key: IdempotencyKey,
     Json(form): Json<JoinWaitlistForm>,
 ) -> Result<StatusCode, Problem> {
-    marquee_services::waitlist::use_cases::request_notification(&context, performance, form.email.as_deref()).await?;
+    marquee_services::waitlist::use_cases::request_notification(&context, performance, form.email.as_deref())
+        .await?;
     Ok(StatusCode::ACCEPTED)
 }
 

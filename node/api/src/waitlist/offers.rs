@@ -1,32 +1,27 @@
 //! The waitlist on which parties are offered freed seats, and the links in its e-mails.
 
-use marquee_views::waitlist::links::decode_token;
-use marquee_views::waitlist::links::encode_token;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, IdempotencyKey, Json};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::waitlist::{EntryStatus, EntryToken};
 use marquee_services::RequestContext;
-use marquee_services::waitlist::use_cases::PartyRequest;
+use marquee_services::problem::Problem;
 use marquee_services::waitlist::offers::ConfirmationToken;
+use marquee_services::waitlist::use_cases::PartyRequest;
 use marquee_state::directory::SHARD_COUNT;
 use marquee_state::messages::MessageId;
+use marquee_views::waitlist::links::{decode_token, encode_token};
 use serde::Serialize;
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::App;
-use marquee_http::routes;
 
 const X_WAITLIST_TOKEN: &str = "x-waitlist-token";
 
@@ -84,22 +79,6 @@ impl From<EntryStatus> for WaitlistEntryBody {
     }
 }
 
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
 fn header_token(headers: &HeaderMap) -> Option<EntryToken> {
     decode_token(headers.get(X_WAITLIST_TOKEN)?.to_str().ok()?)
 }
@@ -128,12 +107,18 @@ async fn join_as_party(
 ) -> Result<Response, Problem> {
     let mut secret = [0; 16];
     secret.copy_from_slice(&key.derive_secret("waitlist")[..16]);
-    let Some(token) =
-        marquee_services::waitlist::use_cases::add_party(&context, performance, form, Secret(u128::from_be_bytes(secret))).await?
+    let Some(token) = marquee_services::waitlist::use_cases::add_party(
+        &context,
+        performance,
+        form,
+        Secret(u128::from_be_bytes(secret)),
+    )
+    .await?
     else {
         return Ok(StatusCode::ACCEPTED.into_response());
     };
-    let entry = marquee_services::waitlist::use_cases::load_party(context.node(), performance, Some(token)).await?;
+    let entry =
+        marquee_services::waitlist::use_cases::load_party(context.node(), performance, Some(token)).await?;
     Ok((StatusCode::CREATED, axum::Json(WaitlistEntryBody::from(entry))).into_response())
 }
 
@@ -153,7 +138,8 @@ async fn show_entry(
     Id(performance): Id<PerformanceId>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let entry = marquee_services::waitlist::use_cases::load_party(&app, performance, header_token(&headers)).await?;
+    let entry =
+        marquee_services::waitlist::use_cases::load_party(&app, performance, header_token(&headers)).await?;
     Ok(([(header::CACHE_CONTROL, "no-store")], axum::Json(WaitlistEntryBody::from(entry))).into_response())
 }
 

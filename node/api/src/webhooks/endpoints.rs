@@ -1,33 +1,26 @@
 //! Organizers' webhook endpoints. They are stored in the organization's shard, so the leader of that
 //! shard's Raft group handles these requests.
 
-use marquee_views::webhooks::bodies::EndpointBody;
 use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Access, IdempotencyKey, Json, PagedList, Pagination};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_services::RequestContext;
 use marquee_services::organizations::credentials::CredentialCreator;
-use marquee_services::webhooks::use_cases::{self, AttributedEndpoint};
-use marquee_services::webhooks::use_cases::parse_endpoint_id;
+use marquee_services::problem::Problem;
+use marquee_services::webhooks::use_cases::{self, AttributedEndpoint, parse_endpoint_id};
 use marquee_state::webhooks::{
     Attempt, Delivery, DeliveryStatus as Fate, Endpoint, EndpointId, EndpointStatus, Secret, WebhookEventType,
 };
+use marquee_views::webhooks::bodies::EndpointBody;
 use marquee_webhooks::format_secret;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::Access;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_services::problem::Problem;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -79,8 +72,6 @@ struct ReplayForm {
     since: String,
 }
 
-
-
 /// A webhook delivery, sent or pending.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = WebhookDelivery)]
@@ -121,12 +112,6 @@ struct ReplayResultBody {
     /// Number of deliveries queued again.
     count: u32,
 }
-
-
-
-
-
-
 
 impl From<Delivery> for DeliveryBody {
     fn from(delivery: Delivery) -> Self {

@@ -4,16 +4,13 @@ use axum::extract::{Path, State};
 use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, StatusCode};
 use data_encoding::BASE64;
-use marquee_services::messaging::bounces;
-use marquee_services::organizations::payouts::activate_account;
-
 use marquee_http::extract::RawBody;
-use marquee_services::problem::Problem;
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use marquee_http::{App, routes};
+use marquee_services::messaging::bounces;
+use marquee_services::organizations::payouts::activate_account;
+use marquee_services::problem::{Problem, kinds};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

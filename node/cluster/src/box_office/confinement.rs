@@ -29,10 +29,8 @@ use marquee_state::keys::{KeyError, KeyFolder, PublicKeys, SecretKey, form_key, 
 use marquee_state::secret_files::SecretFiles;
 use serde::{Deserialize, Serialize};
 
-use crate::membership::identity::ClusterMembership;
-use crate::membership::identity::MembershipFileError;
-use crate::membership::join_key::JoinKey;
-use crate::membership::join_key::JoinProof;
+use crate::membership::identity::{ClusterMembership, MembershipFileError};
+use crate::membership::join_key::{JoinKey, JoinProof};
 use crate::membership::join_protocol::JoinError;
 use crate::membership::net::ClusterNetwork;
 use crate::rpc;

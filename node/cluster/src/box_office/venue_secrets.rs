@@ -6,8 +6,6 @@
 //! office, because a request can precede the decision to move its venue. Reporting a box office as stolen replaces the
 //! secrets of its venues.
 
-use crate::queries::ConfinedAccess;
-use crate::remote_query;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -25,9 +23,10 @@ use tokio::time::Instant;
 
 use crate::context::NodeContext;
 use crate::local_records::LocalRecords;
-use crate::queries::ReadQuery;
-use crate::waiting_room::queue::QueueKey;
+use crate::queries::{ConfinedAccess, ReadQuery};
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
+use crate::waiting_room::queue::QueueKey;
 
 const RECORD_NAME: &str = "venue-secrets";
 /// How long after its first use of a venue's secret a node also searches for keys under its own request secret.

@@ -9,10 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_images::MASTER_BYTES_MAX;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
-use marquee_replication::transport::serve_call;
+use marquee_replication::transport::{TrafficKind, call, serve_call};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::keys::random_bytes;

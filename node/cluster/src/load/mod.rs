@@ -3,10 +3,10 @@
 //! [`run_load_monitor`] measures queueing delay and the request backlog, and feeds them to a controller that
 //! decides the level. The code that does the work asks [`LoadShedder::is_shedding`].
 
-pub mod pacing;
-pub(crate) mod sales_rush;
 mod controller;
 mod monitor;
+pub mod pacing;
+pub(crate) mod sales_rush;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};

@@ -13,13 +13,12 @@
 //! has no `authority.pem`, and stores the cluster's public keys in `cluster.json`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::fs::{self, DirBuilder};
-use std::io;
 use std::net::SocketAddr;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
+use std::{fmt, io};
 
 use marquee_config::PeerName;
 use marquee_replication::trust::{ClusterAuthority, NodeIdentity, TrustError, Validity};

@@ -29,18 +29,15 @@ use marquee_state::keys::{KeyError, KeyFolder};
 use marquee_state::secret_files::SecretFiles;
 use serde::{Deserialize, Serialize};
 
-use crate::box_office::confinement::CredentialIssuer;
-use crate::box_office::confinement::OfficeCredentials;
-use crate::box_office::confinement::RenewalRequest;
 use super::edge_protocol::CertificateRequest;
 use super::identity::{ClusterMembership, MembershipFileError};
 use super::join_key::{JoinKey, JoinProof};
 use super::net::ClusterNetwork;
-use crate::box_office::reenrollment::BranchSalesRequest;
-use crate::box_office::reenrollment::ReenrollmentRequest;
-use crate::rpc;
+use crate::box_office::confinement::{CredentialIssuer, OfficeCredentials, RenewalRequest};
+use crate::box_office::reenrollment::{BranchSalesRequest, ReenrollmentRequest};
 use crate::payments::payment_mode::forget_sandbox_mode;
 use crate::replica::{Failure, Replica};
+use crate::rpc;
 use crate::settings::{Revision, SettingsError, SettingsFile};
 
 /// Timeout for a join request.

@@ -26,11 +26,11 @@ use tokio_util::task::TaskTracker;
 
 use super::adaptive_timeouts::RoundTripTracker;
 use super::identity::{ClusterMembership, MembershipFileError};
-use crate::key_rotation::OfferedCertificates;
-use crate::box_office::certificates::OrderHandler;
 use super::own_address::{follow_routes, initial_address};
 use super::release_assets::AssetBundle;
 use super::wan::DelayedTransport;
+use crate::box_office::certificates::OrderHandler;
+use crate::key_rotation::OfferedCertificates;
 
 /// Interval between gossip rounds.
 const GOSSIP_INTERVAL: Duration = Duration::from_millis(200);

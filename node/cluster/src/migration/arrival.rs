@@ -9,12 +9,9 @@
 
 use bytes::Bytes;
 use marquee_ledger::audit::audit_arriving_venue;
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::operations::migration::RowBatch;
+use marquee_ledger::operations::migration::{
+    Cutover, MigrationAction, MigrationPhase, MigrationState, MigrationStep, RowBatch,
+};
 use marquee_replication::GroupId;
 use marquee_state::catalog::migration::{CatalogMigrationStep, Manifest};
 use marquee_state::catalog::{self, Action, Refusal};
@@ -24,9 +21,9 @@ use marquee_state::machine::{Answer, Command, check_untrusted_step};
 use super::batch::Batch;
 use super::coordinator::{encode_migration_step, extract_venue_state};
 use crate::blocking::is_single_threaded;
+use crate::box_office::venue_secrets;
 use crate::public_cache::offline_copy;
 use crate::replica::{Failure, Replica, Snapshot};
-use crate::box_office::venue_secrets;
 
 /// An id counter has 40 bits. Rollbacks raise it to half of that range at most, and each takeover adds 2^28.
 const COUNTER_LIMIT: CounterLimit = CounterLimit { ceiling: (1 << 39) + (1 << 36), lead: 1 << 24 };

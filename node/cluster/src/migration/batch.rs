@@ -7,12 +7,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use marquee_ledger::operations::migration::{Blob, Digest, HandoverPoint, RowUpdate, StoredAnswer};
 use marquee_ledger::store::command_log;
-use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::operations::migration::Digest;
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::RowUpdate;
-use marquee_ledger::operations::migration::StoredAnswer;
 use marquee_state::catalog::migration::{CatalogRecord, Manifest, RecordId};
 use tokio::sync::{Semaphore, mpsc};
 

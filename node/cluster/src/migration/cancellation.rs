@@ -6,9 +6,7 @@
 
 use std::time::Duration;
 
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::MoveDecision;
+use marquee_ledger::operations::migration::{MigrationPhase, MigrationState, MoveDecision};
 use marquee_ledger::{Command, Outcome};
 use marquee_replication::GroupId;
 use marquee_state::directory::Placement;

@@ -2,15 +2,10 @@
 
 use std::time::Duration;
 
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::DestinationProgress;
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::operations::migration::MoveDecision;
-use marquee_ledger::operations::migration::RowBatch;
+use marquee_ledger::operations::migration::{
+    Cutover, DestinationProgress, HandoverPoint, MigrationAction, MigrationPhase, MigrationState,
+    MigrationStep, MoveDecision, RowBatch,
+};
 use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::catalog::migration::{CatalogRecord, Manifest, RecordKind, hash_record};
 use marquee_state::catalog::{self, Action, Actor, Outcome, Refusal};

@@ -11,13 +11,10 @@ use marquee_ledger::audit::{Report, audit, find_ownership_conflicts};
 use marquee_ledger::command::{
     AreaRequest, BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
-use marquee_ledger::operations::migration::Conflict;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::GatewayResult;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::operations::migration::{
+    Conflict, ConflictVerdict, GatewayResult, MigrationAction, MigrationStep,
+};
+use marquee_ledger::orders::order::{Buyer, RefundId};
 use marquee_ledger::waiting_room::RoomCommand;
 use marquee_ledger::{Command, Order, Outcome, PerformanceId};
 use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};

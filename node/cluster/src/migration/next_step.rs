@@ -1,8 +1,6 @@
 //! Decides a group leader's next migration action for a venue.
 
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::{HandoverPoint, MigrationPhase, MigrationState};
 use marquee_replication::GroupId;
 use marquee_state::directory::Placement;
 
@@ -130,10 +128,8 @@ fn step_after_takeover(group: GroupId, placement: Placement, standing: Migration
 
 #[cfg(test)]
 mod tests {
+    use marquee_ledger::operations::migration::{DestinationProgress, Digest, SourceProgress};
     use marquee_ledger::store::command_log::ChainLink;
-    use marquee_ledger::operations::migration::DestinationProgress;
-use marquee_ledger::operations::migration::Digest;
-use marquee_ledger::operations::migration::SourceProgress;
     use marquee_replication::NodeId;
     use marquee_state::directory::ForcedTakeover;
 

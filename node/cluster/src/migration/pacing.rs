@@ -3,19 +3,17 @@
 //! The box office commits a batch alone, and then sends it to each standby over its uplink, which is usually the slowest
 //! link. Without pacing, the standbys would fall behind the end of its log, and their backlog would delay the handover.
 
-use crate::queries::ConfinedAccess;
-use crate::remote_query;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::{MigrationPhase, MigrationState};
 use marquee_replication::{GroupId, NodeId};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::standby::standbys_of;
-use crate::queries::{ReadQuery, RemoteQuery as _};
+use crate::queries::{ConfinedAccess, ReadQuery, RemoteQuery as _};
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::{Reply, decode_message};
 

@@ -8,19 +8,16 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::MigrationStep;
+use marquee_ledger::operations::migration::{
+    HandoverPoint, MigrationAction, MigrationPhase, MigrationState, MigrationStep,
+};
 use marquee_replication::GroupId;
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, Placement};
 use marquee_state::machine::{Answer, RegisteredPart};
 
 use super::batch::Batch;
 use super::coordinator::{DELETE_BATCH_SIZE, encode_migration_step, extract_row_count, extract_venue_state};
-use crate::placement::check::GroupHoldings;
-use crate::placement::check::directory_of;
+use crate::placement::check::{GroupHoldings, directory_of};
 
 /// Leaves each venue in one group, with no move in progress, and returns the owner of each venue that needed a
 /// change. `apply` applies an encoded command to a group.

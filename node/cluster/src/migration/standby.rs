@@ -2,21 +2,19 @@
 //!
 //! A box office commits alone, so its response proves only that one disk has the venue.
 
-use crate::queries::ConfinedAccess;
-use crate::remote_query;
 use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::{MigrationPhase, MigrationState};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{DirectoryView, GroupKind};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::MoveError;
-use crate::queries::{ReadQuery, RemoteQuery as _};
+use crate::queries::{ConfinedAccess, ReadQuery, RemoteQuery as _};
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::{Reply, RpcRequest, decode_message, encode_message};
 
@@ -123,8 +121,7 @@ async fn poll_until_confirmed(
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::operations::migration::DestinationProgress;
-use marquee_ledger::operations::migration::Digest;
+    use marquee_ledger::operations::migration::{DestinationProgress, Digest};
 
     use super::*;
 

@@ -11,13 +11,10 @@
 //! permanently and the directory assigns the next one. If ownership has already transferred, only the
 //! directory is updated.
 
-use crate::remote_query;
 use std::time::Duration;
 
 use marquee_ledger::FatalError;
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::{HandoverPoint, MigrationPhase, MigrationState};
 use marquee_ledger::store::read::Reader;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{self, ForcedTakeover, Placement};
@@ -31,6 +28,7 @@ use super::{CHECK_INTERVAL, MoveError};
 use crate::context::NodeContext;
 use crate::queries::venues::VenueStateQuery;
 use crate::queries::{ReadQuery, RemoteQuery as _};
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::{Reply, decode_message};
 use crate::workers::Worker;

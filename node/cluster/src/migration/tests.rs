@@ -4,14 +4,9 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::operations::migration::RowBatch;
-use marquee_ledger::operations::migration::RowUpdate;
+use marquee_ledger::operations::migration::{
+    Blob, Cutover, MigrationAction, MigrationPhase, MigrationState, MigrationStep, RowBatch, RowUpdate,
+};
 use marquee_ledger::{AccountId, FatalError, RequestKey};
 use marquee_replication::{EntryPosition, GroupId, Level, Machine as _};
 use marquee_state::accounts::Revocations;
@@ -29,9 +24,7 @@ use parking_lot::Mutex;
 use redb::{Database, ReadTransaction, ReadableDatabase};
 
 use super::restored::resolve_moves;
-use crate::placement::check::GroupHoldings;
-use crate::placement::check::check_placements;
-use crate::placement::check::directory_of;
+use crate::placement::check::{GroupHoldings, check_placements, directory_of};
 
 const VENUE: u32 = 7;
 const EPOCH: u64 = 1;
@@ -363,7 +356,8 @@ fn catalog_idempotency_records_move_with_the_venue() {
     let ledger = MigrationStep { venue: VENUE, epoch: EPOCH, act: from.handover_step(0, from.ledger_rows()) };
     let table = parts_journal_name(&from.group.table_prefix());
     let answers =
-        marquee_ledger::store::command_log::venue_answers(&from.snapshot(), &table, VENUE, 0, 0, usize::MAX).unwrap();
+        marquee_ledger::store::command_log::venue_answers(&from.snapshot(), &table, VENUE, 0, 0, usize::MAX)
+            .unwrap();
     assert!(!answers.is_empty());
     let items = from.catalog_items();
     let manifest = Some(from.manifest());

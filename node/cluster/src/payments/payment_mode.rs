@@ -3,7 +3,6 @@
 //! **Architecture invariant**: only `marquee init` writes [`PaymentMode::Sandbox`], and the record leaves that mode
 //! before any node uses a live key. `marquee go-live` deletes sales only from an installation in that mode.
 
-use crate::remote_query;
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::orders::order::PaymentStatus;
@@ -15,6 +14,7 @@ use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 use serde::{Deserialize, Serialize};
 
 use crate::queries::ReadQuery;
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::settings::SettingsError;
 

@@ -7,8 +7,6 @@
 //!
 //! With [replicated settings](crate::settings), the node's own settings are the cluster's, so it queries no other node.
 
-use crate::queries::ConfinedAccess;
-use crate::remote_query;
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
@@ -26,7 +24,8 @@ use crate::context::NodeContext;
 use crate::local_records::LocalRecords;
 use crate::membership::net::ClusterNetwork;
 use crate::payments::payment_mode::PaymentMode;
-use crate::queries::ReadQuery;
+use crate::queries::{ConfinedAccess, ReadQuery};
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 
 const RECORD: &str = "providers";

@@ -21,8 +21,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::membership::net::PeerLiveness;
-use crate::placement::rules::best_candidate;
-use crate::placement::rules::enforce_rule;
+use crate::placement::rules::{best_candidate, enforce_rule};
 use crate::replica::{Failure, Replica};
 use crate::workers::Worker;
 

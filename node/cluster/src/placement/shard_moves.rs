@@ -18,9 +18,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::blocking::is_single_threaded;
-use crate::placement::check::GroupHoldings;
-use crate::placement::check::can_serve_shard;
-use crate::placement::check::directory_of;
+use crate::placement::check::{GroupHoldings, can_serve_shard, directory_of};
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Interval between checks of the group's shards while no move is in progress.

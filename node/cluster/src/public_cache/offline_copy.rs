@@ -11,8 +11,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationStep;
+use marquee_ledger::operations::migration::{MigrationAction, MigrationStep};
 use marquee_ledger::store::rows_read;
 use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
 use marquee_replication::GroupId;

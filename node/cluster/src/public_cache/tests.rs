@@ -96,12 +96,8 @@ fn moved_venue_is_not_treated_as_deleted() {
 }
 
 fn past_performance(id: u128, key: u128) -> PublicChange {
-    use marquee_state::catalog::entity::HoldTimeouts;
-use marquee_state::catalog::entity::Performance;
-use marquee_state::catalog::entity::Schedule;
-use marquee_state::catalog::entity::TermsOfSale;
-    use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::RefundPolicy;
+    use marquee_ledger::catalog::terms::{PerformanceStatus, RefundPolicy};
+    use marquee_state::catalog::entity::{HoldTimeouts, Performance, Schedule, TermsOfSale};
 
     PublicChange::Catalog(catalog::Change::Performance(Arc::new(Performance {
         id: PerformanceId(id),
@@ -160,8 +156,7 @@ fn snapshot_deletes_only_the_compressed_performances_that_it_omits() {
 fn earlier_versions_cannot_decode_a_draft() {
     use marquee_state::catalog::entity::EventDetails;
     use marquee_state::catalog::presentation::EventPresentation;
-    use marquee_state::catalog::publication::DraftState;
-use marquee_state::catalog::publication::PreviewKey;
+    use marquee_state::catalog::publication::{DraftState, PreviewKey};
 
     for draft in [None, Some(DraftState { preview: PreviewKey::random(), publish_at_ms: None })] {
         let stamp =

@@ -6,19 +6,19 @@
 //!
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
-pub mod stored_orders;
 pub mod accounts;
 pub mod indexed;
-pub mod registry;
-pub mod variant;
-mod wire;
 pub mod rebalancing;
+pub mod registry;
+pub mod stored_orders;
+pub mod variant;
 pub mod venues;
+mod wire;
 
-pub use wire::{CopyStatus, NamedQuery, Query, RemoteQuery};
 use marquee_replication::GroupId;
 use marquee_state::directory::{DIRECTORY_GROUP, DirectoryView};
 use marquee_state::partition::Partition;
+pub use wire::{CopyStatus, NamedQuery, Query, RemoteQuery};
 
 use self::registry::ReceivedQuery;
 use crate::box_office::admission::ConfinedSender;

@@ -1,6 +1,5 @@
 //! Queries that decide whether a venue may move and whether a group may be retired.
 
-use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_ledger::operations::migration::MigrationPhase;
@@ -8,8 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
 use crate::placement::check::GroupHoldings;
-use crate::waiting_room::queue::SaleState;
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
+use crate::waiting_room::queue::SaleState;
 use crate::waiting_room::read_sale;
 
 /// Lists the group's venues that have an active waiting room: one that an overload has started, or a scheduled one

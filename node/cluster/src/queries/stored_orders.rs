@@ -1,22 +1,15 @@
 //! The queries for orders that the cluster layer itself needs.
 
-use crate::box_office::admission::is_order_trusted;
-use crate::queries::ConfinedAccess;
-use crate::queries::ReadQuery;
-use crate::queries::distinct_venues;
-use crate::remote_query;
-use crate::replica::Failure;
-use crate::replica::Replica;
-use crate::replica::Snapshot;
-use marquee_ledger::EventId;
-use marquee_ledger::Order;
-use marquee_ledger::OrderId;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::store::command_log::ChainLink;
+use marquee_ledger::{EventId, Order, OrderId, PerformanceId};
 use marquee_replication::GroupId;
 use marquee_state::directory::DirectoryView;
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+
+use crate::box_office::admission::is_order_trusted;
+use crate::queries::{ConfinedAccess, ReadQuery, distinct_venues};
+use crate::remote_query;
+use crate::replica::{Failure, Replica, Snapshot};
 
 /// Fetches orders, each with the journal's hash chain link for its last change. Unknown ids are skipped.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -27,7 +20,8 @@ remote_query!(Orders(OrdersByIdQuery) -> Orders);
 impl ReadQuery for OrdersByIdQuery {
     type Answer = Vec<(Order, Option<ChainLink>)>;
 
-    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| query.0.iter().all(|order| sender.covers_partition(order.partition())));
+    const CONFINED_ACCESS: ConfinedAccess<Self> =
+        Some(|query, sender| query.0.iter().all(|order| sender.covers_partition(order.partition())));
 
     fn sold(&self) -> Vec<u32> {
         distinct_venues(self.0.iter().map(|order| order.partition()))

@@ -1,19 +1,14 @@
 //! Queries about a venue that its past, present or future group can answer. A move queries both source and
 //! destination, regardless of the directory.
 
-use crate::queries::ConfinedAccess;
-use crate::remote_query;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::operations::migration::Conflict;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::SEAT_CLAIMS_MAX;
-use marquee_ledger::operations::migration::SeatClaim;
-use marquee_ledger::store::read::Reader;
+use marquee_ledger::operations::migration::{
+    Conflict, MigrationPhase, MigrationState, SEAT_CLAIMS_MAX, SeatClaim,
+};
 use marquee_ledger::recovery::rollback::SalesPause;
-use marquee_ledger::recovery::unmerged::RecordDifference;
-use marquee_ledger::recovery::unmerged::UnmergedRecord;
+use marquee_ledger::recovery::unmerged::{RecordDifference, UnmergedRecord};
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Order, OrderId, PerformanceId};
 use marquee_state::catalog::migration::{ChangedRecord, RecordId};
 use serde::{Deserialize, Serialize};
@@ -21,6 +16,8 @@ use serde::{Deserialize, Serialize};
 use super::ReadQuery;
 use crate::migration::conflicts::changes_to_review;
 use crate::migration::progress::{MovePhase, MoveProgress};
+use crate::queries::ConfinedAccess;
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Lists the group's venues whose online sales are paused.

@@ -49,7 +49,12 @@ pub trait RemoteQuery:
 }
 
 impl<Q> RemoteQuery for Q where
-    Q: ReadQuery<Answer: Serialize + DeserializeOwned> + NamedQuery + Serialize + DeserializeOwned + Send + 'static
+    Q: ReadQuery<Answer: Serialize + DeserializeOwned>
+        + NamedQuery
+        + Serialize
+        + DeserializeOwned
+        + Send
+        + 'static
 {
 }
 

@@ -9,12 +9,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use marquee_ledger::command::PaymentResult;
 use marquee_ledger::accounting::documents::DocumentCommand;
+use marquee_ledger::command::PaymentResult;
 use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{OrderStatus, PaymentStatus, TicketStatus};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Command, Order, Refusal, Request, RequestKey};
 use marquee_replication::gossip::Gossip;
@@ -352,12 +350,9 @@ fn layout_version_of(ledger: &Reader<'_>, order: &Order) -> Result<Option<u32>, 
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::command::{PaymentChoice, PricedSeat, SeatOrArea, Secret};
-    use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::orders::order::Ticket;
     use marquee_ledger::catalog::terms::RefundPolicy;
+    use marquee_ledger::command::{PaymentChoice, PricedSeat, SeatOrArea, Secret};
+    use marquee_ledger::orders::order::{Buyer, Refund, RefundStatus, Ticket};
     use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId};
 
     use super::*;

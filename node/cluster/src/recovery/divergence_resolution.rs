@@ -12,8 +12,7 @@ use marquee_replication::{GroupId, NodeId};
 use tokio::time::{Instant, timeout};
 
 use crate::context::NodeContext;
-use crate::rpc::{Reply, RpcRequest};
-use crate::rpc::handlers;
+use crate::rpc::{Reply, RpcRequest, handlers};
 
 /// Timeout for each replica's reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);

@@ -4,7 +4,6 @@
 //! and leave its performances. Their bookings cannot be displayed or refunded without it. Only the leader of the
 //! directory's group creates placeholders, and it takes no text from a box office.
 
-use crate::remote_query;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,6 +17,7 @@ use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 
 use crate::queries::ReadQuery;
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::workers::Worker;
 

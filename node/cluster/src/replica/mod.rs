@@ -14,10 +14,8 @@ mod seat_reports;
 mod snapshot;
 mod unindexed_orders;
 
-use marquee_state::catalog::CatalogSource;
 use std::any::{Any, TypeId};
-use std::collections::HashMap;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -32,34 +30,26 @@ use marquee_ledger::{AccountId, FatalError, LedgerNamespace, LedgerSnapshot, Lim
 use marquee_replication::{
     Group, GroupError, GroupId, GroupNetwork, GroupOptions, LeaderView, Level, NodeId, Store,
 };
-use marquee_state::accounts;
-use marquee_state::catalog::{self, Catalog, CatalogCache, SeatMap};
+use marquee_state::catalog::{self, Catalog, CatalogCache, CatalogSource, SeatMap};
 use marquee_state::directory::{self, GroupKind, Placement};
-use marquee_state::levels;
 use marquee_state::machine::{
     Answer, Command, CommitListener, GroupStateMachine, RegisteredCommand, RegisteredPart, Subscribers,
 };
-use marquee_state::messages;
 use marquee_state::part::{CommandResult, Part};
 use marquee_state::partition::Partition;
-use marquee_state::reviews;
 use marquee_state::shards::{self, Shards};
-use marquee_state::support;
-use marquee_state::webhooks;
+use marquee_state::{accounts, levels, messages, reviews, support, webhooks};
 use parking_lot::{Mutex, RwLock};
 pub use snapshot::Snapshot;
 pub(crate) use snapshot::SnapshotId;
 use tokio::sync::watch;
 
 use crate::context::NodeContext;
-use crate::rpc::move_retry;
-use crate::rpc::move_retry::AttemptOutcome;
-use crate::rpc::move_retry::retry_while_moving;
-use crate::opaque_arc::OpaqueArc;
 use crate::load::pacing::Lane;
+use crate::opaque_arc::OpaqueArc;
 use crate::public_cache::PublicState;
-use crate::rpc::read_witness;
-use crate::rpc::GroupStatus;
+use crate::rpc::move_retry::{AttemptOutcome, retry_while_moving};
+use crate::rpc::{GroupStatus, move_retry, read_witness};
 use crate::workers::Worker;
 
 /// Timeout for fetching a group's status from its leader.

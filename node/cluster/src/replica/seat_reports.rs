@@ -1,8 +1,8 @@
 //! Reads a performance's free seats from the best source that this node has.
 
 use marquee_ledger::PerformanceId;
-use marquee_ledger::store::read::Reader;
 use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::store::read::Reader;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::partition::Partition;
 

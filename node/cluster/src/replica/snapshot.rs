@@ -65,8 +65,10 @@ impl Snapshot {
     /// # Errors
     /// If reading the state fails.
     pub fn index(&self) -> Result<u64, Failure> {
-        let head =
-            marquee_ledger::store::command_log::head(self.transaction(), &parts_journal_name(self.0.namespace()))?;
+        let head = marquee_ledger::store::command_log::head(
+            self.transaction(),
+            &parts_journal_name(self.0.namespace()),
+        )?;
         Ok(head.map_or(0, |head| head.index))
     }
 

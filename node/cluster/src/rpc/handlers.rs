@@ -8,20 +8,16 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::store::rows_read;
 use marquee_replication::{GroupId, NodeId};
 
-use crate::queries::CopyStatus;
-use crate::queries::Query;
-use crate::queries::registry;
-use crate::queries::registry::ReceivedQuery;
-use super::Reply;
-use super::RpcRequest;
+use super::{Reply, RpcRequest};
 use crate::context::NodeContext;
-use crate::rpc::leader_client::LocalHandler;
-use crate::rpc::leader_client::RpcResponse;
 use crate::migration::arrival;
 use crate::migration::pacing::ReplicaProgressQuery;
 use crate::migration::standby::ArrivalQuery;
 use crate::migration::takeover::HasVenueQuery;
+use crate::queries::registry::ReceivedQuery;
+use crate::queries::{CopyStatus, Query, registry};
 use crate::replica::{Failure, Replica};
+use crate::rpc::leader_client::{LocalHandler, RpcResponse};
 
 /// A replica's reply to [`RpcRequest::Reconcile`](super::RpcRequest::Reconcile) when it resolved a
 /// divergence.
@@ -69,10 +65,16 @@ pub async fn handle_query(replica: Option<&Replica>, query: Query) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
     if query == Query::GROUP_STATUS {
         // No read barrier: operators need the status of a leader that has lost its quorum.
-        return if replica.is_leader() { replica.status().to_reply() } else { not_leader_reply(Some(replica)) };
+        return if replica.is_leader() {
+            replica.status().to_reply()
+        } else {
+            not_leader_reply(Some(replica))
+        };
     }
     if query == Query::COPY_STATUS {
-        return replica.copy_status().map_or_else(|failure| failure_reply(replica, &failure), CopyStatus::to_reply);
+        return replica
+            .copy_status()
+            .map_or_else(|failure| failure_reply(replica, &failure), CopyStatus::to_reply);
     }
     match registry::resolve(&query) {
         Some(received) => answer_query(replica, &query, received).await,

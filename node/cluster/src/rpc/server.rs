@@ -9,15 +9,14 @@ use marquee_replication::transport::{Dispatcher, DuplexStream, TrafficKind, Tran
 use marquee_state::directory::SharedDirectoryView;
 use tokio::sync::Semaphore;
 
-use crate::box_office::admission;
-use super::leader_client::{LocalHandler, RpcResponse};
 use super as rpc;
-use super::Envelope;
-use super::Reply;
+use super::leader_client::{LocalHandler, RpcResponse};
+use super::{Envelope, Reply};
+use crate::box_office::admission;
 use crate::box_office::email_budget::EmailBudgets;
+use crate::replica::Failure;
 use crate::rpc::read_witness;
 use crate::rpc::read_witness::ReadWitness;
-use crate::replica::Failure;
 
 /// Maximum concurrent requests. Further ones are dropped, and their senders try another node.
 const MAX_CONCURRENT_REQUESTS: usize = 8_192;

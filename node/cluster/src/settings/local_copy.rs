@@ -15,8 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::SettingsError;
 use super::record::{RECORD_NAME, Revision, Stamp, digest, effective_digest, record_part};
-use crate::membership::identity::ClusterMembership;
-use crate::membership::identity::MembershipFileError;
+use crate::membership::identity::{ClusterMembership, MembershipFileError};
 use crate::rpc::{decode_message, encode_message};
 
 const COPY_FILE: &str = "cluster/settings.bin";

@@ -28,18 +28,15 @@ use parking_lot::Mutex;
 pub use self::local_copy::SettingsFile;
 use self::local_copy::{FileSettings, LocalCopy, resolve_for_node};
 use self::record::RECORD_NAME;
-pub(crate) use self::record::Revision;
 pub use self::record::SettingsQuery;
-pub(crate) use self::record::Stamp;
+pub(crate) use self::record::{Revision, Stamp};
 use self::reports::FileReport;
 pub use self::reports::NodeSettings;
 use crate::context::NodeContext;
-use crate::membership::identity::MembershipFileError;
 use crate::limits::LimitsChange;
+use crate::membership::identity::MembershipFileError;
 use crate::membership::net::ClusterNetwork;
-use crate::payments::payment_mode::admit_live_key;
-use crate::payments::payment_mode::admit_no_gateway;
-use crate::payments::payment_mode::admit_test_payments;
+use crate::payments::payment_mode::{admit_live_key, admit_no_gateway, admit_test_payments};
 use crate::replica::{Failure, Replica};
 
 /// How often a change is attempted while other changes get ahead of it.

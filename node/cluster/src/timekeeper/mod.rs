@@ -21,12 +21,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use marquee_replication::transport::Dispatcher;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::Transport;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
-use marquee_replication::transport::serve_call;
+use marquee_replication::transport::{Dispatcher, TrafficKind, Transport, call, serve_call};
 use marquee_replication::{ClockStatus, NodeId};
 use parking_lot::Mutex;
 use tokio::sync::watch;

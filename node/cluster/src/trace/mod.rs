@@ -15,8 +15,7 @@ use std::sync::{Arc, LazyLock};
 
 use data_encoding::HEXLOWER;
 use marquee_state::keys::random_bytes;
-pub(crate) use orders::OrderTraces;
-pub(crate) use orders::{attached_traces, with_attached_traces};
+pub(crate) use orders::{OrderTraces, attached_traces, with_attached_traces};
 use tokio::task::futures::TaskLocalFuture;
 
 /// The log target of the debug lines that record each step of a booking.

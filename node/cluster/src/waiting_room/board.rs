@@ -14,13 +14,10 @@ use tokio::time::Instant;
 
 use super::RoomQuery;
 use crate::context::NodeContext;
-use crate::waiting_room::queue::NODE_SAMPLE_PERIOD_MS;
-use crate::waiting_room::queue::REPORT_INTERVAL_MS;
-use crate::waiting_room::queue::RollingSample;
-use crate::waiting_room::queue::RoomMode;
-use crate::waiting_room::queue::RoomStatus;
-use crate::waiting_room::queue::SaleState;
 use crate::replica::{Clock, Failure};
+use crate::waiting_room::queue::{
+    NODE_SAMPLE_PERIOD_MS, REPORT_INTERVAL_MS, RollingSample, RoomMode, RoomStatus, SaleState,
+};
 
 /// A cached status is used for this long before the leader is asked again.
 const STATUS_MAX_AGE: Duration = Duration::from_secs(1);

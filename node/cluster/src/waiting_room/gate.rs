@@ -13,13 +13,8 @@ use marquee_ledger::waiting_room::{Admissions, PASS_LIFETIME_MS, RoomPass, RoomS
 
 use super::leader::{ActiveRoom, count_unscheduled, measure_pressure, read_priced_sale};
 use crate::load::WorkClass;
-use crate::waiting_room::queue::Pressure;
-use crate::waiting_room::queue::QueueKey;
-use crate::waiting_room::queue::RoomMode;
-use crate::waiting_room::queue::Sale;
-use crate::waiting_room::queue::Token;
-use crate::waiting_room::queue::arrival_place;
 use crate::replica::{Failure, Replica, SnapshotId};
+use crate::waiting_room::queue::{Pressure, QueueKey, RoomMode, Sale, Token, arrival_place};
 
 /// An unscheduled room ends after it has been empty and without overload for this long.
 const LINGER_MS: u64 = 15_000;

@@ -1,14 +1,12 @@
 //! The leader's side of a room: merging reports, advancing the threshold and publishing the status.
 
-use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use marquee_ledger::catalog::terms::{PerformanceStatus, Terms};
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::waiting_room::{DRAW_DELAY_MS, RoomCommand, WaitingRoom};
 use marquee_ledger::{Command, PerformanceId, Request};
 use marquee_replication::GroupId;
@@ -22,16 +20,12 @@ use crate::context::NodeContext;
 use crate::load::WorkClass;
 use crate::public_cache::{SeatAvailability, ephemeral_term};
 use crate::queries::ReadQuery;
-use crate::waiting_room::queue::Controller;
-use crate::waiting_room::queue::LEADER_SAMPLE_PERIOD_MS;
-use crate::waiting_room::queue::Pressure;
-use crate::waiting_room::queue::RollingSample;
-use crate::waiting_room::queue::RoomMode;
-use crate::waiting_room::queue::RoomStatus;
-use crate::waiting_room::queue::Sale;
-use crate::waiting_room::queue::SaleState;
-use crate::waiting_room::queue::Sample;
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
+use crate::waiting_room::queue::{
+    Controller, LEADER_SAMPLE_PERIOD_MS, Pressure, RollingSample, RoomMode, RoomStatus, Sale, SaleState,
+    Sample,
+};
 
 /// Interval at which a room with waiting visitors is checked.
 const TICK: Duration = Duration::from_millis(200);

@@ -7,11 +7,11 @@
 //! | `gate` | the venue's leader | decides whether a request for a hold may proceed; starts unscheduled rooms |
 //! | `gateway_queue` | every node | measures how far the payment gateway is behind |
 
-pub mod queue;
 mod board;
 mod gate;
 mod gateway_queue;
 mod leader;
+pub mod queue;
 mod recent_rate;
 
 pub use board::{RoomBoard, StatusUpdate, ask_leader_briefly, fetch_status, run_report_worker};

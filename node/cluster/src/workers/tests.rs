@@ -1,7 +1,8 @@
 //! Supervision in virtual time.
 
 use std::future::pending;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU32};
 
 use tokio_util::task::AbortOnDropHandle;
 

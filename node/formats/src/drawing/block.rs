@@ -2,9 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::catalog::layout::ROW_SEATS_MAX;
-use marquee_ledger::catalog::layout::SEATS_MAX;
-use marquee_ledger::catalog::layout::SeatKind;
+use marquee_ledger::catalog::layout::{ROW_SEATS_MAX, SEATS_MAX, SeatKind};
 use marquee_ledger::plural::counted;
 use marquee_state::catalog::validation::FieldFaults;
 

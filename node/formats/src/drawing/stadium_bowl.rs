@@ -72,8 +72,7 @@ pub(super) fn mark_accessible(
     rows: &mut [PlacedRow],
     faults: &mut FieldFaults,
 ) {
-    use marquee_ledger::catalog::layout::SeatKind::Accessible;
-use marquee_ledger::catalog::layout::SeatKind::Companion;
+    use marquee_ledger::catalog::layout::SeatKind::{Accessible, Companion};
     if form.accessible_rows.is_empty() {
         return;
     }

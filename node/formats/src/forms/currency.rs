@@ -2,12 +2,7 @@
 
 use marquee_ledger::Currency;
 use marquee_state::catalog::cache::CatalogIndex;
-
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsScope;
-use marquee_state::catalog::terms::TermsSource;
+use marquee_state::catalog::terms::{ResolvedTerms, TermsField, TermsRequest, TermsScope, TermsSource};
 
 /// Returns the currency of the request's `inherited` terms. A new performance in `country` does not take it from a
 /// performance in another country.

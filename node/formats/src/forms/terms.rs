@@ -6,8 +6,7 @@ use std::time::Duration;
 use jiff::tz::TimeZone;
 use marquee_config::SalesDefaults;
 use marquee_ledger::Currency;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::{HallOccupancy, RefundPolicy};
 use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{
     Aid, Format, HoldTimeouts, Performance, Schedule, SeatMapSummary, TermsOfSale,

@@ -10,14 +10,11 @@ use marquee_ledger::pricing::{GroupDiscount, Percent, PriceList, Reduction, Sale
 use marquee_ledger::{Currency, EventId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Schedule;
+use marquee_state::catalog::terms::{PartialTerms, ResolvedTerms, TermsField, TermsSource};
 use marquee_texts::Texts;
 use marquee_texts::currency::decimal_places;
 
 use super::layer_start::DISTANT_START_MS;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsSource;
 
 /// The highest plausible price or suggested donation, in about a US dollar's worth of the currency.
 const PRICE_DOLLARS_MAX: i64 = 1_000;

@@ -24,8 +24,6 @@ pub enum ImportedItem {
     Venue(usize),
 }
 
-
-
 impl ImageUrls {
     pub fn add(&mut self, of: ImportedItem, url: &str) {
         if !url.trim().is_empty() {
@@ -44,11 +42,3 @@ pub(crate) fn extract_image_url(image: JsonValue<'_>) -> Option<&str> {
         .or_else(|| member("url"))
         .or_else(|| image.items().find_map(extract_image_url))
 }
-
-
-
-
-
-
-
-

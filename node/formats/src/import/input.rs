@@ -6,14 +6,7 @@ use marquee_config::SalesDefaults;
 
 use super::builder::ImportContext;
 use super::source::{self, FILE_BYTES_MAX, ZIP_SIGNATURE};
-use super::CheckedImport;
-use super::Diagnostic;
-use super::Encoding;
-use super::SourceError;
-use super::SourceFile;
-use super::UPLOAD_BYTES_MAX;
-use super::check;
-use super::check;
+use super::{CheckedImport, Diagnostic, Encoding, SourceError, SourceFile, UPLOAD_BYTES_MAX, check};
 use crate::file_format::{ImportFormat, ImportParams, parse_files};
 use crate::{calendar, workbook};
 

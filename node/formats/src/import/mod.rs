@@ -40,17 +40,17 @@
 //! relative start is not moved while it is in the future. Once it has started, the next import creates a new
 //! one.
 
-pub mod fields;
-mod records;
 pub mod builder;
 pub mod check;
 pub mod diagnostic;
 mod document;
 mod encoding;
+pub mod fields;
 pub mod images;
 mod input;
 mod locate;
 pub mod patch;
+mod records;
 pub mod source;
 mod start_time;
 mod upload;
@@ -58,11 +58,10 @@ mod upload;
 pub use check::{CheckedImport, check};
 pub use diagnostic::Diagnostic;
 pub use encoding::Encoding;
+pub use fields::ImportField;
 pub use input::ImportInput;
 pub use locate::pointer_line_column;
-pub use fields::ImportField;
-pub(crate) use source::SourceError;
 pub use source::SourceFile;
-pub(crate) use source::VALUE_BYTES_MAX;
+pub(crate) use source::{SourceError, VALUE_BYTES_MAX};
 pub use upload::UPLOAD_BYTES_MAX;
 pub(crate) use upload::scale_limit;

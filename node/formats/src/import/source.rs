@@ -1,8 +1,7 @@
 //! Loads documents from a file, a folder or the embedded demo catalog.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use rust_embed::RustEmbed;
 

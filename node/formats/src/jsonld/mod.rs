@@ -29,7 +29,6 @@ mod write;
 mod tests;
 
 pub(crate) use html::is_html_page;
-pub(crate) use read::JsonLdParams;
-pub(crate) use read::read_into;
+pub(crate) use read::{JsonLdParams, read_into};
 pub use read::{parse_terms, read};
 pub use write::{DetailLevel, TicketsLeft, build_graph, build_graph_with_availability};

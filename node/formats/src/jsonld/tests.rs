@@ -3,19 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::{PerformanceStatus, Price, RefundPolicy};
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
-use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogCache;
-use marquee_state::catalog::{
-    Change,
-    entity::{
-        Aid, EntityMetadata, Event, EventDetails, HoldTimeouts, Performance, Point, Schedule, TermsOfSale,
-        Venue, VenueDetails,
-    },
+use marquee_state::catalog::entity::{
+    Aid, EntityMetadata, Event, EventDetails, HoldTimeouts, Performance, Point, Schedule, TermsOfSale, Venue,
+    VenueDetails,
 };
+use marquee_state::catalog::{Change, EventKind};
 use marquee_state::reviews::RatingSummary;
 use serde_json::Value;
 

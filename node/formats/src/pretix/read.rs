@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::hash::BuildHasher;
 
-use marquee_ledger::catalog::layout::ROW_SEATS_MAX;
-use marquee_ledger::catalog::layout::SEATS_MAX;
+use marquee_ledger::catalog::layout::{ROW_SEATS_MAX, SEATS_MAX};
 use marquee_ledger::plural::counted;
 use marquee_search::fold::fold;
 use marquee_state::catalog::seat_map::SeatMap;

@@ -4,12 +4,8 @@ use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::seat_map::{SeatFlags, StandingArea};
 use serde_json::{Value, json};
 
-use super::LostFeatures;
-use super::read;
-use super::read;
-use crate::import::SourceFile;
-use crate::import::check;
-use crate::import::check;
+use super::{LostFeatures, read};
+use crate::import::{SourceFile, check};
 
 /// Returns a plan as pretix's editor writes it: two zones, rows with their own positions, a stage and a bar.
 fn sample_plan() -> Value {

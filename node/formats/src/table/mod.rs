@@ -46,11 +46,7 @@ impl<'t> TableReader<'t> {
     ///
     /// # Errors
     /// Returns the line number and a message for the first row that exceeds a size limit.
-    pub fn open(
-        text: Cow<'t, str>,
-        rule: HeaderRule,
-        is_upload: bool,
-    ) -> Result<Self, (usize, String)> {
+    pub fn open(text: Cow<'t, str>, rule: HeaderRule, is_upload: bool) -> Result<Self, (usize, String)> {
         let (lines_above, delimiter) = find_header_row(&text, rule).unwrap_or((0, b','));
         let start: usize = text.split_inclusive('\n').take(lines_above).map(str::len).sum();
         size::check(&text[start..], delimiter, is_upload)

@@ -73,7 +73,8 @@ fn orders_come_from_the_sheet_of_tickets_and_keep_their_digits() {
     let tickets = header("Ticket secret") + "<row><c><v>7</v></c><c/><c><v>123000000000000000</v></c></row>";
     let bytes = build("", "", &[("visible", &header("Email")), ("visible", &tickets)]);
     let has_header_row = |text: &str| text.contains("Ticket secret");
-    let kind = TableKind { has_header_row, has_codes: true, ..TableKind::program(crate::import::UPLOAD_BYTES_MAX) };
+    let kind =
+        TableKind { has_header_row, has_codes: true, ..TableKind::program(crate::import::UPLOAD_BYTES_MAX) };
     let table = super::read(&bytes, kind).unwrap();
     assert_eq!(table.csv, "Order code,Status,Ticket secret\n7,,1.23E+17\n");
     assert_eq!(NumberFormat::parse("000000").format_code(42.0).as_deref(), Some("000042"));

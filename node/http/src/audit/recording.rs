@@ -9,27 +9,24 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures_util::future::BoxFuture;
 use marquee_cluster::audit_notes::{self, AuditNotes};
-use marquee_services::support::queries::ConversationById;
 use marquee_cluster::replica::follow_leader;
 use marquee_cluster::trace;
-use marquee_ledger::{ConversationId, OrderId, TicketId};
+use marquee_ledger::{ConversationId, OrderId, OrganizationId, TicketId};
 use marquee_services::context::access::is_allowed;
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::support::queries::ConversationById;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::audit::{AuditEntry, Capacity, TEXT_BYTES_MAX};
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Resource;
+use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 
 use super::delivery;
 use super::reports::{self, AuditReport, ReportRequested};
+use crate::App;
+use crate::credentials::cookies;
 use crate::extract::{Access, Caller, PageCaller};
 use crate::routing::{AccessRule, Auditing, Route, RouteFlag, decoded_id};
-use crate::credentials::cookies;
-use crate::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 
 /// The longest wait for a conversation. Without it, an entry reaches only the platform's log.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);

@@ -1,11 +1,12 @@
 //! The status of the tills' printers, cash drawers and signing devices.
 
+use std::collections::BTreeMap;
+
 use futures_util::FutureExt;
 use marquee_ledger::TillId;
 use marquee_services::box_office::tills::printer::PrinterFault;
 use parking_lot::Mutex;
 use serde::Serialize;
-use std::collections::BTreeMap;
 use tokio::sync::watch;
 use utoipa::ToSchema;
 

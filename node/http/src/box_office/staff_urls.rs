@@ -1,7 +1,8 @@
 //! The node on which a box office's tills and doors work.
 
-use crate::App;
 use marquee_ledger::OfficeId;
+
+use crate::App;
 
 impl App {
     /// Returns the base URL of an office's tills and doors, or `None` if they work through the shop.

@@ -7,14 +7,14 @@ use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
 use marquee_compile_once::compile_once;
+use marquee_services::problem::Problem;
 use moka::future::Cache;
 use moka::policy::EvictionPolicy;
 use tokio::sync::Semaphore;
 
-use crate::extract::{ETag, IfNoneMatch};
-use marquee_services::problem::Problem;
-use crate::responses::precompressed::CachedBody;
 use crate::caches::shared_cache::CACHE_BYTES_MAX;
+use crate::extract::{ETag, IfNoneMatch};
+use crate::responses::precompressed::CachedBody;
 
 /// Bounds the memory of documents that are not yet in the cache.
 const CONCURRENT_RENDERS_MAX: usize = 2;

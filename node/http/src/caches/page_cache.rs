@@ -27,18 +27,17 @@ use moka::policy::EvictionPolicy;
 use tokio::time::Instant;
 use tower::ServiceExt;
 
+use crate::caches::page_locale;
+use crate::caches::shared_cache::CACHE_BYTES_MAX;
+use crate::credentials::{cookies, csrf};
 use crate::extract::headers::user_agent;
 use crate::extract::{CanonicalUrl, ETag, IfNoneMatch};
-use crate::routing::{self, Caching};
-use crate::waiting_room::passes::has_scheduled_pass;
-use crate::credentials::cookies;
-use crate::credentials::csrf;
 use crate::pipeline::group_servers::GroupServer;
-use crate::caches::page_locale;
-use crate::responses::precompressed::CachedBody;
 use crate::pipeline::request_pipeline::PeerIp;
 use crate::pipeline::seller_hosts::SELLER_HOST_HEADER;
-use crate::caches::shared_cache::CACHE_BYTES_MAX;
+use crate::responses::precompressed::CachedBody;
+use crate::routing::{self, Caching};
+use crate::waiting_room::passes::has_scheduled_pass;
 use crate::{App, routes};
 
 /// How long a page is served while the catalog is unchanged.

@@ -8,12 +8,12 @@ use std::sync::Arc;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use marquee_services::problem::Problem;
 use moka::sync::Cache;
 use serde::Serialize;
 
 use crate::App;
 use crate::extract::{ETag, IfNoneMatch};
-use marquee_services::problem::Problem;
 use crate::responses::precompressed::CachedBody;
 
 /// Maximum total size of one cache of lists or pages.

@@ -1,13 +1,13 @@
 //! The JSON form of a hall, which the node caches.
 
-use crate::App;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 use marquee_formats::drawing::form::CategoryForm;
 use marquee_ledger::HallId;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::entity::Hall;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::App;
 
 /// A hall.
 #[derive(Debug, Serialize, ToSchema)]

@@ -9,18 +9,16 @@ use std::sync::Arc;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use marquee_ledger::HallId;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::SeatMap;
 use moka::sync::Cache;
 use tokio::sync::Semaphore;
 
-use crate::catalog::hall_body::HallBody;
-use crate::catalog::hall_body::run_blocking;
-use crate::extract::{ETag, IfNoneMatch};
-use marquee_services::problem::Problem;
-use crate::responses::precompressed::CachedBody;
-use crate::caches::shared_cache::SHORT_CACHE_CONTROL;
 use crate::App;
-use marquee_services::problem::kinds;
+use crate::caches::shared_cache::SHORT_CACHE_CONTROL;
+use crate::catalog::hall_body::{HallBody, run_blocking};
+use crate::extract::{ETag, IfNoneMatch};
+use crate::responses::precompressed::CachedBody;
 
 /// Maximum number of halls serialized concurrently.
 const MAX_CONCURRENT_ENCODES: usize = 2;

@@ -7,16 +7,15 @@
 use axum::http::{HeaderMap, HeaderValue, header};
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_services::organizations::api_keys;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::Claims;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::organizations::Edit;
 use marquee_state::organizations::command::KEY_USE_INTERVAL_MS;
 use moka::sync::Cache;
 
-use crate::routing::{AccessRule, Route, RouteFlag};
 use crate::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use crate::routing::{AccessRule, Route, RouteFlag};
 
 /// The lifetime of a key's token. A token is reused for the first half, so that it outlasts forwarding.
 const TOKEN_LIFETIME_MS: u64 = 120_000;

@@ -5,9 +5,9 @@ use data_encoding::BASE64URL_NOPAD;
 use marquee_config::DomainName;
 use marquee_services::accounts::SessionTokens;
 
+use crate::App;
 use crate::pipeline::request_secrets;
 use crate::pipeline::request_secrets::RoutedVenue;
-use crate::App;
 
 /// Starts the name of every cookie that affects a guest's requests. Other sites under the same domain can add others.
 const OWN_PREFIX: &str = "marquee_";

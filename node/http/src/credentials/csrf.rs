@@ -14,15 +14,14 @@
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use data_encoding::BASE64URL_NOPAD;
+use marquee_services::problem::{Problem, kinds};
 use subtle::ConstantTimeEq;
 
-use crate::pipeline::siblings::is_shop_origin;
-use crate::extract::{Caller, PageCaller};
-use marquee_services::problem::Problem;
-use crate::routing::{self, RouteFlag};
-use crate::credentials::cookies;
 use crate::App;
-use marquee_services::problem::kinds;
+use crate::credentials::cookies;
+use crate::extract::{Caller, PageCaller};
+use crate::pipeline::siblings::is_shop_origin;
+use crate::routing::{self, RouteFlag};
 
 /// The header in which page scripts send the token.
 pub const HEADER: &str = "x-csrf-token";

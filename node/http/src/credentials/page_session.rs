@@ -11,19 +11,17 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use marquee_services::accounts::Error;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::{Claims, RefreshToken};
 
 use crate::App;
-use crate::credentials::staff_policy;
-use crate::extract::{Caller, PageCaller};
-use marquee_services::problem::Problem;
-use crate::credentials::cookies;
-use crate::credentials::cookies::VisitorId;
-use crate::credentials::csrf;
 use crate::caches::page_cache::PublicPage;
+use crate::credentials::cookies::VisitorId;
+use crate::credentials::{cookies, csrf, staff_policy};
+use crate::extract::{Caller, PageCaller};
+use crate::limits::shedding;
 use crate::pipeline::request_pipeline::PeerIp;
 use crate::pipeline::request_secrets::RoutedVenue;
-use crate::limits::shedding;
 
 /// The session middleware. Install it with `axum::middleware::from_fn_with_state(app, page_session::keep)`.
 pub async fn session_middleware(State(app): State<App>, mut request: Request, next: Next) -> Response {

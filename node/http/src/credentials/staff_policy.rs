@@ -5,15 +5,15 @@
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use marquee_services::context::access::staff_denial;
 use marquee_services::accounts::second_factor::LOCAL_OPERATOR;
+use marquee_services::context::access::staff_denial;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::roles::StaffRestriction;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::organizations::{Denial, Principal, SecurityPolicy};
 
 use crate::App;
 use crate::extract::Caller;
-use marquee_services::problem::Problem;
 
 /// Returns the claims without the roles that the policy withholds.
 pub(crate) fn apply(app: &App, claims: Claims) -> Claims {

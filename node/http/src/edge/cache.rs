@@ -15,14 +15,13 @@ use axum::response::Response;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, stream};
+use marquee_services::problem::{Problem, kinds};
 use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::{has_credentials, is_event_stream};
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 use crate::credentials::cookies;
 
 /// Larger responses are streamed to the client and not stored.

@@ -13,19 +13,15 @@ use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use marquee_replication::transport::{EdgeConnection, EdgeStream};
+use marquee_services::problem::{Problem, kinds};
 use tokio::task::JoinSet;
 
 use super::unknown_hosts::{UNKNOWN_HOST_HEADER, unknown_host};
 use super::{CLIENT_IP_HEADER, queue};
-use marquee_services::problem::Problem;
-use crate::pipeline::group_servers::GroupServer;
-use crate::pipeline::group_servers::GroupServers;
+use crate::pipeline::group_servers::{GroupServer, GroupServers};
 use crate::pipeline::request_pipeline;
-use crate::pipeline::request_pipeline::HttpService;
-use crate::pipeline::request_pipeline::PeerIp;
-use crate::App;
-use marquee_services::problem::kinds;
-use crate::routes;
+use crate::pipeline::request_pipeline::{HttpService, PeerIp};
+use crate::{App, routes};
 
 /// Maximum number of edge connections per node. The rest of the transport's connections stay free for members.
 const EDGE_CONNECTIONS_MAX: usize = 1_024;

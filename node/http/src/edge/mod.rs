@@ -28,10 +28,11 @@ use axum::http::{Extensions, HeaderMap, HeaderName, StatusCode, Version, header}
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use futures_util::{FutureExt, StreamExt};
-use marquee_cluster::membership::edge_protocol::EdgeCredential;
 use marquee_cluster::load::Gauge;
+use marquee_cluster::membership::edge_protocol::EdgeCredential;
 use marquee_compile_once::compile_once;
 use marquee_config::{Limits, Network, Settings};
+use marquee_services::problem::{Problem, kinds};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tower_http::compression::Compression;
@@ -40,15 +41,12 @@ use self::cache::EdgeCache;
 pub use self::ingress::serve_edges;
 use self::queue::EdgeQueues;
 use self::upstream::Upstream;
-use crate::monitor::{Exposition, health_response, write_process_metrics};
-use marquee_services::problem::Problem;
 use crate::extract::campaigns::Landing;
-use crate::listener::connection_admission::ConnectionAdmission;
 use crate::limits::rate_limits::RateLimiter;
-use crate::pipeline::request_pipeline::HttpService;
-use crate::pipeline::request_pipeline::PeerIp;
+use crate::listener::connection_admission::ConnectionAdmission;
 use crate::listener::server;
-use marquee_services::problem::kinds;
+use crate::monitor::{Exposition, health_response, write_process_metrics};
+use crate::pipeline::request_pipeline::{HttpService, PeerIp};
 use crate::routes;
 
 /// The client's IP address. An edge node sets it on every forwarded request, so a request without it is the edge

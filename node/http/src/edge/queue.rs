@@ -13,20 +13,17 @@ use axum::extract::Request;
 use axum::http::{HeaderMap, Method};
 use axum::response::{IntoResponse, Response};
 use futures_util::future::join_all;
-use marquee_cluster::waiting_room::queue::NODE_SAMPLE_PERIOD_MS;
-use marquee_cluster::waiting_room::queue::QueueKey;
-use marquee_cluster::waiting_room::queue::REPORT_INTERVAL_MS;
-use marquee_cluster::waiting_room::queue::RollingSample;
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::RoomStatus;
 use marquee_cluster::rpc;
+use marquee_cluster::waiting_room::queue::{
+    NODE_SAMPLE_PERIOD_MS, QueueKey, REPORT_INTERVAL_MS, RollingSample, RoomMode, RoomStatus,
+};
 use marquee_cluster::waiting_room::{RoomQuery, ask_leader_briefly};
 use marquee_config::RateLimit;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::holds::hold::CustomerKey;
-use marquee_services::waiting_room::queue::queue_key;
-use marquee_services::waiting_room::queue::room_status;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::waiting_room::queue::{queue_key, room_status};
 use marquee_state::keys::random_bytes;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -35,14 +32,9 @@ use tokio::time::Instant;
 use super::upstream::Upstream;
 use super::{Edge, has_credentials};
 use crate::extract::{Caller, parse_json};
-use marquee_services::problem::Problem;
-use crate::waiting_room::passes::QueueForm;
-use crate::waiting_room::passes::place_response;
 use crate::limits::rate_limits::TokenBuckets;
-use crate::App;
-use marquee_services::problem::kinds;
-use crate::routes;
-use crate::routing;
+use crate::waiting_room::passes::{QueueForm, place_response};
+use crate::{App, routes, routing};
 
 /// Maximum number of performances whose queues an edge node serves. Further queues are forwarded.
 const ROOMS_MAX: usize = 256;

@@ -12,20 +12,18 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, Uri, Version, header};
 use axum::response::Response;
 use hyper_util::rt::TokioIo;
-use marquee_cluster::membership::edge_protocol::CERTIFICATE_LIFETIME;
-use marquee_cluster::membership::edge_protocol::EdgeCredential;
+use marquee_cluster::membership::edge_protocol::{CERTIFICATE_LIFETIME, EdgeCredential};
 use marquee_cluster::trace;
 use marquee_config::Limits;
 use marquee_replication::transport::{EdgeAdmission, EdgeStream, EdgeUplink};
+use marquee_services::holds::unpaid_limit::ClientNetwork;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::keys::random_bytes;
 use parking_lot::RwLock;
 
 use super::CLIENT_IP_HEADER;
 use super::unknown_hosts::UnknownHosts;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 use crate::limits::body_budget::BodyBudget;
-use marquee_services::holds::unpaid_limit::ClientNetwork;
 use crate::pipeline::trace_headers;
 
 /// Maximum size of a request body that is buffered so that it can be resent. Larger bodies are streamed once.

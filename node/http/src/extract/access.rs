@@ -4,25 +4,21 @@ use axum::extract::FromRequestParts;
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use marquee_ledger::{
-    AccountId, AllotmentId, HallId, OfficeId, Order, OrderId, PackageId, PerformanceId, VenueId,
+    AccountId, AllotmentId, HallId, OfficeId, Order, OrderId, OrganizationId, PackageId, PerformanceId,
+    VenueId,
 };
-use marquee_services::context::access;
 use marquee_services::box_office::staff::office_venue;
+use marquee_services::context::access;
 use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::{Claims, Role, Roles};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
-use marquee_state::organizations::Denial;
-use marquee_state::organizations::Grant;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Resource;
+use marquee_state::organizations::{Denial, Grant, Permission, Resource};
 
 use super::Caller;
-use crate::routing::{Route, RouteFlag, decoded_id};
-use crate::credentials::cookies;
 use crate::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use crate::credentials::cookies;
+use crate::routing::{Route, RouteFlag, decoded_id};
 
 /// The header with which an API client selects one of the caller's organizations.
 pub(crate) const ORGANIZATION_HEADER: &str = "marquee-organization";

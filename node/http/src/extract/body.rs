@@ -10,16 +10,15 @@ use axum::http::{HeaderMap, header};
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use marquee_formats::forms::deserialize::to_json_pointer;
+use marquee_services::problem::{Problem, kinds};
 use serde::de::DeserializeOwned;
 
 use super::caller::client_ip;
 use super::idempotency::RequestFingerprint;
 use super::json_size::{JsonLimits, JsonSizeError};
 use crate::App;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
-use crate::routing::BodyLimit as Size;
 use crate::limits::body_budget::BodyReservation;
+use crate::routing::BodyLimit as Size;
 
 /// How long a rejected body is drained before the response is sent.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);

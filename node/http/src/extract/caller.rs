@@ -9,17 +9,14 @@ use axum::http::request::Parts;
 use marquee_ledger::AccountId;
 use marquee_ledger::command::{Holder, Secret};
 use marquee_services::box_office::staff::hash_secret;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::{Claims, Role};
 
 use super::page_caller::PageCaller;
 use crate::App;
-use crate::credentials::staff_policy;
-use marquee_services::problem::kinds;
-use crate::extract::headers::parse_member_key;
-use marquee_services::problem::Problem;
-use crate::credentials::cookies;
 use crate::credentials::cookies::VisitorId;
-use crate::credentials::csrf;
+use crate::credentials::{cookies, csrf, staff_policy};
+use crate::extract::headers::parse_member_key;
 use crate::pipeline::request_pipeline::PeerIp;
 
 /// The sender of a request.

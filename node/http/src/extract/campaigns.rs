@@ -9,13 +9,12 @@ use axum::http::{HeaderMap, HeaderValue, Uri, header};
 use axum::response::Response;
 use data_encoding::BASE64URL_NOPAD;
 use marquee_ledger::PerformanceId;
-use marquee_ledger::reports::campaigns::CAMPAIGN_PARAMETERS;
-use marquee_ledger::reports::campaigns::Campaign;
+use marquee_ledger::reports::campaigns::{CAMPAIGN_PARAMETERS, Campaign};
 use marquee_state::organizations::Resource;
 use marquee_state::sanitize::normalize_text;
 
-use crate::credentials::cookies;
 use crate::App;
+use crate::credentials::cookies;
 use crate::routing::{self, Caching, RouteKind};
 
 /// Holds the landing page's path and the campaign's values as lines, in Base64. It ends with the browser session.

@@ -6,10 +6,9 @@ use axum::extract::{FromRequestParts, OptionalFromRequestParts};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use marquee_services::problem::{Problem, kinds};
 
 use crate::App;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 
 /// An entity tag.
 #[derive(Debug, Clone, PartialEq, Eq)]

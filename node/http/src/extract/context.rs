@@ -14,26 +14,24 @@ use marquee_ledger::{OfficeId, TillId};
 use marquee_replication::NodeId;
 use marquee_services::accounts::AccountService;
 use marquee_services::catalog::images::ImageService;
+use marquee_services::holds::unpaid_limit::ClientNetwork;
 use marquee_services::operations::HealthBoard;
 use marquee_services::organizations::OrganizationService;
 use marquee_services::outbox::Outbox;
-use marquee_services::search::SearchService;
+use marquee_services::problem::Problem;
 use marquee_services::sales::SalesService;
-use marquee_services::holds::unpaid_limit::ClientNetwork;
+use marquee_services::search::SearchService;
 use marquee_services::tickets::wallets::PassComposer;
 use marquee_services::{NodeServices, RequestContext};
 use marquee_state::keys::SecretKey;
 use marquee_texts::Locale;
 
 use super::{Caller, ClientIp};
-use crate::extract::headers::code_from;
-use crate::extract::headers::parse_member_key;
-use crate::credentials::guest_tokens;
-use crate::credentials::guest_tokens::X_ORDER_TOKEN;
-use crate::credentials::guest_tokens::X_TICKET_TOKEN;
-use crate::pipeline::seller_hosts;
 use crate::App;
-use marquee_services::problem::Problem;
+use crate::credentials::guest_tokens;
+use crate::credentials::guest_tokens::{X_ORDER_TOKEN, X_TICKET_TOKEN};
+use crate::extract::headers::{code_from, parse_member_key};
+use crate::pipeline::seller_hosts;
 
 impl FromRequestParts<App> for RequestContext {
     type Rejection = Problem;

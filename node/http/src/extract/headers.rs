@@ -1,8 +1,7 @@
 //! The request headers that middleware and handlers share.
 
 use axum::extract::FromRequestParts;
-use axum::http::HeaderMap;
-use axum::http::header;
+use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
 use marquee_services::box_office::staff::MemberKey;
 use marquee_state::accounts::UserAgent;

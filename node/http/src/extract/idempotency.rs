@@ -8,12 +8,11 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use marquee_cluster::audit_notes;
 use marquee_ledger::RequestKey;
+use marquee_services::holds::unpaid_limit::ClientNetwork;
+use marquee_services::problem::{Problem, kinds};
 
 use super::caller::{Caller, ClientIp};
 use crate::App;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
-use marquee_services::holds::unpaid_limit::ClientNetwork;
 use crate::pipeline::request_secrets;
 
 const HEADER: &str = "idempotency-key";

@@ -17,14 +17,14 @@
 //! | [`CanonicalUrl`] | the URL for links that are stored or passed on |
 //! | [`ClientIp`] | the client's IP address |
 
-pub mod campaigns;
-pub mod headers;
 mod access;
 mod body;
 mod caller;
+pub mod campaigns;
 mod conditional;
 mod context;
 mod draft_access;
+pub mod headers;
 mod idempotency;
 mod json_size;
 mod page_caller;
@@ -35,23 +35,13 @@ mod storefront;
 
 pub(crate) use access::acting_organization;
 pub use access::{Access, ORGANIZATION_COOKIE, selected_organization};
-pub use body::parse_json;
-pub use body::BatchJson;
-pub(crate) use body::UploadLimit;
-pub(crate) use body::read_body;
-pub use body::{Json, RawBody};
-pub use caller::VerifiedClaims;
-pub use caller::{Caller, ClientIp};
-pub use conditional::IfMatch;
-pub use conditional::{ETag, IfNoneMatch};
+pub use body::{BatchJson, Json, RawBody, parse_json};
+pub(crate) use body::{UploadLimit, read_body};
+pub use caller::{Caller, ClientIp, VerifiedClaims};
+pub use conditional::{ETag, IfMatch, IfNoneMatch};
 pub use draft_access::DraftAccess;
-pub use idempotency::IdempotencyKey;
-pub use idempotency::KEY_BYTES_MAX;
+pub use idempotency::{IdempotencyKey, KEY_BYTES_MAX};
 pub use page_caller::PageCaller;
-pub use pagination::PAGE_SIZE_RANGE;
-pub use pagination::PagedList;
-pub use pagination::{Pagination, Query, encode_cursor};
-pub use path::Id;
-pub use path::PreferHeader;
-pub use path::ResourceId;
+pub use pagination::{PAGE_SIZE_RANGE, PagedList, Pagination, Query, encode_cursor};
+pub use path::{Id, PreferHeader, ResourceId};
 pub use storefront::{CanonicalUrl, StorefrontUrl};

@@ -2,11 +2,10 @@
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
+use marquee_services::problem::{Problem, kinds};
 
 use super::caller::{Caller, VerifiedClaims};
 use crate::App;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 
 /// The visitor of a web page: an account authenticated by cookies, or a guest. A guest has a guest cookie, except
 /// while a public page is rendered for the [page cache](crate::caches::page_cache).

@@ -7,6 +7,7 @@ use axum::http::Uri;
 use axum::http::request::Parts;
 use data_encoding::BASE64URL_NOPAD;
 use marquee_services::orders::account_lists::OrderPage;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::sanitize::strip_invisible;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -14,8 +15,6 @@ use utoipa::openapi::path::{Parameter, ParameterIn};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::App;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 
 const DEFAULT_PAGE_SIZE: usize = 50;
 /// Allowed page sizes.

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
+use marquee_services::problem::Problem;
 
 use crate::App;
-use marquee_services::problem::Problem;
 
 /// The path's `{id}`. A malformed id is rejected with 404.
 #[derive(Debug, Clone, Copy)]

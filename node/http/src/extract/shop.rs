@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::{Problem, kinds};
 
-use crate::pipeline::seller_hosts;
 use crate::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use crate::pipeline::seller_hosts;
 
 impl FromRequestParts<App> for Shop {
     type Rejection = Problem;

@@ -17,15 +17,13 @@ use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use marquee_ledger::PerformanceId;
+use marquee_services::problem::{Problem, kinds};
 use moka::sync::Cache;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use crate::extract::DraftAccess;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
-use crate::pipeline::dispatch::STALE_WARNING;
-use crate::pipeline::dispatch::WARNING_HEADER;
+use crate::pipeline::dispatch::{STALE_WARNING, WARNING_HEADER};
 
 /// Maximum total size of the cached maps.
 const CACHE_BYTES_MAX: u64 = 64 << 20;

@@ -9,8 +9,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use marquee_ledger::{HallId, PerformanceId};
-use marquee_services::sales::SalesService;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::problem::Problem;
+use marquee_services::sales::SalesService;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
 use moka::sync::Cache;
@@ -18,7 +19,6 @@ use moka::sync::Cache;
 use super::seat_map_json::SeatMapTemplate;
 use super::status_cache::StatusCache;
 use crate::extract::ETag;
-use marquee_services::problem::Problem;
 use crate::responses::precompressed::CachedBody;
 
 /// Minimum number of seats of a large hall.

@@ -328,9 +328,7 @@ fn write_array<T>(out: &mut Vec<u8>, items: impl Iterator<Item = T>, mut write: 
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
+    use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
     use marquee_ledger::{EventId, HallId};
     use marquee_state::catalog::example::small_map;
     use serde_json::{Value, json};
@@ -359,10 +357,7 @@ use marquee_ledger::catalog::terms::Terms;
     }
 
     fn sample_availability() -> Availability {
-        use crate::holds::seat_map_json::SeatStatus::Booked;
-use crate::holds::seat_map_json::SeatStatus::Free;
-use crate::holds::seat_map_json::SeatStatus::Held;
-use crate::holds::seat_map_json::SeatStatus::Killed;
+        use crate::holds::seat_map_json::SeatStatus::{Booked, Free, Held, Killed};
         Availability { seq: 9, statuses: vec![Free, Held, Booked, Killed, Free], areas: vec![42] }
     }
 

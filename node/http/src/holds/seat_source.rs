@@ -3,10 +3,10 @@
 use marquee_ledger::PerformanceId;
 use marquee_ledger::store::read::Availability;
 use marquee_services::holds::live::SeatWatch;
+use marquee_services::problem::Problem;
 use marquee_state::partition::Partition;
 
 use crate::App;
-use marquee_services::problem::Problem;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SeatSource {

@@ -1,21 +1,23 @@
 //! The encoded status documents of performances, and their cache.
 
+use std::sync::Arc;
+use std::time::Duration;
+
+use marquee_ledger::PerformanceId;
+use marquee_ledger::change::SeatStatus;
+use marquee_ledger::store::read::Availability;
+use marquee_services::problem::Problem;
+use moka::sync::Cache;
+use serde::Serialize;
+use tokio::time::Instant;
+use utoipa::ToSchema;
+
 use crate::App;
 use crate::extract::ETag;
-use marquee_services::problem::Problem;
 use crate::holds::seat_map_cache::LARGE_HALL_SEATS_MIN;
 use crate::holds::seat_map_json::pack_statuses;
 use crate::holds::seat_source::SeatSource;
 use crate::responses::precompressed::CachedBody;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::change::SeatStatus;
-use marquee_ledger::store::read::Availability;
-use moka::sync::Cache;
-use serde::Serialize;
-use std::sync::Arc;
-use std::time::Duration;
-use tokio::time::Instant;
-use utoipa::ToSchema;
 
 /// How long a large hall's document is served although its seats have changed.
 const LARGE_HALL_TTL: Duration = Duration::from_millis(250);

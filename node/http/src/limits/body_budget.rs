@@ -9,9 +9,8 @@ use std::sync::Arc;
 
 use marquee_config::Limits;
 use marquee_images::UPLOAD_BYTES_MAX;
-use parking_lot::Mutex;
-
 use marquee_services::holds::unpaid_limit::ClientNetwork;
+use parking_lot::Mutex;
 
 /// A body up to this size takes less memory than its connection, and is not counted.
 const UNCOUNTED_BYTES_MAX: usize = 4 << 10;

@@ -5,9 +5,8 @@ use std::collections::hash_map::Entry;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
-
 use marquee_services::holds::unpaid_limit::ClientNetwork;
+use parking_lot::Mutex;
 
 /// A network's limit is capped at a quarter of all slots, but that cap is never lower than this.
 const MIN_SLOT_CAP: u32 = 8;

@@ -8,12 +8,12 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
+use marquee_services::problem::Problem;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::App;
 use crate::extract::read_body;
 use crate::routing::BodyLimit;
-use crate::App;
-use marquee_services::problem::Problem;
 
 /// Number of requests that are processed at once.
 const ACTIVE_MAX: usize = 2;

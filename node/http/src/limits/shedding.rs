@@ -9,13 +9,12 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use axum::response::{Html, IntoResponse, Response};
 use marquee_cluster::load::{GaugeGuard, LoadShedder, WorkClass};
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::{Locale, Texts};
 
-use marquee_services::problem::Problem;
-use crate::routing::{Route, Shedding, find_route};
-use crate::credentials::cookies;
 use crate::App;
-use marquee_services::problem::kinds;
+use crate::credentials::cookies;
+use crate::routing::{Route, Shedding, find_route};
 
 /// The body of a rejected request is read up to this size, so that its connection stays usable. A new connection
 /// would cost more than the request.

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_config::Network;
+use marquee_services::problem::Problem;
 use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tokio::time::Instant;
 
-use marquee_services::problem::Problem;
 use crate::limits::concurrency_limits::ConcurrencyPermit;
 use crate::listener::proxy_protocol;
 

@@ -20,18 +20,12 @@ use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
-use crate::listener::connection_admission::AdmittedConnection;
-use crate::listener::connection_admission::ConnectionAdmission;
-use crate::pipeline::group_servers::GroupServer;
-use crate::pipeline::group_servers::GroupServers;
+use crate::listener::connection_admission::{AdmittedConnection, ConnectionAdmission};
 use crate::listener::header_timeout::HeaderTimeout;
-use crate::listener::idle_connections::ConnectionTracker;
-use crate::listener::idle_connections::SCAN_INTERVAL;
-use crate::listener::idle_connections::TrackedConnection;
+use crate::listener::idle_connections::{ConnectionTracker, SCAN_INTERVAL, TrackedConnection};
+use crate::pipeline::group_servers::{GroupServer, GroupServers};
 use crate::pipeline::request_pipeline;
-use crate::pipeline::request_pipeline::HttpService;
-use crate::pipeline::request_pipeline::PeerIp;
-use crate::pipeline::request_pipeline::ResponseBody;
+use crate::pipeline::request_pipeline::{HttpService, PeerIp, ResponseBody};
 
 /// Timeout for the TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);

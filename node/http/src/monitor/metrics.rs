@@ -1,26 +1,23 @@
 //! Collects the metrics of a full node for one scrape.
 
-use marquee_services::payments::queries::debts::count_failed_refunds;
 use std::sync::atomic::Ordering;
 use std::time::SystemTime;
 
 use marquee_cluster::load::WorkClass;
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::RoomStatus;
 use marquee_cluster::replica::Replica;
+use marquee_cluster::waiting_room::queue::{RoomMode, RoomStatus};
 use marquee_cluster::workers::WorkerStatus;
 use marquee_ledger::store::rows_read;
 use marquee_ledger::store::rows_read::RowCounter;
 use marquee_replication::membership::Liveness;
 use marquee_replication::{DivergenceStatus, GroupId, NodeId};
-use marquee_services::operations::oldest_task_age_ms;
-use marquee_services::operations::record_counts;
+use marquee_services::operations::{CLOCK_OFFSET_GOSSIP_KEY, oldest_task_age_ms, record_counts};
 use marquee_services::organizations::payouts::payment_blocks::blocked_sellers;
+use marquee_services::payments::queries::debts::count_failed_refunds;
 
 use super::exposition::{Exposition, label};
 use super::process::write_process_metrics;
 use crate::App;
-use marquee_services::operations::CLOCK_OFFSET_GOSSIP_KEY;
 
 pub(super) fn render_metrics(app: &App) -> String {
     let mut text = Exposition::default();

@@ -1,8 +1,8 @@
 //! Monitoring endpoints on a separate listener (`http.monitor`): liveness for supervisors, readiness for load
 //! balancers, and Prometheus metrics. They require no authentication.
 
-pub mod conditions;
 mod archive;
+pub mod conditions;
 mod exposition;
 mod last_backup;
 mod metrics;
@@ -18,6 +18,7 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use marquee_services::problem::ProblemCode;
 use parking_lot::Mutex;
 
 pub use self::archive::{ArchiveLag, ArchiveStatus};
@@ -29,7 +30,6 @@ use self::readiness::not_ready_reason;
 pub use self::readiness::report_readiness;
 pub use self::recorder::MetricsRecorder;
 use crate::App;
-use marquee_services::problem::ProblemCode;
 
 /// Response counters since startup.
 #[derive(Debug, Default)]

@@ -14,20 +14,15 @@ use axum::response::{IntoResponse, Response};
 use marquee_ledger::{Money, OrderId, PerformanceId};
 use marquee_payments::PaymentForm;
 use marquee_replication::NodeId;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::partition::Partition;
 
-use crate::credentials::bookings_cookie;
-use crate::credentials::bookings_cookie::BOOKINGS_COOKIE;
-use crate::credentials::bookings_cookie::BOOKINGS_PATH;
-use crate::credentials::bookings_cookie::WithheldBookings;
-use crate::credentials::cookies;
 use super::siblings;
 use crate::audit::AuditReport;
-use marquee_services::problem::Problem;
+use crate::credentials::bookings_cookie::{BOOKINGS_COOKIE, BOOKINGS_PATH, WithheldBookings};
+use crate::credentials::{bookings_cookie, cookies};
 use crate::routing::{self, Route, RouteMatch};
-use crate::App;
-use marquee_services::problem::kinds;
-use crate::routes;
+use crate::{App, routes};
 
 /// Headers that are relayed with any value.
 const INERT_HEADERS: [&str; 6] =

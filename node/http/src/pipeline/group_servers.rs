@@ -15,18 +15,16 @@ use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use http_body_util::BodyExt;
-use marquee_cluster::rpc::leader_client::LocalHandler;
-use marquee_cluster::rpc::leader_client::RpcResponse;
 use marquee_cluster::replica::Replica;
-use marquee_cluster::rpc::{self, HttpReply, HttpRequest, Reply, RpcRequest, SeatUpdate};
-use marquee_cluster::rpc::handlers;
+use marquee_cluster::rpc::leader_client::{LocalHandler, RpcResponse};
+use marquee_cluster::rpc::{self, HttpReply, HttpRequest, Reply, RpcRequest, SeatUpdate, handlers};
 use marquee_cluster::trace;
 use marquee_ledger::store::read::Availability;
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_replication::transport::{FrameReceiver, TransportError};
 use marquee_replication::{GroupId, LeaderView, NodeId, ObservedVote};
-use marquee_services::holds::live::SeatStreamItem;
-use marquee_services::holds::live::SeatWatch;
+use marquee_services::holds::live::{SeatStreamItem, SeatWatch};
+use marquee_services::problem::CommandDisposition;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::partition::Partition;
 use parking_lot::RwLock;
@@ -34,12 +32,10 @@ use tokio::sync::watch;
 use tower::ServiceExt;
 
 use crate::App;
-use marquee_services::problem::CommandDisposition;
-use crate::routing::{self, RouteFlag, RoutingInput};
-use crate::pipeline::redirect_reads;
 use crate::pipeline::request_pipeline::PeerIp;
 use crate::pipeline::request_secrets::RoutedVenue;
-use crate::pipeline::trace_headers;
+use crate::pipeline::{redirect_reads, trace_headers};
+use crate::routing::{self, RouteFlag, RoutingInput};
 
 /// A response body up to this size is sent in one message with its headers; a larger one is streamed.
 const INLINE_BODY_BYTES_MAX: u64 = 256 << 10;

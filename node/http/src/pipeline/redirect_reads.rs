@@ -22,9 +22,9 @@ use marquee_state::partition::Partition;
 use tokio::time::Instant;
 use tower::ServiceExt;
 
-use crate::routing::{self, RouteMatch};
 use crate::credentials::cookies;
 use crate::pipeline::group_servers::GroupServers;
+use crate::routing::{self, RouteMatch};
 use crate::{App, routes};
 
 const MARKER_COOKIE: &str = "marquee_written";

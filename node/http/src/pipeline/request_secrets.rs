@@ -3,10 +3,10 @@
 
 use axum::http::Extensions;
 use marquee_compile_once::compile_once;
+use marquee_services::problem::Problem;
 use marquee_state::keys::SecretKey;
 
 use crate::App;
-use marquee_services::problem::Problem;
 
 /// A request extension with the number of the venue whose leader handles the request, or 0 for none.
 #[derive(Clone, Copy)]

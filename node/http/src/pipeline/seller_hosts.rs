@@ -16,15 +16,14 @@ use axum::response::{IntoResponse, Redirect, Response};
 use marquee_cluster::box_office::admission;
 use marquee_services::accounts::buyer_sessions;
 use marquee_services::organizations::host_names::{HostOwner, is_listed_host, owner_of_host};
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::{HostCipher, SellerHost};
 
-use crate::extract::campaigns::CAMPAIGN_COOKIE;
+use crate::App;
 use crate::credentials::cookies;
 use crate::credentials::cookies::ACCESS_TOKEN_COOKIE;
+use crate::extract::campaigns::CAMPAIGN_COOKIE;
 use crate::routing::{self, Caching, Route, RouteFlag, RouteKind, seller_scope};
-use crate::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 
 /// Carries the organization's id and the host's base URL. It is removed from clients' requests.
 pub(crate) const SELLER_HOST_HEADER: HeaderName = HeaderName::from_static(admission::SELLER_HOST_HEADER);

@@ -18,9 +18,9 @@ use marquee_state::directory::{DIRECTORY_GROUP, GroupKind};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::routing::{self, RoutingRule};
 use crate::App;
 use crate::pipeline::dispatch;
+use crate::routing::{self, RoutingRule};
 
 /// Data up to this age counts as current.
 const FRESH_AGE_MAX: Duration = Duration::from_secs(5);

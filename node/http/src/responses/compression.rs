@@ -9,11 +9,11 @@ use axum::body::{Body, to_bytes};
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use flate2::{Compress, Compression, Crc, FlushCompress, Status};
+use marquee_services::problem::Problem;
 use zstd::zstd_safe::CParameter;
 
-use marquee_services::problem::Problem;
-use crate::responses::content_encoding::accepts_encoding;
 use crate::pipeline::request_pipeline::COMPRESS_BYTES_MIN;
+use crate::responses::content_encoding::accepts_encoding;
 
 /// For larger JSON bodies, a higher level saves many packets.
 const JSON_BYTES_MAX: u64 = 32_768;

@@ -8,13 +8,11 @@ use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use marquee_services::problem::Problem;
 use tokio::sync::OnceCell;
 
 use crate::extract::{ETag, IfNoneMatch};
-use marquee_services::problem::Problem;
-use crate::responses::compression::Encoder;
-use crate::responses::compression::FAST_GZIP;
-use crate::responses::compression::PAGE_BYTES_MAX;
+use crate::responses::compression::{Encoder, FAST_GZIP, PAGE_BYTES_MAX};
 use crate::responses::content_encoding::accepts_encoding;
 
 /// A response body with its `ETag` and lazily compressed copies.

@@ -14,7 +14,6 @@ use std::sync::Arc;
 use axum::body::Body;
 use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt, TryStreamExt};
-
 use marquee_services::problem::Problem;
 
 /// The text before and after the rows.
@@ -81,8 +80,9 @@ where
 mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    use super::*;
     use marquee_services::problem::kinds;
+
+    use super::*;
 
     fn render_numbers(batch: Vec<usize>) -> Result<String, Problem> {
         Ok(batch.into_iter().map(|number| format!("{number},")).collect())

@@ -6,13 +6,13 @@ use axum::middleware::Next;
 use axum::response::Response;
 use marquee_ledger::{OrderId, OrganizationId};
 use marquee_services::context::access;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::organizations::{Capability, Resource};
 
 use super::{AccessRule, Route, decoded_id};
-use crate::extract::{Caller, PageCaller};
 use crate::App;
-use marquee_services::problem::Problem;
+use crate::extract::{Caller, PageCaller};
 
 /// Returns the capability that a write needs, unless the check of the route's permission already covers it.
 pub(super) fn beyond_permission(route: &Route) -> Option<Capability> {

@@ -8,6 +8,7 @@ use axum::response::Response;
 use axum::routing::{MethodRouter, on};
 use axum::{Extension, Router};
 use marquee_services::context::access::require_capability;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::Role;
 use marquee_state::organizations::Capability;
 use utoipa::openapi::OpenApi;
@@ -15,13 +16,12 @@ use utoipa::openapi::OpenApi;
 use super::documentation::{ApiHandler, Documentation};
 use super::erased_handler::ErasedHandler;
 use super::{AccessRule, Auditing, BodyLimit, Route, RouteFlag, capabilities, seller_scope, visibility};
-use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
-use crate::extract::headers::parse_member_key;
+use crate::App;
 use crate::credentials::csrf;
+use crate::extract::headers::parse_member_key;
+use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
 use crate::limits::large_bodies;
 use crate::pipeline::staleness;
-use crate::App;
-use marquee_services::problem::Problem;
 
 /// A set of routes with their handlers.
 pub struct Routes {

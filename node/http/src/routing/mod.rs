@@ -23,9 +23,8 @@ pub(crate) use handlers::authorize;
 use marquee_state::accounts::Role;
 use marquee_state::organizations::Permission;
 pub(crate) use partition_lookup::{RoutingInput, claimed_account, partition_of_id};
-pub(crate) use policy::RouteKind;
-pub(crate) use policy::request_cost;
 pub use policy::{Auditing, Caching, RouteFlag, RoutePolicy, Shedding};
+pub(crate) use policy::{RouteKind, request_cost};
 
 use super::routes;
 

@@ -16,11 +16,10 @@ use marquee_state::partition::Partition;
 use serde_json::Value;
 
 use super::{AccessRule, RouteMatch, RoutingRule};
+use crate::credentials::cookies;
 use crate::extract::acting_organization;
 use crate::extract::headers::parse_member_key;
-use crate::App;
-use crate::routes;
-use crate::credentials::cookies;
+use crate::{App, routes};
 
 /// The parts of a request that determine its partition.
 pub struct RoutingInput<'r> {

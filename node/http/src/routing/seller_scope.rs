@@ -7,13 +7,12 @@ use marquee_cluster::replica::Failure;
 use marquee_ledger::{HoldId, OrderId, PackageId, TicketId};
 use marquee_services::SellerHost;
 use marquee_services::packages::find_package;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::organizations::{Resource, VenueShare};
 
 use super::{AccessRule, Route, RoutingRule, decoded_id};
-use crate::pipeline::seller_hosts;
 use crate::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use crate::pipeline::seller_hosts;
 
 /// Returns whether the receiving node checks the route, instead of [`hide_other_sellers`]. The public API needs only
 /// the catalog for that, and its responses may come from a cache that all hosts share.

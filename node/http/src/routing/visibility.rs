@@ -6,13 +6,12 @@ use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::Response;
 use marquee_services::context::access;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::organizations::{Capability, Permission, Resource};
 
 use super::Route;
-use crate::extract::{Caller, DraftAccess, PageCaller};
 use crate::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use crate::extract::{Caller, DraftAccess, PageCaller};
 
 /// Guards a route with [`RouteFlag::Moderated`](super::RouteFlag::Moderated).
 pub(super) async fn hide_unless_public(

@@ -1,20 +1,15 @@
 //! The passes that a request carries, and the answers that full nodes and edge nodes give a waiting visitor.
 
+use axum::http::{HeaderMap, header};
+use axum::response::{IntoResponse, Response};
+use marquee_cluster::waiting_room::queue::{QueueAnswer, RoomMode, RoomStatus, SaleState};
+use marquee_ledger::PerformanceId;
 use marquee_services::waiting_room::queue;
-use axum::http::HeaderMap;
-use axum::http::header;
-use axum::response::IntoResponse;
-use axum::response::Response;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
 use crate::App;
 use crate::credentials::cookies;
-use marquee_cluster::waiting_room::queue::QueueAnswer;
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::RoomStatus;
-use marquee_cluster::waiting_room::queue::SaleState;
-use marquee_ledger::PerformanceId;
-use serde::Deserialize;
-use serde::Serialize;
-use utoipa::ToSchema;
 
 /// The start of the name of the cookie that carries a browser's pass. See [`pass_cookie_name`](marquee_http::waiting_room::passes::pass_cookie_name).
 const PASS_COOKIE: &str = "marquee_pass";

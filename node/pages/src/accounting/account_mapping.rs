@@ -4,31 +4,23 @@
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_ledger::accounting::Account;
 use marquee_services::organizations::account_mapping::{
     AccountMappingForm, DatevClientForm, RATES_MAX, RateMappingForm, read_mapping, save_mapping,
 };
+use marquee_services::problem::Problem;
 use marquee_state::organizations::AccountMapping;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
+use crate::back_office::view_models::Breadcrumb;
 use crate::organizations::invoicing::to_fields;
 use crate::organizations::organization_forms::OrganizationContext;
-use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const DATEV_FIELDS: [&str; 4] = [
     "datev-consultant_number",
@@ -49,10 +41,7 @@ struct AccountMappingPage {
 }
 
 /// Shows the mapping. Each `add=ACCOUNT:RATE` in the query string prepares a row.
-pub(crate) async fn show_mapping(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_mapping(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let context = OrganizationContext::load(organizer).await?;
     let mut mapping = read_mapping(&context.caller, context.record.id).await?;
     let query = FormValues::from_query(&uri);

@@ -4,28 +4,21 @@ use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use marquee_formats::forms::amount::format_for_input;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
-use marquee_views::accounting::params::PeriodChoice;
-use marquee_views::accounting::params::VenueChoice;
 use marquee_ledger::OrganizationId;
-use marquee_services::accounting::balances::BalanceDay;
-use marquee_services::accounting::balances::BalanceReport;
+use marquee_services::accounting::balances::{BalanceDay, BalanceReport};
+use marquee_services::problem::Problem;
 use marquee_services::reports::params::non_empty_param;
 use marquee_state::organizations::Permission;
+use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 
 use super::accounting::money_row;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
-use crate::box_office::reports::ReportSection;
+use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::box_office::reports::ReportSection;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 const OWED: Spreadsheet = Spreadsheet {
     name: "owed",

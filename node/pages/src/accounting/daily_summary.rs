@@ -3,21 +3,17 @@
 use askama::Template;
 use axum::http::Uri;
 use axum::response::{IntoResponse, Response};
-use marquee_services::accounting::daily_summary::DailySummary;
-use marquee_services::accounting::daily_summary::FileChoice;
-use marquee_services::accounting::daily_summary::SummaryFile;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
-use marquee_views::accounting::params::PeriodChoice;
-use marquee_views::accounting::params::VenueChoice;
 use marquee_ledger::accounting::TaxClass;
+use marquee_services::accounting::daily_summary::{DailySummary, FileChoice, SummaryFile};
+use marquee_services::problem::Problem;
 use marquee_services::reports::params::ReportPeriod;
 use marquee_state::organizations::{AccountingProgram, Permission, Resource};
+use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/daily_summary.html")]

@@ -1,36 +1,24 @@
 //! `/organizer/venues/{id}/documents`: an organization's receipts, invoices and credit notes at a venue, and their export.
 
-use marquee_services::accounting::document_use_cases;
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use jiff::tz::{Offset, TimeZone};
 use marquee_http::extract::{Id, Query};
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentDetails;
-use marquee_ledger::accounting::documents::DocumentNumber;
-use marquee_ledger::accounting::documents::TaxDescription;
+use marquee_ledger::accounting::documents::{Document, DocumentDetails, DocumentNumber, TaxDescription};
 use marquee_ledger::{BookingNumber, VenueId};
+use marquee_services::accounting::document_use_cases;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::organizations::{Permission, Resource};
 use serde::Deserialize;
 
+use crate::accounting::order_documents::{DocumentLink, describe_missing};
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FormValues;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
-use crate::back_office::spreadsheet::build_batch;
+use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch};
 use crate::back_office::view_models::Breadcrumb;
-use crate::accounting::order_documents::DocumentLink;
-use crate::accounting::order_documents::describe_missing;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const PAGE_SIZE: usize = 50;
 const EXPORT_BATCH_SIZE: usize = 200;
@@ -160,7 +148,8 @@ pub(crate) async fn issue_waiting_invoices(
     Id(id): Id<VenueId>,
     _posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    document_use_cases::issue_waiting_invoices(&organizer.context(), id, organizer.grant.organization).await?;
+    document_use_cases::issue_waiting_invoices(&organizer.context(), id, organizer.grant.organization)
+        .await?;
     Ok(redirect_to(&format!("/organizer/venues/{id}/documents")))
 }
 

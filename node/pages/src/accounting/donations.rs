@@ -3,23 +3,17 @@
 use axum::http::Uri;
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
-use marquee_views::accounting::params::PeriodChoice;
-use marquee_views::accounting::params::VenueChoice;
 use marquee_ledger::BookingNumber;
 use marquee_services::accounting::books::JournalCursor;
-use marquee_services::accounting::items::DonationPage;
-use marquee_services::accounting::items::Donations;
-use marquee_services::reports::params::ReportPeriod;
+use marquee_services::accounting::items::{DonationPage, Donations};
 use marquee_services::accounting::settlement::local_date;
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::ReportPeriod;
+use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::ROW_BATCH_SIZE;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
+use crate::back_office::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, Spreadsheet};
 
 pub(crate) const DONATIONS: Spreadsheet = Spreadsheet {
     name: "donations",

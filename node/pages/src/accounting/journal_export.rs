@@ -3,28 +3,20 @@
 use axum::http::Uri;
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
-use marquee_services::accounting::queries::books::BookEntry;
-use marquee_services::accounting::queries::books::BooksPage;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
-use marquee_views::accounting::params::PeriodChoice;
-use marquee_views::accounting::params::VenueChoice;
 use marquee_ledger::BookingNumber;
-use marquee_services::accounting::books::Books;
-use marquee_services::accounting::books::JournalCursor;
-use marquee_services::accounting::books::VenueBooks;
-use marquee_services::reports::params::ReportPeriod;
+use marquee_services::accounting::books::{Books, JournalCursor, VenueBooks};
+use marquee_services::accounting::queries::books::{BookEntry, BooksPage};
 use marquee_services::accounting::settlement;
 use marquee_services::accounting::settlement::local_date;
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::ReportPeriod;
+use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 use serde::Deserialize;
 
 use super::accounting::money_row;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
-use crate::back_office::spreadsheet::build_batch;
+use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch};
 
 const BATCH_SIZE: usize = 250;
 /// They have no names from the catalog, so that the export of a closed period never changes.
@@ -111,12 +103,7 @@ async fn next_batch(
     Ok(Some((rows, next.is_some().then_some((books, next)))))
 }
 
-pub(crate) fn entry_rows(
-    venue: &VenueBooks,
-    page: &BooksPage,
-    entry: &BookEntry,
-    width: usize,
-) -> Vec<Row> {
+pub(crate) fn entry_rows(venue: &VenueBooks, page: &BooksPage, entry: &BookEntry, width: usize) -> Vec<Row> {
     let row = &entry.row;
     let order = entry.row.order();
     let day = |at_ms: u64| Cell::Text(local_date(at_ms, &venue.zone).to_string());

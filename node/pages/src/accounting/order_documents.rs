@@ -1,34 +1,28 @@
 //! An order's receipts, invoices and credit notes, on the booking page and on the staff's order page.
 
-use marquee_services::accounting::document_use_cases;
 use std::borrow::Cow;
 
 use axum::extract::Path;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_views::accounting::document_pdf::document_title;
-use marquee_views::accounting::document_pdf::format_issue_date;
-use marquee_views::accounting::documents::document_path;
-use marquee_views::accounting::documents::document_pdf_response;
-use marquee_views::accounting::documents::purchase_documents_response;
-use marquee_views::orders::purchase_details::PurchaseDetails;
+use marquee_ledger::accounting::documents::{Document, DocumentKind, WaitingInvoice};
 use marquee_ledger::checkout::input::MAX_ANSWER_CHARS;
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentKind;
-use marquee_ledger::accounting::documents::WaitingInvoice;
 use marquee_ledger::{Order, OrderId};
+use marquee_services::accounting::document_use_cases;
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::problem::Problem;
 use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
+use marquee_views::accounting::document_pdf::{document_title, format_issue_date};
+use marquee_views::accounting::documents::{
+    document_path, document_pdf_response, purchase_documents_response,
+};
+use marquee_views::orders::purchase_details::PurchaseDetails;
 use serde::Deserialize;
 
 use crate::orders::booking::access::OpenedPurchase;
 use crate::orders::booking::load_visible_order;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
-use crate::site::page_context::safe_redirect_path;
+use crate::site::page_context::{PageContext, PostedForm, redirect_to, safe_redirect_path};
 
 /// The documents of a purchase. `document_section.html` takes this as `documents`.
 pub(crate) struct PurchaseDocuments {

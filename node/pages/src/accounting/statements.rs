@@ -6,40 +6,29 @@ use axum::response::Response;
 use jiff::civil::Date;
 use marquee_formats::forms::amount::{normalize_currency_code, parse_amount};
 use marquee_http::extract::{Pagination, encode_cursor};
-use marquee_http::routing::AccessRule;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_http::routes;
+use marquee_http::routing::AccessRule;
 use marquee_ledger::{OrganizationId, RequestKey};
 use marquee_services::RequestContext;
 use marquee_services::accounting::books::Books;
-use marquee_services::reports::params::ReportPeriod;
-use marquee_services::reports::params::invalid_param;
 use marquee_services::accounting::statements;
-use marquee_services::accounting::statements::ListedStatement;
-use marquee_services::accounting::statements::StatementForm;
-use marquee_services::accounting::statements::StatementPosition;
-use marquee_services::accounting::statements::StatementReversalForm;
+use marquee_services::accounting::statements::{
+    ListedStatement, StatementForm, StatementPosition, StatementReversalForm,
+};
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::reports::params::{ReportPeriod, invalid_param};
 use marquee_state::organizations::{Grant, Permission, Resource};
 
 use super::accounting_balances::organization_name;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 const PAGE_SIZE: usize = 50;
 

@@ -3,28 +3,22 @@
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
-use marquee_views::accounting::params::PeriodChoice;
-use marquee_views::accounting::params::VenueChoice;
 use marquee_ledger::Currency;
 use marquee_ledger::accounting::TicketRevenue;
 use marquee_services::accounting::books::Books;
 use marquee_services::accounting::items::TicketRevenueReport;
-use marquee_services::reports::params::ReportPeriod;
-use marquee_services::reports::params::non_empty_param;
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::{ReportPeriod, non_empty_param};
+use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 
 use super::accounting::money_row;
 use crate::back_office::access::OrganizerContext;
-use crate::orders::staff::order_filters::encode_param;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
-use crate::box_office::reports::ReportSection;
+use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::box_office::reports::ReportSection;
+use crate::orders::staff::order_filters::encode_param;
+use crate::site::page_context::{NavItem, PageLayout};
 
 /// The page shows the leading columns, and `imported_sales` only if there are any.
 const TABLE: Spreadsheet = Spreadsheet {

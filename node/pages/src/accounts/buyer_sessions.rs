@@ -5,25 +5,18 @@ use axum::http::header;
 use axum::response::Response;
 use marquee_http::extract::{Id, Query};
 use marquee_http::pipeline::seller_hosts;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::OrganizationId;
 use marquee_services::SellerHost;
 use marquee_services::accounts::buyer_sessions;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::organizations::host_checks::url_host;
+use marquee_services::problem::{Problem, kinds};
 use serde::Deserialize;
 
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::hash_parts;
-use crate::site::page_context::redirect_to;
-use crate::site::page_context::safe_redirect_path;
-use crate::site::page_context::truncate_hash;
+use crate::site::page_context::{
+    NavItem, PageContext, PageLayout, PostedForm, hash_parts, redirect_to, safe_redirect_path, truncate_hash,
+};
 
 #[derive(Template)]
 #[template(path = "continue_to_seller.html")]

@@ -5,27 +5,21 @@
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_views::accounts::bodies::deserialize_password;
 use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::accounts::{AccountPatch, authentication, emails, use_cases};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::Password;
+use marquee_views::accounts::bodies::deserialize_password;
 use serde::Deserialize;
 
 use crate::accounts::profile::update_own_account;
 use crate::accounts::recovery::{LinkTokenParams, NewPasswordForm, require_email_enabled};
 use crate::accounts::sessions::{continue_sign_in, parse_email, session_request};
 use crate::organizations::seller_sign_up::return_to_sign_up;
-use crate::waiting_room::queue::return_to_queue;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::waiting_room::queue::return_to_queue;
 
 #[derive(Template)]
 #[template(path = "prove_address.html")]

@@ -3,31 +3,27 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
-use marquee_http::extract::Id;
-use marquee_views::search::body::performer_path;
 use marquee_http::App;
-use marquee_services::problem::Problem;
+use marquee_http::extract::Id;
 use marquee_ledger::EventId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_services::accounts::interests;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::FollowTarget;
 use marquee_state::catalog::cache::{CatalogIndex, EventScope};
 use marquee_state::catalog::query::ListedEvent;
 use marquee_state::organizations::{Capability, Resource};
 use marquee_texts::Texts;
+use marquee_views::search::body::performer_path;
 use serde::Deserialize;
 
 use crate::catalog::event_card::EventCard;
 use crate::catalog::images::ImageView;
 use crate::catalog::performer::find_portrait;
 use crate::site::formatting::type_label;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::ok_within_timeout;
-use crate::site::page_context::redirect_to;
-use crate::site::page_context::safe_redirect_path;
+use crate::site::page_context::{
+    NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to, safe_redirect_path,
+};
 
 /// View model of the `follow_button` macro.
 pub(crate) struct FollowButton {

@@ -4,25 +4,19 @@ use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
-use marquee_views::accounts::event_lists::new_share_edit;
-use marquee_views::accounts::event_lists::parse_event_id;
-use marquee_views::accounts::event_lists::shared_path;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::Query;
 use marquee_ledger::EventId;
 use marquee_services::accounts::interests;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::event_lists::{EventList, ListEdit, WATCHLIST_NAME};
+use marquee_views::accounts::event_lists::{new_share_edit, parse_event_id, shared_path};
 use serde::Deserialize;
 
 use crate::catalog::event_card::EventCard;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::ok_within_timeout;
-use crate::site::page_context::redirect_to;
-use crate::site::page_context::safe_redirect_path;
+use crate::site::page_context::{
+    NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to, safe_redirect_path,
+};
 
 /// Which of the visitor's lists contain an event.
 pub(crate) struct ListMembership {

@@ -4,22 +4,17 @@ use std::time::Duration;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_views::accounts::bodies::deserialize_password;
 use marquee_http::extract::Query;
-use marquee_views::messaging::notification_text::describe_device;
 use marquee_services::accounts::{AccountPatch, use_cases};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::{Claims, EmailAddress, Password, Session, SessionId};
+use marquee_views::accounts::bodies::deserialize_password;
+use marquee_views::messaging::notification_text::describe_device;
 use serde::Deserialize;
 
 use crate::accounts::sessions::{parse_name, parse_zip, signed_out_redirect};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::format_age;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
 
 #[derive(Template)]
 #[template(path = "account.html")]

@@ -3,21 +3,17 @@
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_views::accounts::bodies::deserialize_password;
 use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_services::accounts::authentication;
 use marquee_services::accounts::signed_links::AccountLink;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::Password;
+use marquee_views::accounts::bodies::deserialize_password;
 use serde::Deserialize;
 
 use crate::accounts::sessions::{RedirectQuery, continue_sign_in, session_request};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm};
 
 #[derive(Template)]
 #[template(path = "by_mail.html")]

@@ -2,24 +2,18 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_views::accounts::bodies::deserialize_password;
-use marquee_views::accounts::second_factor::enrollment_url;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_services::accounts::second_factor::Status;
 use marquee_services::accounts::use_cases;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::Password;
 use marquee_state::accounts::roles::StaffRestriction;
+use marquee_views::accounts::bodies::deserialize_password;
+use marquee_views::accounts::second_factor::enrollment_url;
 use serde::Deserialize;
 
 use crate::orders::booking::render_qr_svg;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "two_factor.html")]

@@ -4,34 +4,27 @@ use askama::Template;
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::Response;
-use marquee_views::accounts::bodies::deserialize_password;
-use marquee_http::extract::headers::user_agent;
-use marquee_http::extract::Query;
 use marquee_http::credentials::cookies;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use marquee_http::extract::Query;
+use marquee_http::extract::headers::user_agent;
+use marquee_http::{App, routes};
 use marquee_services::accounts::authentication::SignInStep;
 use marquee_services::accounts::sign_in::SessionRequest;
 use marquee_services::accounts::signed_links::AccountLink;
 use marquee_services::accounts::{NewAccount, authentication};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::roles::StaffRestriction;
 use marquee_state::accounts::second_factor::OneTimeCode;
 use marquee_state::accounts::{Claims, EmailAddress, Password, PersonName, Role, ZipCode};
+use marquee_views::accounts::bodies::deserialize_password;
 use serde::Deserialize;
 
 use super::buyer_sessions::{redirect_to_platform, signed_out_url};
 use crate::operations::setup;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
-use crate::site::page_context::safe_redirect_path;
+use crate::site::page_context::{
+    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to, safe_redirect_path,
+};
 
 #[derive(Template)]
 #[template(path = "sign_in.html")]

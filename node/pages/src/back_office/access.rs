@@ -5,30 +5,23 @@ use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use marquee_http::routing::AccessRule;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_ledger::{AccountId, EventId, OrderId, PerformanceId, VenueId};
-use marquee_services::context::access::is_allowed;
+use marquee_http::routing::AccessRule;
+use marquee_ledger::{AccountId, EventId, OrderId, OrganizationId, PerformanceId, VenueId};
 use marquee_services::catalog::CatalogWriter;
+use marquee_services::context::access::is_allowed;
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::permissions::OrderRole;
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::sales::has_seats;
+use marquee_services::problem::Problem;
+use marquee_services::sales::{PerformanceDetails, has_seats};
 use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::{Event, Performance, Venue};
-use marquee_state::organizations::Authority;
-use marquee_state::organizations::Grant;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Resource;
+use marquee_state::organizations::{Authority, Grant, Permission, Resource};
 use marquee_texts::FormattedTime;
 
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
 use super::localizer::Localizer;
 use super::view_models::Breadcrumb;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 /// An authorized request to the organizer pages. Handlers take it as an extractor, and use it as their [`PageContext`].
 pub(crate) struct OrganizerContext {

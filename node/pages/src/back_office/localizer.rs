@@ -4,17 +4,16 @@ use jiff::Timestamp;
 use jiff::civil::{Date, Weekday};
 use jiff::tz::TimeZone;
 use marquee_formats::datetime::{self, DayMonthOrder};
-use marquee_views::catalog::display_text::LineItem;
-use marquee_views::catalog::display_text::format_line_item;
 use marquee_ledger::Currency;
 use marquee_ledger::command::PricedSeat;
 use marquee_services::catalog::hall::HallMap;
 use marquee_state::catalog::entity::{Aid, TermsOfSale};
 use marquee_state::catalog::{EventKind, VenueKind};
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::display_text::{LineItem, format_line_item};
 
-use crate::site::page_context::PageContext;
 use super::forms::form::FormValues;
+use crate::site::page_context::PageContext;
 
 /// An arbitrary Monday, in Unix milliseconds.
 const REFERENCE_MONDAY_MS: u64 = 1_704_067_200_000;

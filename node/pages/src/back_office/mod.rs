@@ -25,7 +25,6 @@
 //! **Architecture invariant**: like all pages, these contain no business logic. They call the same catalog
 //! writer, ledger and accounting services as the API.
 
-pub(crate) mod spreadsheet;
 pub(crate) mod access;
 pub(crate) mod forms;
 mod help;
@@ -33,90 +32,46 @@ pub(crate) mod localizer;
 pub(crate) mod navigation;
 pub(crate) mod overview;
 pub(crate) mod sidebar;
+pub(crate) mod spreadsheet;
 pub(crate) mod view_models;
 
-use crate::packages::staff;
-use crate::customers::withdrawals;
-use crate::catalog::capacity;
 use marquee_http::routing::Routes;
 use marquee_http::{App, routes};
 
-use crate::accounting::account_mapping;
-use crate::accounting::accounting;
-use crate::accounting::accounting_balances;
-use crate::payments::balances;
-use crate::accounting::daily_summary;
-use crate::accounting::documents;
-use crate::accounting::donations;
-use crate::accounting::journal_export;
-use crate::accounting::statements;
-use crate::accounting::ticket_revenue;
-use crate::catalog::events::bulk_edit;
-use crate::catalog::events::event;
-use crate::catalog::events::event_form;
-use crate::catalog::events::event_list;
-use crate::catalog::events::images;
-use crate::imports::schedule;
-use crate::catalog::events::publishing;
-use crate::messaging::scheduled_emails;
-use crate::catalog::events::standing_event;
-use crate::gift_cards::card;
-use crate::gift_cards::list;
-use crate::gift_cards::lookup;
-use crate::gift_cards::products;
-use crate::orders::staff::answers;
-use crate::tickets::staff_attendees;
-use crate::orders::staff::change_buyer;
-use crate::customers::customer;
-use crate::customers::email_change;
-use crate::privacy::customer_erasure;
-use crate::customers::merge;
-use crate::customers::list as customers;
-use crate::exchanges::staff_exchange;
-use crate::orders::staff::order;
-use crate::orders::staff::order_emails;
-use crate::imports::orders;
-use crate::orders::staff::order_list;
-use crate::refunds::staff_refund;
-use crate::packages::staff::seat_move;
-use crate::payments::settlement;
-use crate::transfers::staff_transfer;
 pub(crate) use self::overview::lookup_hits::LookupHits;
 use self::overview::{dashboard, search, setup};
-use crate::messaging::announcement_page;
-use crate::catalog::performances::calendar;
-use crate::refunds::performance_cancellation;
-use crate::checkout::comps;
+use crate::accounting::{
+    account_mapping, accounting, accounting_balances, daily_summary, documents, donations, journal_export,
+    statements, ticket_revenue,
+};
+use crate::box_office::{distributor_report, reports, settings as box_office};
+use crate::catalog::capacity;
+use crate::catalog::events::{bulk_edit, event, event_form, event_list, images, publishing, standing_event};
+use crate::catalog::performances::{calendar, live_sales, performance_form, recurrence, rescheduling};
+use crate::catalog::venues::{halls, venue_pages};
+use crate::checkout::{comps, guest_list};
+use crate::customers::{customer, email_change, list as customers, merge, withdrawals};
 use crate::door::earlier_scans;
-use crate::checkout::guest_list;
-use crate::catalog::performances::live_sales;
-use crate::catalog::performances::performance_form;
-use crate::catalog::performances::recurrence;
-use crate::catalog::performances::rescheduling;
+use crate::exchanges::staff_exchange;
+use crate::gift_cards::{card, list, lookup, products};
+use crate::imports::{orders, schedule};
+use crate::messaging::{announcement_page, scheduled_emails};
+use crate::orders::staff::{answers, change_buyer, order, order_emails, order_list};
+use crate::organizations::{
+    api_keys, audit_log, host_name, invitation, invoicing, logo, payouts, profile, storefront, team,
+};
+use crate::packages::staff;
+use crate::packages::staff::seat_move;
+use crate::payments::{balances, settlement};
+use crate::pricing::{price_lists, promo_codes, sales_rules, shared_terms};
+use crate::privacy::customer_erasure;
+use crate::refunds::{performance_cancellation, staff_refund};
+use crate::reports::{analytics, csv_exports};
+use crate::tickets::staff_attendees;
+use crate::transfers::staff_transfer;
 use crate::waiting_room::settings;
 use crate::waitlist::parties;
-use crate::pricing::price_lists;
-use crate::pricing::promo_codes;
-use crate::pricing::sales_rules;
-use crate::pricing::shared_terms;
-use crate::reports::analytics;
-use crate::reports::csv_exports;
-use crate::box_office::distributor_report;
-use crate::box_office::reports;
-use crate::organizations::api_keys;
-use crate::organizations::audit_log;
-use crate::organizations::host_name;
-use crate::organizations::invitation;
-use crate::organizations::invoicing;
-use crate::organizations::logo;
-use crate::organizations::payouts;
-use crate::organizations::profile;
-use crate::organizations::storefront;
-use crate::organizations::team;
 use crate::webhooks;
-use crate::box_office::settings as box_office;
-use crate::catalog::venues::halls;
-use crate::catalog::venues::venue_pages;
 
 /// Builds the routes of the organizer pages.
 pub(super) fn router(app: &App) -> Routes {

@@ -2,26 +2,19 @@
 
 use axum::http::header;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_http::extract::ORGANIZATION_COOKIE;
 use marquee_http::credentials::cookies;
+use marquee_http::extract::ORGANIZATION_COOKIE;
+use marquee_ledger::OrganizationId;
 use marquee_services::context::access::authorize;
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::Problem;
 use marquee_services::sales::has_seats;
 use marquee_services::support::AgentScope;
 use marquee_services::webhooks::use_cases::allowed_destinations;
-use marquee_state::organizations::Authority;
-use marquee_state::organizations::Grant;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::OrganizationStatus;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Resource;
+use marquee_state::organizations::{Authority, Grant, OrganizationStatus, Permission, Resource};
 use serde::Deserialize;
 
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PostedForm, redirect_to};
 
 const DASHBOARD: &str = "/organizer";
 const COOKIE_SECONDS: u64 = 365 * 24 * 60 * 60;

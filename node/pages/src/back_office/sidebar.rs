@@ -7,8 +7,8 @@ use axum::http::Method;
 use marquee_http::routing::{AccessRule, find_route};
 use marquee_views::packages::pass_wording::pass_key;
 
-use crate::site::page_context::PageLayout;
 use super::view_models::Breadcrumb;
+use crate::site::page_context::PageLayout;
 
 const TODAY: &str = "/organizer";
 const EVENTS: &str = "/organizer/events";

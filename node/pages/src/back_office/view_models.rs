@@ -1,11 +1,10 @@
 //! View models shared by the organizer pages.
 
-use marquee_services::reports::queries::revenue::RevenueAmounts;
-use marquee_services::reports::queries::revenue::RevenueTotals;
 use marquee_http::App;
 use marquee_ledger::Currency;
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::reports::figures::SeatStatusCounts;
+use marquee_services::reports::queries::revenue::{RevenueAmounts, RevenueTotals};
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::FormattedTime;
 

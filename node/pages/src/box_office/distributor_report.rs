@@ -6,27 +6,20 @@ use axum::response::Response;
 use jiff::ToSpan;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::{EventId, VenueId};
 use marquee_services::box_office::distributor_report;
-use marquee_services::box_office::distributor_report::Admissions;
-use marquee_services::box_office::distributor_report::DistributorReport;
-use marquee_services::box_office::distributor_report::FilmReport;
-use marquee_services::reports::params::parse_date_param;
-use marquee_services::reports::params::time_of_days;
+use marquee_services::box_office::distributor_report::{Admissions, DistributorReport, FilmReport};
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::{parse_date_param, time_of_days};
 use marquee_texts::Texts;
 use serde::Deserialize;
 
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
 use super::reports::ReportSection;
 use crate::back_office::access::OrganizerContext;
+use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 const EXPORT: Spreadsheet = Spreadsheet {
     name: "distributor",

@@ -5,27 +5,22 @@ use std::collections::BTreeMap;
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_http::extract::{Id, Query};
 use marquee_http::App;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{Id, Query};
 use marquee_ledger::{AccountId, OrganizationId, VenueId};
 use marquee_services::box_office::venue_report;
 use marquee_services::box_office::venue_report::PeriodReport;
+use marquee_services::problem::Problem;
 use marquee_services::reports::params::ReportPeriod;
 use marquee_state::catalog::entity::Venue;
 use serde::Deserialize;
 
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
+use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use crate::back_office::view_models::Breadcrumb;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 use crate::support::staff_names::load_account_names;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
 
 /// Maximum number of rows that the page shows for each report. Exports have all rows.
 const SHOWN_ROWS_MAX: usize = 200;
@@ -278,12 +273,7 @@ impl ReportSection {
         Self::with_limit(localizer, table, rows, SHOWN_ROWS_MAX)
     }
 
-    pub(crate) fn with_limit(
-        localizer: &Localizer,
-        table: Spreadsheet,
-        rows: &[Row],
-        limit: usize,
-    ) -> Self {
+    pub(crate) fn with_limit(localizer: &Localizer, table: Spreadsheet, rows: &[Row], limit: usize) -> Self {
         let texts = localizer.texts();
         // Formatted amounts already show their currency.
         let label = |column: &&str| (*column != "currency").then(|| texts.word("report-column", column));

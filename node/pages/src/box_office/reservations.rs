@@ -1,7 +1,7 @@
 //! The list of reservations on a performance's page.
 
-use marquee_services::problem::Problem;
 use marquee_services::box_office::reservations::CallReason;
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 
 use crate::back_office::access::OrganizerContext;

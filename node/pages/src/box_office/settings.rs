@@ -6,29 +6,26 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_views::catalog::display_text::distinct_hall_name;
-use marquee_views::catalog::display_text::title_with_formats;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::{Id, Pagination, Query};
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_ledger::door::AdmissionRules;
-use marquee_ledger::box_office::member::Member;
-use marquee_ledger::box_office::member::OfficeRole;
+use marquee_http::extract::{Id, Pagination, Query};
+use marquee_ledger::box_office::member::{Member, OfficeRole};
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::door::AdmissionRules;
 use marquee_ledger::{OfficeId, PerformanceId, VenueId};
+use marquee_services::box_office::members;
 use marquee_services::box_office::office_overview::current_performances;
 use marquee_services::door::scanning;
-use marquee_services::box_office::members;
 use marquee_services::organizations::credentials::{Creators, CredentialCreator};
+use marquee_services::problem::Problem;
+use marquee_views::catalog::display_text::{distinct_hall_name, title_with_formats};
 use serde::Deserialize;
 
-use crate::catalog::venues::venue_pages::format_street_address;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::overview::search::SearchQuery;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::catalog::venues::venue_pages::format_street_address;
+use crate::site::page_context::{NavItem, PageLayout};
 
 const PAGE_SIZE: usize = 50;
 const MINUTE_MS: u64 = 60_000;

@@ -8,14 +8,13 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Uri, header};
 use axum::response::{Html, IntoResponse, Response};
 use marquee_http::App;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::cookies;
 use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::Problem;
 use marquee_texts::{Language, Texts};
 
 use crate::site::page_context::render_template;
-use crate::site::assets;
-use crate::site::style_sheets;
+use crate::site::{assets, style_sheets};
 
 #[derive(Template)]
 #[template(path = "till.html")]

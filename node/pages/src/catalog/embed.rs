@@ -8,15 +8,14 @@ use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::{Html, IntoResponse, Response};
 use data_encoding::BASE64;
-use marquee_http::extract::{CanonicalUrl, ETag, Id, IfNoneMatch, Query};
 use marquee_http::App;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{CanonicalUrl, ETag, Id, IfNoneMatch, Query};
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{OrganizationId, VenueId};
-use marquee_services::organizations::branding::Branding;
-use marquee_services::organizations::branding::Palette;
+use marquee_services::organizations::branding::{Branding, Palette};
 use marquee_services::organizations::host_names::url_of_seller;
 use marquee_services::organizations::storefronts::{Shop, event_path, storefront_path};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::Event;
 use marquee_state::catalog::entity::Venue;
 use marquee_state::catalog::presentation::ImageRole;
@@ -27,10 +26,8 @@ use sha2::{Digest, Sha256};
 
 use super::event::showtimes::{ShowtimeButton, shared_price_notice};
 use crate::site::formatting::type_label;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::render_template;
-use crate::site::assets;
-use crate::site::style_sheets;
+use crate::site::page_context::{PageContext, render_template};
+use crate::site::{assets, style_sheets};
 
 /// Maximum number of events shown, and of days and showtimes per event. The page links to the full schedule.
 const EVENTS_MAX: usize = 24;

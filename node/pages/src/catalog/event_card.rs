@@ -3,8 +3,6 @@
 use std::sync::Arc;
 
 use marquee_http::App;
-use marquee_views::pricing::price_text::order_fee_notice;
-use marquee_views::catalog::start_text::format_start;
 use marquee_ledger::EventId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_services::organizations::storefronts::Shop;
@@ -12,6 +10,8 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance, VenueDetails};
 use marquee_state::catalog::query::ListedEvent;
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::pricing::price_text::order_fee_notice;
 
 use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::event_sale_notice;

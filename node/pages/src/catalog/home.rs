@@ -4,19 +4,14 @@ use askama::Template;
 use axum::http::{HeaderMap, HeaderValue, Uri, header};
 use axum::response::Response;
 use marquee_formats::datetime::parse_date;
-use marquee_services::problem::Problem;
-use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_http::credentials::cookies;
+use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_ledger::{EventId, PerformanceId};
-use marquee_search::places::PlaceResolver;
+use marquee_search::places::{CityName, PlaceResolver};
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::EventKind;
-use marquee_search::places::CityName;
-use marquee_state::catalog::query::CursorPosition;
-use marquee_state::catalog::query::EventCursor;
-use marquee_state::catalog::query::EventFilter;
-use marquee_state::catalog::query::LocationFilter;
-use marquee_state::catalog::query::TimeBound;
+use marquee_state::catalog::query::{CursorPosition, EventCursor, EventFilter, LocationFilter, TimeBound};
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::billboard::HomeHighlights;
@@ -25,13 +20,10 @@ use crate::catalog::storefront_card::StorefrontCard;
 use crate::catalog::visitor_location::VisitorLocation;
 use crate::operations::setup::landing_page;
 use crate::packages::overview::PackageCard;
-use crate::site::error_pages::INVALID_DATE_MESSAGE;
-use crate::site::error_pages::INVALID_KIND_MESSAGE;
-use crate::site::error_pages::ProblemView;
-use crate::site::error_pages::UNKNOWN_LOCATION_MESSAGE;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::site::error_pages::{
+    INVALID_DATE_MESSAGE, INVALID_KIND_MESSAGE, ProblemView, UNKNOWN_LOCATION_MESSAGE,
+};
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 /// Events per page. The smaller size applies when recommendations are shown above the list.
 const PAGE_SIZE: usize = 24;

@@ -1,17 +1,16 @@
 //! Public pages and feeds for events, venues and performers.
 
-pub(crate) mod capacity;
-pub(crate) mod events;
-pub(crate) mod performances;
-pub(crate) mod venues;
 pub(crate) mod billboard;
+pub(crate) mod capacity;
 pub(crate) mod day_picker;
 pub(crate) mod embed;
 pub(crate) mod event;
 pub(crate) mod event_card;
+pub(crate) mod events;
 pub(crate) mod feeds;
 pub(crate) mod home;
 pub(crate) mod images;
+pub(crate) mod performances;
 pub(crate) mod performer;
 pub(crate) mod preview;
 pub(crate) mod reviews;
@@ -20,4 +19,5 @@ pub(crate) mod storefront;
 mod storefront_card;
 pub(crate) mod timetable;
 pub(crate) mod venue;
+pub(crate) mod venues;
 pub(crate) mod visitor_location;

@@ -5,23 +5,19 @@ use std::sync::Arc;
 use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{Pagination, encode_cursor};
-use marquee_views::search::body::search_path;
-use marquee_views::search::body::performer_path;
 use marquee_search::fold::fold;
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::FollowTarget;
 use marquee_state::catalog::cache::{CatalogIndex, EventScope};
 use marquee_state::catalog::entity::Event;
+use marquee_views::search::body::{performer_path, search_path};
 
 use crate::accounts::follows::{FollowButton, load_follows};
 use crate::catalog::event_card::EventCard;
 use crate::catalog::images::ImageView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, redirect_to};
 
 const PAGE_SIZE: usize = 60;
 

@@ -5,17 +5,16 @@
 
 use axum::response::Response;
 use jiff::tz::TimeZone;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{CanonicalUrl, Id, Pagination, Query};
 use marquee_ledger::EventId;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::Event;
 use marquee_state::catalog::cache::CatalogIndex;
 use serde::Deserialize;
 
 use crate::catalog::event::{ShowtimeFilter, build_event_page};
 use crate::catalog::reviews::ReviewFormView;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, redirect_to};
 
 /// A validated preview link.
 pub(crate) struct DraftPreview {

@@ -6,11 +6,10 @@ use std::borrow::Cow;
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_http::extract::{CanonicalUrl, Id};
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::{EventId, OrganizationId};
 use marquee_services::catalog::reviews as service;
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::reviews::entity::REVIEW_CHARS_MAX;
 use marquee_state::reviews::{Review, Stars};
 use marquee_texts::Texts;
@@ -18,10 +17,7 @@ use serde::Deserialize;
 
 use crate::catalog::event::{ShowtimeFilter, build_event_page};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::ok_within_timeout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PostedForm, ok_within_timeout, redirect_to};
 
 /// View model of the review form.
 #[derive(Default)]

@@ -6,9 +6,9 @@ use marquee_http::App;
 use marquee_ledger::OrganizationId;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::query::ListedEvent;
+use marquee_views::checkout::links::card_shop_path;
 
 use crate::catalog::images::ImageView;
-use marquee_views::checkout::links::card_shop_path;
 
 const STOREFRONTS_MAX: usize = 6;
 const POSTERS_MAX: usize = 3;

@@ -8,7 +8,6 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use jiff::civil::Date;
-use marquee_views::catalog::start_text::format_program_day;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, VenueId};
 use marquee_services::organizations::storefronts::Shop;
@@ -16,6 +15,7 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::program_day;
 use marquee_texts::FormattedTime;
+use marquee_views::catalog::start_text::format_program_day;
 
 use super::event::details::key_facts;
 use super::event::showtimes::{ShowtimeButton, listed_day, shared_price_notice};

@@ -2,14 +2,15 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::directions_url;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::VenueId;
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::FollowTarget;
 use marquee_state::catalog::entity::Venue;
 use marquee_state::catalog::query::{EventCursor, EventFilter, ListedEvent};
+use marquee_views::catalog::display_text::directions_url;
+use marquee_views::checkout::links::card_shop_path;
 use serde::Deserialize;
 
 use crate::accounts::follows::{FollowButton, load_follows};
@@ -17,13 +18,9 @@ use crate::catalog::event_card::EventCard;
 use crate::catalog::home::EventListPosition;
 use crate::catalog::images::ImageView;
 use crate::catalog::timetable::{Timetable, TimetableScope};
-use marquee_views::checkout::links::card_shop_path;
 use crate::packages::overview::PackageCard;
 use crate::site::formatting::type_label;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, redirect_to};
 
 /// Events per page.
 const PAGE_SIZE: usize = 24;

@@ -2,9 +2,9 @@
 
 use axum::http::{HeaderMap, HeaderValue};
 use marquee_http::App;
-use marquee_views::search::locations::location_parser;
 use marquee_http::credentials::cookies;
 use marquee_search::places::{Country, Point};
+use marquee_views::search::locations::location_parser;
 
 use crate::site::page_context::PageContext;
 

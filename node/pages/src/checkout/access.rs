@@ -6,23 +6,18 @@
 
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::credentials::cookies;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_http::credentials::{cookies, guest_tokens};
 use marquee_ledger::command::{Holder, Secret};
 use marquee_ledger::orders::order::PaymentStatus;
 use marquee_ledger::{Hold, HoldId, Order, OrderId, PerformanceId};
 use marquee_services::holds::seat_holds::HoldTrace;
+use marquee_services::problem::{Problem, kinds};
 
-use crate::orders::confirmation::mark_buying_browser;
 use crate::exchanges::review::may_check_out;
-use crate::site::page_context::CHECKOUT_COOKIE;
-use crate::site::page_context::HELD_COOKIE_SECONDS;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::hash_parts;
-use crate::site::page_context::redirect_to;
-use crate::site::page_context::truncate_hash;
+use crate::orders::confirmation::mark_buying_browser;
+use crate::site::page_context::{
+    CHECKOUT_COOKIE, HELD_COOKIE_SECONDS, PageContext, hash_parts, redirect_to, truncate_hash,
+};
 
 /// The state of a hold at checkout.
 pub(super) enum HoldLookup {

@@ -1,19 +1,15 @@
 //! The checkout's fields for the name on each ticket. A package has one set of fields for all its performances.
 
-use marquee_services::problem::Problem;
 use marquee_services::orders::remote_records::RemoteRecords;
-
-use crate::tickets::attendees::NameField;
-use crate::tickets::attendees::NameGroup;
-use crate::tickets::attendees::describe_name_rules;
-use crate::tickets::attendees::is_blank;
-use crate::tickets::attendees::missing_name;
-use crate::tickets::attendees::ticket_label;
-use super::basket::{Basket, BasketLine};
-use super::form::CheckoutForm;
-use super::form::Feedback;
+use marquee_services::problem::Problem;
 use marquee_views::orders::performance_text::describe_performance;
+
+use super::basket::{Basket, BasketLine};
+use super::form::{CheckoutForm, Feedback};
 use crate::site::page_context::PageContext;
+use crate::tickets::attendees::{
+    NameField, NameGroup, describe_name_rules, is_blank, missing_name, ticket_label,
+};
 
 /// Returns the fields of each line that asks for names.
 pub(super) fn name_groups(

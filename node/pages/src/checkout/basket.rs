@@ -1,18 +1,17 @@
 //! The holds of one checkout: the hold in its URL, and the browser's other holds that can be paid with it.
 
 use axum::http::HeaderValue;
-use marquee_services::problem::Problem;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::checkout::basket::MAX_HOLDS;
 use marquee_ledger::command::Holder;
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{Hold, HoldId, OrderId, OrderKind, PerformanceId};
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::checkout::basket_use_cases::BasketItem;
-
-use super::basket_cookie::{BasketCookie, BasketEntry, basket_key};
-use super::access::HoldLookup;
-use super::access::find_own_hold;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_views::checkout::links::card_shop_path;
+
+use super::access::{HoldLookup, find_own_hold};
+use super::basket_cookie::{BasketCookie, BasketEntry, basket_key};
 use crate::site::page_context::PageContext;
 
 /// A hold that expired longer ago belongs to an earlier visit, and is dropped without a notice.
@@ -60,8 +59,6 @@ pub(crate) fn checkout_path(holds: &[HoldId]) -> String {
         [first, others @ ..] => format!("/checkout/{first}?with={}", format_holds(others)),
     }
 }
-
-
 
 /// Looks up a published performance or a card product. The id may come from a cookie, so drafts stay hidden.
 pub(super) fn public_details(page_context: &PageContext, id: PerformanceId) -> Option<PerformanceDetails> {

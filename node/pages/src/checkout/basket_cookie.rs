@@ -7,19 +7,15 @@ use askama::Template;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
 use data_encoding::BASE64URL_NOPAD;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_venue;
 use marquee_http::credentials::cookies;
 use marquee_ledger::{HoldId, OrganizationId, PerformanceId};
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
+use marquee_views::catalog::display_text::format_venue;
+use marquee_views::orders::performance_text::describe_performance;
 
 use super::basket::public_details;
-use marquee_views::orders::performance_text::describe_performance;
-use crate::site::page_context::HELD_COOKIE_SECONDS;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{HELD_COOKIE_SECONDS, NavItem, PageContext, PageLayout, redirect_to};
 
 const BASKET_COOKIE: &str = "marquee_basket";
 /// Keeps the cookie at about 1.6 kB.

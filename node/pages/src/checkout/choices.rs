@@ -3,22 +3,15 @@
 //! A field that a form omits keeps the hold's value. A rejected choice releases no ticket.
 
 use marquee_formats::forms::amount::parse_amount;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::HoldResize;
-use marquee_ledger::checkout::input::Repricing;
+use marquee_ledger::checkout::input::{HoldOptions, HoldResize, Repricing};
 use marquee_ledger::{Currency, Hold, HoldId};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::sanitize::parse_promo_code;
 
 use super::basket::{Basket, BasketLine};
-use super::codes::applied_codes;
-use super::codes::holds_for_code;
-use super::codes::holds_to_try;
-use super::codes::is_about_code;
+use super::codes::{applied_codes, holds_for_code, holds_to_try, is_about_code};
 use super::form::CheckoutForm;
-use super::quantities::Quantities;
-use super::quantities::type_field;
+use super::quantities::{Quantities, type_field};
 use crate::holds::ticket_form::concession_index;
 use crate::site::page_context::PageContext;
 

@@ -1,13 +1,11 @@
 //! The promo code at checkout. It is typed once, and tried on each line of the basket.
 
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::HoldId;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::sanitize::{normalize_promo_code, parse_promo_code};
 
 use super::basket::Basket;
-use super::form::CheckoutForm;
-use super::form::Feedback;
+use super::form::{CheckoutForm, Feedback};
 use crate::site::page_context::PageContext;
 
 /// The code's controls in `checkout_extras.html`.

@@ -1,34 +1,27 @@
 //! `/organizer/performances/{id}/comps`: issues complimentary tickets.
 
-use marquee_views::exchanges::body;
-use marquee_services::holds::inventory;
 use askama::Template;
 use axum::response::Response;
 use marquee_formats::numbers::parse_integer;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::catalog::hall::HallMap;
-use marquee_services::sales::input::Contact;
-use marquee_services::sales::input::REASON_CHARS_MAX;
+use marquee_services::holds::inventory;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
+use marquee_services::sales::input::{Contact, REASON_CHARS_MAX};
+use marquee_views::exchanges::body;
 use serde_json::{Value, json};
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// Maximum number of seat numbers that are read from the form.
 const MAX_NAMED_SEATS: usize = 200;

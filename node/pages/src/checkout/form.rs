@@ -2,19 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use marquee_views::checkout::input::validate_answers;
-use marquee_views::checkout::input::validate_checkout;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::HoldId;
 use marquee_ledger::checkout::input::Checkout;
 use marquee_ledger::pricing::Question;
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::Texts;
+use marquee_views::checkout::input::{validate_answers, validate_checkout};
+use marquee_views::orders::performance_text::describe_performance;
 use serde::Deserialize;
 
 use super::basket::{Basket, BasketLine, parse_holds};
 use super::codes::is_about_code;
-use marquee_views::orders::performance_text::describe_performance;
 use crate::site::error_pages::ProblemView;
 
 /// The checkout form. Ordering and changing the hold submit the same fields.

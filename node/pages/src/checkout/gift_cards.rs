@@ -2,27 +2,20 @@
 //! A cookie restores them after a reload, a change of the basket or a declined payment.
 
 use axum::http::{HeaderMap, HeaderValue};
-use marquee_views::gift_cards::wording::card_label;
 use marquee_http::credentials::cookies;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_ledger::gift_cards::CardSplit;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::MAX_CARDS_PER_PAYMENT;
+use marquee_ledger::gift_cards::{CardSplit, CardState, MAX_CARDS_PER_PAYMENT};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{Hold, HoldId};
 use marquee_services::gift_cards::products::has_cards;
-use marquee_services::gift_cards::card_balance;
-use marquee_services::gift_cards::own_cards;
-use marquee_services::gift_cards::own_cards;
-use marquee_services::gift_cards::quote_cards;
+use marquee_services::gift_cards::{card_balance, own_cards, quote_cards};
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::Texts;
+use marquee_views::gift_cards::wording::card_label;
 
 use super::basket::{Basket, format_holds, parse_holds};
 use super::form::CheckoutForm;
 use super::lines::hold_lines;
-use crate::gift_cards::balance::CardView;
-use crate::gift_cards::balance::with_pin;
+use crate::gift_cards::balance::{CardView, with_pin};
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::PageContext;
 

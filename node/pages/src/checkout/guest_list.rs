@@ -4,36 +4,26 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::checkout::guest_list::MAX_GUESTS;
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_search::fold::fold;
-use marquee_services::checkout::guest_lines;
-use marquee_services::checkout::guest_list;
-use marquee_services::checkout::guest_list::GuestPreview;
-use marquee_services::checkout::guest_list::LineStatus;
-use marquee_services::checkout::guest_list::ListedGuest;
-use marquee_services::checkout::guest_list::NewGuests;
+use marquee_services::checkout::guest_list::{GuestPreview, LineStatus, ListedGuest, NewGuests};
+use marquee_services::checkout::{guest_lines, guest_list};
+use marquee_services::problem::Problem;
 use marquee_services::sales::input::REASON_CHARS_MAX;
 use marquee_state::organizations::{Permission, Resource};
 use serde::Deserialize;
 
-use crate::refunds::performance_cancellation::is_still_scheduled;
 use super::comps::place_field;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
+use crate::refunds::performance_cancellation::is_still_scheduled;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// Leaves room for untidy lines, so that a browser does not cut a pasted list that is too long without a message.
 const TEXT_CHARS_MAX: usize = 500 * MAX_GUESTS;

@@ -1,47 +1,34 @@
 //! `/checkout/{hold}`: adds the hold to its [basket](super::basket), and changes, extends, releases or orders that.
 
-use marquee_services::checkout::basket_use_cases;
 use std::convert::identity;
 use std::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::Response;
-use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::campaigns::visitor_campaign;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_ledger::box_office::phone_orders::link_token;
 use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::{HoldId, OrderId};
+use marquee_services::checkout::basket_use_cases;
 use marquee_services::checkout::basket_use_cases::BasketItem;
-use marquee_services::sales::input::Contact;
 use marquee_services::checkout::use_cases::OrderInput;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::input::Contact;
+use marquee_views::checkout::links::selection_path;
 use serde::Deserialize;
 
-use super::basket::Basket;
-use super::basket::BasketLookup;
-use super::basket::checkout_path;
-use super::basket::parse_holds;
-use marquee_views::checkout::links::selection_path;
-use super::basket_cookie::BasketCookie;
-use super::access::checkout_proof_cookie;
-use super::access::grant_booking;
-use super::access::previous_attempt;
-use super::access::redirect_to_booking;
+use super::access::{checkout_proof_cookie, grant_booking, previous_attempt, redirect_to_booking};
 use super::attendees::submitted_names;
-use super::choices::apply_choices;
-use super::choices::refresh_prices;
-use super::choices::share_codes;
-use super::form::CheckoutForm;
-use super::form::Feedback;
+use super::basket::{Basket, BasketLookup, checkout_path, parse_holds};
+use super::basket_cookie::BasketCookie;
+use super::choices::{apply_choices, refresh_prices, share_codes};
+use super::form::{CheckoutForm, Feedback};
 use super::gift_cards::remembered_cards;
-use super::page::render_checkout;
-use super::page::render_expired;
+use super::page::{render_checkout, render_expired};
 use crate::exchanges::review::open_checkout;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PostedForm, redirect_to};
 
 /// How long the request waits for the payment result before showing the payment as pending.
 const PAYMENT_RESULT_TIMEOUT: Duration = Duration::from_secs(4);
@@ -298,7 +285,14 @@ async fn book(
     let key = posted.idempotency_key();
     if is_single {
         input.names = submitted_names(page_context, basket, first, form)?;
-        return marquee_services::checkout::use_cases::book_hold(&context, key, first.id, Some(first.hold.secret), input).await;
+        return marquee_services::checkout::use_cases::book_hold(
+            &context,
+            key,
+            first.id,
+            Some(first.hold.secret),
+            input,
+        )
+        .await;
     }
     let mut items = basket.items();
     for (item, line) in items.iter_mut().zip(&basket.lines) {
@@ -320,7 +314,11 @@ pub(crate) async fn extend_hold(
     // The form's plain idempotency key belongs to the order.
     let key = posted.content_idempotency_key();
     let extended = match basket.lines.as_slice() {
-        [only] => marquee_services::holds::use_cases::extend_hold(&context, key, only.id, Some(only.hold.secret)).await.map(drop),
+        [only] => {
+            marquee_services::holds::use_cases::extend_hold(&context, key, only.id, Some(only.hold.secret))
+                .await
+                .map(drop)
+        }
         _several => basket_use_cases::join_holds(&context, key, basket.items(), true).await,
     };
     match extended {
@@ -371,7 +369,9 @@ async fn release(
 ) -> Result<Response, Problem> {
     for BasketItem { hold, token, .. } in basket.items() {
         if holds.contains(&hold)
-            && let Err(problem) = marquee_services::holds::use_cases::release_hold(&page_context.context(), None, hold, token).await
+            && let Err(problem) =
+                marquee_services::holds::use_cases::release_hold(&page_context.context(), None, hold, token)
+                    .await
             && problem.code() != "hold-lapsed"
         {
             return Err(problem);

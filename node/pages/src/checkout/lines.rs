@@ -1,33 +1,24 @@
 //! The view of a basket's lines and donation at checkout.
 
 use marquee_formats::amount::format_decimal;
-use marquee_views::catalog::display_text::distinct_hall_name;
-use marquee_views::catalog::display_text::format_line_item;
-use marquee_views::catalog::display_text::format_seat_with_kind;
-use marquee_views::catalog::display_text::format_venue;
-use marquee_views::catalog::display_text::title_with_formats;
-use marquee_views::catalog::start_text::format_start;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::command::PricedSeat;
 use marquee_ledger::pricing::{LineKind, OrderLine, QuantityLimits};
 use marquee_ledger::{Hold, HoldId};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::sanitize::normalize_promo_code;
 use marquee_texts::currency::decimal_places;
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::display_text::{
+    distinct_hall_name, format_line_item, format_seat_with_kind, format_venue, title_with_formats,
+};
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::orders::performance_text::describe_performance;
 
 use super::basket::{Basket, BasketLine, format_holds};
-use super::choices::add_on_field;
-use super::choices::can_change;
-use super::choices::quantity_of;
-use super::form::CheckoutForm;
-use super::form::Feedback;
-use super::form::SelectOption;
-use super::quantities::QuantityRow;
-use super::quantities::quantity_rows;
-use super::quantities::type_field;
-use marquee_views::orders::performance_text::describe_performance;
+use super::choices::{add_on_field, can_change, quantity_of};
+use super::form::{CheckoutForm, Feedback, SelectOption};
+use super::quantities::{QuantityRow, quantity_rows, type_field};
 use crate::site::page_context::PageContext;
 
 /// A performance, a package or a card in `checkout_choices.html`.

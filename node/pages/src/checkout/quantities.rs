@@ -1,18 +1,16 @@
 //! The number of standing tickets per area at checkout. Types are chosen per ticket, so changing one releases nothing.
 
 use marquee_cluster::replica::Failure;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_seat;
 use marquee_ledger::Hold;
 use marquee_ledger::command::SeatOrArea;
-use marquee_services::sales::SalesService;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::problem::Problem;
+use marquee_services::sales::SalesService;
+use marquee_views::catalog::display_text::format_seat;
 
 use super::basket::BasketLine;
 use super::form::CheckoutForm;
-use crate::holds::ticket_form::Stepper;
-use crate::holds::ticket_form::parse_quantity;
-use crate::holds::ticket_form::tickets_per_hold;
+use crate::holds::ticket_form::{Stepper, parse_quantity, tickets_per_hold};
 use crate::site::page_context::PageContext;
 
 /// The number of tickets in each of a hold's areas. Empty if the hold cannot be resized.

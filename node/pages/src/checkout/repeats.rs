@@ -5,10 +5,10 @@
 
 use marquee_ledger::HoldId;
 use marquee_texts::Texts;
+use marquee_views::orders::performance_text::describe_performance;
 
 use super::basket::{Basket, BasketLine, format_holds};
 use super::form::CheckoutForm;
-use marquee_views::orders::performance_text::describe_performance;
 use crate::site::page_context::PageContext;
 
 /// One question in `checkout_notices.html`.

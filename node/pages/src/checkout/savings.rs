@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_services::problem::Problem;
 use marquee_ledger::{Hold, OrderKind, PackageId};
 use marquee_services::packages::listed_packages;
+use marquee_services::problem::Problem;
 
 use super::basket::Basket;
 use crate::packages::sale_notice;

@@ -1,18 +1,15 @@
 //! Marketing consent at checkout and on the booking page.
 
-use marquee_services::orders::after_sales;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::{Order, OrderId};
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::orders::permissions::OrderRole;
 use marquee_services::orders::access::ActingAs;
+use marquee_services::orders::after_sales;
+use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, PageContext, PostedForm, redirect_to};
 
 /// The choice that is stored with an order, as its buyer sees it.
 pub(crate) struct ConsentNotice {

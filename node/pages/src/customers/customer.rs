@@ -2,9 +2,6 @@
 //!
 //! The page is addressed by one of their orders or renewals, which keeps e-mail addresses out of URLs and logs.
 
-use marquee_services::orders::after_sales;
-use marquee_services::customers::queries::customers::customer_orders;
-use marquee_services::customers::queries::customers::customer_totals;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -12,58 +9,45 @@ use askama::Template;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use axum::response::Response;
-use marquee_services::customers::queries::customers::Customer;
-use marquee_services::customers::queries::customers::CustomerCursor;
-use marquee_services::customers::queries::customers::CustomerOrdersQuery;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_http::extract::{Id, Pagination, encode_cursor};
-use marquee_views::customers::bodies::CustomerReference;
-use marquee_views::customers::export::export_response;
-use marquee_views::packages::pass_wording::pass_key;
-use marquee_views::orders::purchase_details::PurchaseDetails;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_ledger::customers::contact::ContactDetails;
-use marquee_ledger::customers::contact::MAX_ADDRESS_CHARS;
-use marquee_ledger::customers::contact::MAX_NOTE_CHARS;
-use marquee_ledger::customers::contact::MAX_PHONE_CHARS;
+use marquee_http::extract::{Id, Pagination, encode_cursor};
+use marquee_ledger::customers::contact::{
+    ContactDetails, MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS,
+};
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::is_same_text;
 use marquee_ledger::money::currency::PostingAccount;
 use marquee_ledger::{Order, OrderId, TicketId};
-use marquee_services::customers::contacts;
+use marquee_services::customers::actions::{CustomerEdit, can_manage_customers, format_reference};
 use marquee_services::customers::contacts::CustomerProfile;
-use marquee_services::customers::actions;
-use marquee_services::customers::actions::CustomerEdit;
-use marquee_services::customers::actions::can_manage_customers;
-use marquee_services::customers::actions::format_reference;
+use marquee_services::customers::queries::customers::{
+    Customer, CustomerCursor, CustomerOrdersQuery, customer_orders, customer_totals,
+};
+use marquee_services::customers::{actions, contacts};
 use marquee_services::orders::access::ActingAs;
+use marquee_services::orders::after_sales;
+use marquee_services::problem::Problem;
 use marquee_services::sales::input::NAME_CHARS_MAX;
 use marquee_state::organizations::Permission;
 use marquee_state::sales_index::views::customers::{CustomerSums, is_purchase};
 use marquee_texts::FormattedTime;
+use marquee_views::customers::bodies::CustomerReference;
+use marquee_views::customers::export::export_response;
+use marquee_views::orders::purchase_details::PurchaseDetails;
+use marquee_views::packages::pass_wording::pass_key;
 
-use super::list::CustomerRow;
-use super::list::last_zone;
-use crate::orders::staff::purchase_rows::PurchaseRow;
+use super::list::{CustomerRow, last_zone};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
+use crate::orders::staff::purchase_rows::PurchaseRow;
 use crate::packages::renewal::status_name;
 use crate::site::error_pages::ProblemView;
 use crate::site::formatting::url_encode;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 const PAGE_SIZE: usize = 50;
 const FIELD_NAMES: [&str; 3] = ["phone", "address", "note"];
@@ -331,7 +315,8 @@ async fn read_totals(organizer: &OrganizerContext, customer: &CustomerProfile, g
         let mut selection = organizer.app.selling.customer_selection(&customer.grant);
         selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
         let emails = vec![customer.email.to_lowercase()];
-        let (mut found, missing) = customer_totals(&organizer.app.replica, &selection, emails, u64::MAX).await;
+        let (mut found, missing) =
+            customer_totals(&organizer.app.replica, &selection, emails, u64::MAX).await;
         gaps.merge(missing);
         totals.marketing = found.pop().and_then(|found| found.marketing);
     }

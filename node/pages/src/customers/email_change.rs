@@ -4,32 +4,23 @@ use std::collections::BTreeSet;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_views::customers::bodies::CustomerReference;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::{Order, OrderId};
-use marquee_services::customers::contacts;
+use marquee_services::customers::actions::{CustomerEdit, NewEmail};
 use marquee_services::customers::contacts::CustomerProfile;
-use marquee_services::customers::actions;
-use marquee_services::customers::actions::CustomerEdit;
-use marquee_services::customers::actions::NewEmail;
+use marquee_services::customers::{actions, contacts};
+use marquee_services::problem::Problem;
 use marquee_state::organizations::Permission;
+use marquee_views::customers::bodies::CustomerReference;
 
 use super::customer::{action_path, customer_path, customer_trail};
-use crate::orders::staff::purchase_rows::PurchaseRow;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
+use crate::orders::staff::purchase_rows::PurchaseRow;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const EMAIL_CHARS_MAX: usize = 254;
 
@@ -82,8 +73,7 @@ pub(crate) async fn submit_email(
     }
     if form_state.faulty.is_empty() {
         let context = organizer.context();
-        let result =
-            actions::edit_customer(&context, posted.idempotency_key(), path.record, edit).await;
+        let result = actions::edit_customer(&context, posted.idempotency_key(), path.record, edit).await;
         if form_state.record_result(result, first_pointer_segment)?.is_some() {
             return Ok(redirect_to(&customer_path(path.record)));
         }

@@ -2,24 +2,18 @@
 //!
 //! The link may have reached a stranger, so neither the e-mail nor the page has personal data.
 
-use marquee_views::customers::links::confirmation_path;
 use askama::Template;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_services::organizations::branding::Branding;
 use marquee_services::customers::actions;
-use marquee_services::customers::actions::EmailConfirmation;
-use marquee_services::customers::actions::EmailToken;
+use marquee_services::customers::actions::{EmailConfirmation, EmailToken};
+use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::{Problem, kinds};
+use marquee_views::customers::links::confirmation_path;
 use serde::Deserialize;
 
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token};
 
 #[derive(Template)]
 #[template(path = "email_confirmation.html")]
@@ -40,8 +34,6 @@ pub(crate) struct CodeForm {
     code: String,
 }
 
-
-
 pub(crate) async fn show_code_form(
     page_context: PageContext,
     Path(token): Path<String>,
@@ -58,21 +50,18 @@ pub(crate) async fn submit_code(
     let token: EmailToken = token.parse()?;
     let context = page_context.context();
     let texts = page_context.texts();
-    let fault =
-        match actions::confirm_email(&context, posted.idempotency_key(), token, &posted.form.code)
-            .await
-        {
-            Ok(EmailConfirmation::WrongCode(left)) => texts.count("confirm-email-wrong", left),
-            Ok(result) => {
-                let is_partial = result == EmailConfirmation::Partial;
-                return page_context
-                    .render(&ConfirmationPage { is_partial, ..ConfirmationPage::new(&page_context, token) });
-            }
-            Err(problem) if problem.code() == kinds::INVALID.code => {
-                texts.t("confirm-email-digits").into_owned()
-            }
-            Err(problem) => return Err(problem),
-        };
+    let fault = match actions::confirm_email(&context, posted.idempotency_key(), token, &posted.form.code)
+        .await
+    {
+        Ok(EmailConfirmation::WrongCode(left)) => texts.count("confirm-email-wrong", left),
+        Ok(result) => {
+            let is_partial = result == EmailConfirmation::Partial;
+            return page_context
+                .render(&ConfirmationPage { is_partial, ..ConfirmationPage::new(&page_context, token) });
+        }
+        Err(problem) if problem.code() == kinds::INVALID.code => texts.t("confirm-email-digits").into_owned(),
+        Err(problem) => return Err(problem),
+    };
     let page = ConfirmationPage { fault: Some(fault), ..build_form(&page_context, token).await? };
     page_context.render_with_status(StatusCode::UNPROCESSABLE_ENTITY, &page)
 }

@@ -1,18 +1,15 @@
 //! The search and the filters of the customer list.
 
+use marquee_services::customers::audiences::{ANY_PACKAGE, AudienceParams};
 use marquee_services::customers::queries::customer_list::CustomerScan;
 use marquee_services::problem::Problem;
-use marquee_views::customers::bodies::truncate_search;
 use marquee_services::reports::params::non_empty_param;
-use marquee_services::customers::audiences::ANY_PACKAGE;
-use marquee_services::customers::audiences::AudienceParams;
+use marquee_views::customers::bodies::truncate_search;
 use serde::Deserialize;
 
-use crate::orders::staff::order_filters::OrderFilterForm;
-use crate::orders::staff::order_filters::encode_param;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldOption;
+use crate::back_office::forms::form::{Field, FieldOption};
+use crate::orders::staff::order_filters::{OrderFilterForm, encode_param};
 
 /// The parameters that the API has under other names, or not at all.
 #[derive(Deserialize)]

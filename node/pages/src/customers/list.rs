@@ -6,31 +6,25 @@ use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::customers::queries::listed_details::ListedDetails;
-use marquee_services::customers::queries::customer_list::CustomerScan;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_services::customers::actions::find_unlisted_customers;
 use marquee_services::customers::audiences::AudienceParams;
+use marquee_services::customers::queries::customer_list::CustomerScan;
 use marquee_services::customers::queries::customers::Customer;
+use marquee_services::customers::queries::listed_details::ListedDetails;
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::FormattedTime;
 
 use super::customer::customer_path;
 use super::filters::CustomerQuery;
 use super::merge::MatchRow;
-use crate::orders::staff::order_filters::OrderFilterForm;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::overview::search::SearchHit;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
-use crate::back_office::view_models::Badge;
-use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use crate::back_office::view_models::{Badge, Breadcrumb};
+use crate::orders::staff::order_filters::OrderFilterForm;
+use crate::site::page_context::{NavItem, PageLayout};
 
 const PAGE_SIZE: usize = 50;
 const COLUMNS: &[&str] = &[

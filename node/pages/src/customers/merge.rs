@@ -2,19 +2,18 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::customers::queries::customer_lookup::CustomerMatch;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::Query;
-use marquee_views::customers::bodies::CustomerReference;
-use marquee_views::customers::bodies::truncate_search;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_ledger::BookingNumber;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_services::box_office::customer_picks::format_pick;
-use marquee_services::customers::contacts::CustomerProfile;
 use marquee_services::customers::actions;
 use marquee_services::customers::actions::MERGE_FIELDS;
+use marquee_services::customers::contacts::CustomerProfile;
+use marquee_services::customers::queries::customer_lookup::CustomerMatch;
+use marquee_services::problem::Problem;
+use marquee_views::customers::bodies::{CustomerReference, truncate_search};
 use serde::Deserialize;
 
 use super::customer::{action_path, customer_path, customer_trail, display_name};
@@ -22,11 +21,7 @@ use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FormValues;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 /// The labels of [`MERGE_FIELDS`].
 const FIELD_LABELS: [&str; 5] = ["name", "email", "contact-phone", "contact-address", "contact-note"];
@@ -103,9 +98,7 @@ pub(crate) async fn submit_merge(
     let takes: Vec<_> = taken.map(|(_name, field)| field).collect();
     let other = posted.form.get("customer");
     let context = organizer.context();
-    match actions::merge_customers(&context, posted.idempotency_key(), path.record, &other, &takes)
-        .await
-    {
+    match actions::merge_customers(&context, posted.idempotency_key(), path.record, &other, &takes).await {
         Ok(()) => Ok(redirect_to(&customer_path(path.record))),
         Err(problem) => render(&organizer, path.record, false, MergeQuery::default(), Some(problem)).await,
     }
@@ -118,9 +111,7 @@ pub(crate) async fn submit_move(
 ) -> Result<Response, Problem> {
     let other = posted.form.get_non_empty("customer");
     let context = organizer.context();
-    match actions::move_record(&context, posted.idempotency_key(), path.record, other.as_deref())
-        .await
-    {
+    match actions::move_record(&context, posted.idempotency_key(), path.record, other.as_deref()).await {
         Ok(()) => Ok(redirect_to(&customer_path(path.record))),
         Err(problem) => render(&organizer, path.record, true, MergeQuery::default(), Some(problem)).await,
     }

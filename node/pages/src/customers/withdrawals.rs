@@ -4,20 +4,15 @@ use axum::http::Uri;
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
-use marquee_services::customers::queries::withdrawals::Withdrawal;
-use marquee_services::customers::queries::withdrawals::WithdrawalCursor;
 use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_services::sales::SalesService;
 use marquee_services::customers::audiences::WithdrawalParams;
+use marquee_services::customers::queries::withdrawals::{Withdrawal, WithdrawalCursor};
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::SalesService;
 use marquee_state::organizations::Grant;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
+use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet};
 
 const BATCH_SIZE: usize = 500;
 const COLUMNS: &[&str] = &["email", "booking_id", "reason", "at"];

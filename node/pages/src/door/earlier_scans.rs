@@ -1,17 +1,14 @@
 //! Offers to undo the scans that a rescheduled performance has from its earlier date.
 
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
-use marquee_services::door::scanning;
-use marquee_services::door::scan_reset;
+use marquee_services::door::{scan_reset, scanning};
+use marquee_services::problem::Problem;
 use serde::Deserialize;
 
 use crate::back_office::access::OrganizerContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PostedForm, random_token, redirect_to};
 
 /// The tickets that were scanned before some time.
 pub(crate) struct EarlierScans {

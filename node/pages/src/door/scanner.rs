@@ -7,13 +7,11 @@
 use askama::Template;
 use axum::http::HeaderValue;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::IfNoneMatch;
+use marquee_services::problem::Problem;
 
 use crate::site::assets;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 const PERMISSIONS_POLICY: HeaderValue =
     HeaderValue::from_static("camera=(self), geolocation=(), microphone=()");

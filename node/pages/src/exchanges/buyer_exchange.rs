@@ -2,44 +2,36 @@
 //!
 //! The result is a hold, which the buyer reviews at the checkout. Staff use the same steps from the order page.
 
-use marquee_services::orders::access;
-use marquee_http::waiting_room::passes;
-use marquee_views::exchanges::body;
 use std::sync::Arc;
 
 use askama::Template;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use jiff::civil::Date;
-use marquee_views::catalog::display_text::format_line_item;
 use marquee_http::extract::Id;
-use marquee_views::packages::pass_wording::pass_key;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_http::waiting_room::passes;
 use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
-use marquee_ledger::orders::eligibility::PaymentState;
+use marquee_ledger::orders::eligibility::{Action, Party, PaymentState};
 use marquee_ledger::{AccountId, HoldId, Order, OrderId, PerformanceId};
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::orders::access::ActingAs;
 use marquee_services::holds::use_cases::ExchangeInput;
+use marquee_services::orders::access;
+use marquee_services::orders::access::ActingAs;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatFlags;
+use marquee_views::catalog::display_text::format_line_item;
+use marquee_views::exchanges::body;
+use marquee_views::packages::pass_wording::pass_key;
 
 use super::review::open_checkout;
 use super::targets::included_dates;
-use crate::holds::seat_selection::parse_selection;
-use crate::holds::seat_selection::show_exchange_seats;
-use crate::holds::ticket_form::parse_tickets;
-use crate::waiting_room::queue::redirect_to_queue;
 use crate::catalog::day_picker::DayPicker;
+use crate::holds::seat_selection::{parse_selection, show_exchange_seats};
+use crate::holds::ticket_form::parse_tickets;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::waiting_room::queue::redirect_to_queue;
 
 /// The fields of a form in which names repeat.
 pub(crate) type FormPairs = Vec<(String, String)>;
@@ -337,9 +329,16 @@ impl<'v> ExchangeFlow<'v> {
         let key = posted.content_idempotency_key();
         let secret = posted.derive_token();
         let acting = if self.by.is_some() { ActingAs::Seller } else { ActingAs::Buyer };
-        let (_target, held) =
-            marquee_services::holds::use_cases::start_exchange(&self.page_context.context(), key, secret, id, acting, input, &select)
-                .await?;
+        let (_target, held) = marquee_services::holds::use_cases::start_exchange(
+            &self.page_context.context(),
+            key,
+            secret,
+            id,
+            acting,
+            input,
+            &select,
+        )
+        .await?;
         Ok(held.hold)
     }
 

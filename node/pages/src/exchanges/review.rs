@@ -3,25 +3,21 @@
 use askama::Template;
 use axum::http::header;
 use axum::response::Response;
+use marquee_ledger::box_office::phone_orders::link_token;
+use marquee_ledger::command::{Holder, PricedSeat, Secret};
+use marquee_ledger::money::quote::Payout;
+use marquee_ledger::money::{PurchaseView, RefundPreview};
+use marquee_ledger::orders::history::Actor;
+use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
 use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::LineItem;
-use marquee_views::catalog::display_text::format_line_item;
+use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::display_text::{LineItem, format_line_item};
 use marquee_views::catalog::start_text::format_start;
 use marquee_views::gift_cards::wording::describe_card_refunds;
-use marquee_ledger::command::{Holder, PricedSeat, Secret};
-use marquee_ledger::money::PurchaseView;
-use marquee_ledger::money::RefundPreview;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::box_office::phone_orders::link_token;
-use marquee_ledger::money::quote::Payout;
-use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
-use marquee_texts::{FormattedTime, Texts};
+use marquee_views::orders::order_summary::SummaryRow;
 
 use crate::refunds::buyer_cancellation::describe_refund_parts;
-use marquee_views::orders::order_summary::SummaryRow;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PageLayout, redirect_to};
 
 #[derive(Template)]
 #[template(path = "exchange_complete.html")]

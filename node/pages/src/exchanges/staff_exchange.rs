@@ -1,31 +1,25 @@
 //! `/organizer/orders/{id}/exchange`: staff exchange an order's tickets, or create a payment link for the difference.
 
-use marquee_services::orders::access;
 use askama::Template;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_ledger::orders::history::Actor;
 use marquee_ledger::{Hold, HoldId, Order, OrderId, Outcome};
 use marquee_services::box_office::office_level;
-use marquee_services::orders::access::ActingAs;
-use marquee_services::holds::use_cases::EXCHANGE_PERMISSIONS;
 use marquee_services::checkout::use_cases::OrderInput;
+use marquee_services::holds::use_cases::EXCHANGE_PERMISSIONS;
+use marquee_services::orders::access;
+use marquee_services::orders::access::ActingAs;
+use marquee_services::problem::Problem;
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
 use crate::back_office::access::OrganizerContext;
-use crate::exchanges::buyer_exchange::ExchangeChoices;
-use crate::exchanges::buyer_exchange::ExchangeFlow;
-use crate::exchanges::buyer_exchange::FormPairs;
-use crate::exchanges::buyer_exchange::find_field;
+use crate::exchanges::buyer_exchange::{ExchangeChoices, ExchangeFlow, FormPairs, find_field};
 use crate::exchanges::review::ExchangeReview;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/exchange.html")]
@@ -110,16 +104,35 @@ pub(crate) async fn submit_exchange(
         }));
     };
     if find_field(&posted.form, "release").is_some() {
-        marquee_services::holds::use_cases::release_hold(&organizer.context(), key, hold_id, Some(hold.secret)).await?;
+        marquee_services::holds::use_cases::release_hold(
+            &organizer.context(),
+            key,
+            hold_id,
+            Some(hold.secret),
+        )
+        .await?;
         return Ok(redirect_to(&format!("{back}/exchange")));
     }
     if find_field(&posted.form, "extend").is_some() {
-        marquee_services::holds::use_cases::extend_hold(&organizer.context(), key, hold_id, Some(hold.secret)).await?;
+        marquee_services::holds::use_cases::extend_hold(
+            &organizer.context(),
+            key,
+            hold_id,
+            Some(hold.secret),
+        )
+        .await?;
         return Ok(redirect_to(&format!("{back}/exchange?hold={hold_id}")));
     }
     // Without a payment method, the ledger rejects an exchange for which money is due.
     let input = OrderInput::new(storefront.bookings_url());
-    let order = marquee_services::checkout::use_cases::book_hold(&organizer.context(), key, hold_id, Some(hold.secret), input).await?;
+    let order = marquee_services::checkout::use_cases::book_hold(
+        &organizer.context(),
+        key,
+        hold_id,
+        Some(hold.secret),
+        input,
+    )
+    .await?;
     Ok(redirect_to(&organizer.order_path(order)))
 }
 

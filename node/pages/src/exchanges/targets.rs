@@ -3,20 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::distinct_hall_name;
-use marquee_views::catalog::start_text::format_start;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, Order, PerformanceId};
 use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::sales::SalesService;
+use marquee_services::problem::Problem;
+use marquee_services::sales::{PerformanceDetails, SalesService};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::{Capability, Resource};
+use marquee_views::catalog::display_text::distinct_hall_name;
+use marquee_views::catalog::start_text::format_start;
 
-use super::buyer_exchange::ChoiceView;
-use super::buyer_exchange::ExchangeChoices;
-use super::buyer_exchange::ExchangeFlow;
+use super::buyer_exchange::{ChoiceView, ExchangeChoices, ExchangeFlow};
 use crate::catalog::day_picker::{DayPicker, PLAIN_LIST_MAX, Run};
 use crate::catalog::event::showtimes::listed_day;
 use crate::catalog::sale_state::sold_out_label;

@@ -3,21 +3,16 @@
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::gift_cards::CardOrigin;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CardStatus;
+use marquee_ledger::gift_cards::{CardOrigin, CardState, CardStatus};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_services::gift_cards::card_balance;
+use marquee_services::problem::Problem;
 use serde::Deserialize;
 
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm};
 
 #[derive(Template)]
 #[template(path = "card_balance.html")]

@@ -3,50 +3,35 @@
 use askama::Template;
 use axum::response::Response;
 use jiff::tz::TimeZone;
+use marquee_formats::datetime;
 use marquee_formats::forms::amount::{normalize_currency_code, parse_amount};
 use marquee_formats::numbers::parse_integer;
-use marquee_services::imports::card_file;
-use marquee_formats::datetime;
-use marquee_services::imports::order_file;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_views::gift_cards::sold_cards::render_issued_card;
-use marquee_ledger::gift_cards::Card;
-use marquee_ledger::gift_cards::CardEntry;
-use marquee_ledger::gift_cards::CardOrigin;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CardStatus;
-use marquee_ledger::gift_cards::CardTerms;
-use marquee_ledger::money::Initiator;
+use marquee_ledger::gift_cards::{Card, CardEntry, CardOrigin, CardState, CardStatus, CardTerms};
 use marquee_ledger::ids::CardId;
+use marquee_ledger::money::Initiator;
 use marquee_ledger::{AccountId, BookingNumber, VenueId};
-use marquee_services::context::access::require_capability;
-use marquee_services::gift_cards::CardChange;
-use marquee_services::gift_cards::CardChangeValues;
-use marquee_services::gift_cards::VenueCards;
-use marquee_services::gift_cards::change_card_with;
-use marquee_services::gift_cards::load_card;
-use marquee_services::gift_cards::with_visits;
 use marquee_services::accounting::statements::parse_currency;
+use marquee_services::context::access::require_capability;
+use marquee_services::gift_cards::{
+    CardChange, CardChangeValues, VenueCards, change_card_with, load_card, with_visits,
+};
+use marquee_services::imports::{card_file, order_file};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::terms::country_currency;
+use marquee_views::gift_cards::sold_cards::render_issued_card;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
-use crate::imports::orders::SheetImportPage;
 use crate::back_office::view_models::Breadcrumb;
 use crate::gift_cards::balance::CardView;
-use crate::support::staff_names::load_account_names;
+use crate::imports::orders::SheetImportPage;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
+use crate::support::staff_names::load_account_names;
 
 const CHANGES: [(&str, CardChange); 7] = [
     ("block", CardChange::Block),
@@ -102,10 +87,7 @@ pub(super) fn selling_venues(organizer: &OrganizerContext) -> Vec<(String, Venue
     venues
 }
 
-pub(crate) async fn show_card(
-    organizer: OrganizerContext,
-    Id(id): Id<CardId>,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_card(organizer: OrganizerContext, Id(id): Id<CardId>) -> Result<Response, Problem> {
     render_card(&organizer, id, None).await
 }
 
@@ -391,11 +373,7 @@ pub(crate) async fn show_import(
     organizer.render(&page)
 }
 
-pub(super) fn empty_page(
-    organizer: &OrganizerContext,
-    heading: String,
-    form_state: &FormState,
-) -> CardPage {
+pub(super) fn empty_page(organizer: &OrganizerContext, heading: String, form_state: &FormState) -> CardPage {
     CardPage {
         frame: organizer.layout(NavItem::Organize),
         trail: Vec::new(),

@@ -6,40 +6,25 @@ use axum::http::Uri;
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
-use marquee_services::gift_cards::queries::cards::CardFilter;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::gift_cards::CardState;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{Money, VenueId};
 use marquee_services::RequestContext;
-use marquee_services::gift_cards::VenueCards;
-use marquee_services::gift_cards::format_sums;
+use marquee_services::gift_cards::queries::cards::CardFilter;
+use marquee_services::gift_cards::{VenueCards, format_sums};
+use marquee_services::problem::Problem;
 use marquee_state::organizations::{Permission, Resource};
 
-use super::card::CardPage;
-use super::card::empty_page;
-use super::card::selling_venues;
-use super::card::time_zone;
-use super::card::venue_name;
+use super::card::{CardPage, empty_page, selling_venues, time_zone, venue_name};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::ROW_BATCH_SIZE;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
+use crate::back_office::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, Spreadsheet};
 use crate::gift_cards::balance::CardView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const PAGE_SIZE: usize = 50;
 const STATUSES: &[&str] = &["", "active", "empty", "expired", "blocked", "pending", "frozen", "canceled"];
@@ -77,10 +62,7 @@ struct CardListPage {
     next: Option<CardId>,
 }
 
-pub(crate) async fn show_cards(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_cards(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     render_list(organizer, &FormValues::from_query(&uri), String::new()).await
 }
 

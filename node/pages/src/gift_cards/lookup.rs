@@ -3,23 +3,18 @@
 use axum::http::StatusCode;
 use axum::response::Response;
 use futures_util::future::join_all;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardState;
-use marquee_services::gift_cards::VenueCards;
-use marquee_services::gift_cards::count_searched_code;
+use marquee_ledger::gift_cards::{CardCode, CardState};
+use marquee_services::gift_cards::{VenueCards, count_searched_code};
 use marquee_services::orders::seller_list::OrderListParams;
+use marquee_services::problem::Problem;
 
 use super::card::selling_venues;
 use crate::back_office::access::OrganizerContext;
+use crate::back_office::overview::search::{SearchPage, SearchQuery};
 use crate::orders::staff::order_filters::select_orders;
-use crate::back_office::overview::search::SearchPage;
-use crate::back_office::overview::search::SearchQuery;
 use crate::site::formatting::url_encode;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::ok_within_timeout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PostedForm, ok_within_timeout, redirect_to};
 
 /// A code is printed in groups of this length. The card search reads a single group as the end of a code.
 const GROUP_CHARS: usize = 4;

@@ -4,38 +4,24 @@ use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use marquee_formats::forms::amount::{format_for_input, normalize_currency_code, parse_amount};
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
-use marquee_ledger::gift_cards::products::NAME_CHARS_MAX;
+use marquee_ledger::gift_cards::products::{CardProduct, CardProductKind, NAME_CHARS_MAX};
 use marquee_ledger::{Currency, PerformanceId, VenueId};
 use marquee_payments::stripe;
-use marquee_services::gift_cards::products::delete_product;
-use marquee_services::gift_cards::products::list_products;
-use marquee_services::gift_cards::products::save_product;
 use marquee_services::accounting::statements::parse_currency;
+use marquee_services::gift_cards::products::{delete_product, list_products, save_product};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::Venue;
 use marquee_state::catalog::terms::country_currency;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
 use crate::gift_cards::shop::ProductView;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/card_products.html")]

@@ -1,7 +1,5 @@
 //! `/venues/{id}/gift-cards`: choosing a gift card or pass. Paying for it is the ordinary checkout.
 
-use marquee_services::gift_cards::sales;
-use marquee_views::checkout::links::card_shop_path;
 use std::sync::Arc;
 
 use askama::Template;
@@ -9,27 +7,21 @@ use axum::response::Response;
 use marquee_formats::forms::amount::{format_for_input, parse_amount};
 use marquee_formats::numbers::parse_integer;
 use marquee_http::extract::Id;
-use marquee_views::gift_cards::sold_cards::pass_terms;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_ledger::gift_cards::products::CARDS_PER_ORDER_MAX;
-use marquee_ledger::gift_cards::products::CardHoldRequest;
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
-use marquee_ledger::gift_cards::products::MESSAGE_CHARS_MAX;
+use marquee_ledger::gift_cards::products::{
+    CARDS_PER_ORDER_MAX, CardHoldRequest, CardProduct, CardProductKind, MESSAGE_CHARS_MAX,
+};
 use marquee_ledger::{HoldId, OrganizationId, PerformanceId, VenueId};
 use marquee_services::gift_cards::products::list_products;
+use marquee_services::gift_cards::sales;
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::Texts;
+use marquee_views::checkout::links::card_shop_path;
+use marquee_views::gift_cards::sold_cards::pass_terms;
 use serde::Deserialize;
 
 use crate::holds::seat_selection::place_fresh_hold;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "card_shop.html")]
@@ -105,8 +97,6 @@ impl ProductView {
         view
     }
 }
-
-
 
 /// Returns the products of a venue that can be bought online now.
 pub(crate) fn products_on_sale(

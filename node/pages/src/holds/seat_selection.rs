@@ -1,58 +1,41 @@
 //! `/performances/{id}`: the seat map and the best-available form, or the ticket form of a hall without seats.
 
-use marquee_http::waiting_room::passes;
 use std::borrow::Cow;
 
 use askama::Template;
 use axum::http::{HeaderMap, Uri, header};
 use axum::response::{IntoResponse, Response};
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::distinct_hall_name;
-use marquee_views::catalog::display_text::format_venue;
-use marquee_views::catalog::display_text::title_with_formats;
-use marquee_views::pricing::price_text::order_fee_notice;
-use marquee_views::pricing::price_text::price_notice_with_limits;
-use marquee_views::catalog::start_text::format_start;
-use marquee_http::extract::{ClientIp, Id, Query};
 use marquee_http::caches::page_cache::SeatMapView;
-use marquee_services::problem::kinds;
+use marquee_http::extract::{ClientIp, Id, Query};
+use marquee_http::waiting_room::passes;
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, PlacedHold, Selection};
 use marquee_ledger::{HoldId, PerformanceId, RequestKey};
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
 use marquee_state::catalog::seat_map::SeatFlags;
 use marquee_state::sanitize::parse_promo_code;
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::display_text::{distinct_hall_name, format_venue, title_with_formats};
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::pricing::price_text::{order_fee_notice, price_notice_with_limits};
 use serde::Deserialize;
 
 use crate::catalog::sale_state::{SaleState, availability_note};
-use crate::pricing::code_link::CodeLinkView;
-use crate::pricing::code_link::LinkedCode;
-use crate::pricing::code_link::offer_json;
-use crate::exchanges::buyer_exchange::ExchangeSeats;
-use crate::exchanges::buyer_exchange::FormPairs;
-use crate::exchanges::buyer_exchange::find_field;
+use crate::exchanges::buyer_exchange::{ExchangeSeats, FormPairs, find_field};
+use crate::holds::ticket_form::{
+    TicketForm, code_query, concession_index, parse_quantity, parse_tickets, tickets_per_hold,
+};
 use crate::packages::seats::PackageSeats;
-use crate::waitlist::party_form::PartyForm;
-use crate::waitlist::party_form::party_size_max;
-use crate::payments::options::describe_surcharge;
-use crate::payments::options::payment_notice;
-use crate::holds::ticket_form::TicketForm;
-use crate::holds::ticket_form::code_query;
-use crate::holds::ticket_form::concession_index;
-use crate::holds::ticket_form::parse_quantity;
-use crate::holds::ticket_form::parse_tickets;
-use crate::holds::ticket_form::tickets_per_hold;
-use crate::waiting_room::queue::redirect_to_queue;
+use crate::payments::options::{describe_surcharge, payment_notice};
+use crate::pricing::code_link::{CodeLinkView, LinkedCode, offer_json};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::waiting_room::queue::redirect_to_queue;
+use crate::waitlist::party_form::{PartyForm, party_size_max};
 
 #[derive(Template)]
 #[template(path = "performance.html")]
@@ -223,7 +206,13 @@ pub(crate) async fn join_waitlist(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<JoinWaitlistForm>,
 ) -> Result<Response, Problem> {
-    match marquee_services::waitlist::use_cases::request_notification(&page_context.context(), id, posted.form.email.as_deref()).await {
+    match marquee_services::waitlist::use_cases::request_notification(
+        &page_context.context(),
+        id,
+        posted.form.email.as_deref(),
+    )
+    .await
+    {
         Ok(()) => Ok(redirect_to(&format!("/performances/{id}?returns=asked"))),
         Err(problem) => show_rejected_form(&page_context, id, problem, None),
     }
@@ -364,7 +353,8 @@ fn build_page(
     let hall = selling.seat_map(&details.performance)?;
     let Performance { schedule, sale, .. } = &*details.performance;
     let table = details.performance.price_table(now_ms, &[]);
-    let geometry_version = marquee_views::holds::geometry_version::geometry_version_for(&details.performance, &table);
+    let geometry_version =
+        marquee_views::holds::geometry_version::geometry_version_for(&details.performance, &table);
     let table = code.price_table(&details.performance, now_ms).unwrap_or(table);
     let on_sale_from_ms = code.on_sale_from_ms(&details.performance);
     let has = |flag: u8| hall.map.seats.flags.iter().any(|flags| flags.0 & flag != 0);

@@ -1,19 +1,18 @@
 //! The form of a performance without seats: one quantity per area and ticket type.
 
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::command::{AreaRequest, Selection};
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
 use marquee_texts::Texts;
 
-use crate::exchanges::buyer_exchange::find_field;
-use crate::waitlist::party_form::largest_standing_party;
 use crate::catalog::images::ImageView;
+use crate::exchanges::buyer_exchange::find_field;
 use crate::site::page_context::PageContext;
+use crate::waitlist::party_form::largest_standing_party;
 
 /// A quantity's field is named `tickets.AREA.TYPE`, with the area's index and the ticket type's key.
 const FIELD_PREFIX: &str = "tickets.";

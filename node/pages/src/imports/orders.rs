@@ -3,17 +3,14 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::imports::order_file::FIELD_NAMES;
-use marquee_services::imports::order_file::ROWS_MAX;
-use marquee_services::imports::order_file::TEXT_BYTES_MAX;
-use marquee_services::problem::Problem;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_services::imports::order_file::{FIELD_NAMES, ROWS_MAX, TEXT_BYTES_MAX};
+use marquee_services::problem::Problem;
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FieldOption;
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 /// The number of upcoming performances that the form offers. It also has a field for any other one's id.
 const OFFERED_PERFORMANCES: usize = 1_000;
@@ -86,9 +83,7 @@ impl SheetImportPage {
     }
 }
 
-pub(crate) async fn show_order_import(
-    organizer: OrganizerContext,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_order_import(organizer: OrganizerContext) -> Result<Response, Problem> {
     let mut page = SheetImportPage::new(
         &organizer,
         "order-import",

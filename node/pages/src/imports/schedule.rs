@@ -7,15 +7,14 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_formats::import::UPLOAD_BYTES_MAX;
 use marquee_formats::import::builder::format_local_time;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
+use marquee_services::problem::Problem;
 use serde::Deserialize;
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FieldOption;
 use crate::catalog::performances::hall_selection::SelectedHall;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 const DAY_MS: u64 = 86_400_000;
 /// The number of newest events that the form offers even without an upcoming performance.

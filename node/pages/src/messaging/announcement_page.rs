@@ -3,11 +3,11 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::PerformanceId;
 use marquee_services::messaging::announcements::count_recipients;
 use marquee_services::messaging::organizer_messages::{self, AnnouncementForm};
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::messages::announcements::TEXT_CHARS_MAX;
 use marquee_texts::FormattedTime;
@@ -16,11 +16,7 @@ use serde::Deserialize;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/announcing.html")]

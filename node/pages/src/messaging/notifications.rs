@@ -3,23 +3,16 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::{Pagination, encode_cursor};
-use marquee_views::messaging::notification_text::RenderedNotification;
-use marquee_views::messaging::notification_text::render_notification;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_services::messaging::inbox::{self, NotificationCursor};
 use marquee_services::messaging::preferences;
 use marquee_services::messaging::seller_opt_outs::load_seller_opt_outs;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::messages::{MessageId, OptOuts, Topic};
 use marquee_texts::Texts;
+use marquee_views::messaging::notification_text::{RenderedNotification, render_notification};
 use serde::Deserialize;
 
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::format_age;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
 
 /// Notifications per page.
 const PAGE_SIZE: usize = 30;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
 use marquee_services::messaging::preferences;
+use marquee_services::problem::Problem;
 use marquee_state::messages::command::ProfileChange;
 use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
 use marquee_state::messages::{MessageStatus, Topic};
@@ -15,12 +15,7 @@ use serde::Deserialize;
 
 use crate::messaging::notifications::{SavedFlagQuery, topic_label};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 const PAGE_PATH: &str = "/account/preferences";
 const SAVED_REDIRECT_PATH: &str = "/account/preferences?saved=yes";

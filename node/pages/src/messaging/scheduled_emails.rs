@@ -4,29 +4,23 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{Id, Query};
-use marquee_views::messaging::bodies::audience_name;
-use marquee_views::messaging::bodies::format_time_of_day;
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::messaging::organizer_messages::{self, ScheduledMessageForm, event_price_categories};
 use marquee_services::messaging::scheduled::{count_recipients, next_send};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::Event;
 use marquee_state::messages::announcements::TEXT_CHARS_MAX;
 use marquee_state::messages::{MessageAudience, MessageId, ScheduledMessage, ScheduledMessageSpec};
 use marquee_texts::FormattedTime;
+use marquee_views::messaging::bodies::{audience_name, format_time_of_day};
 use serde::Deserialize;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{FieldErrors, FormValues};
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/timed.html")]

@@ -9,18 +9,15 @@ use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
 use marquee_http::extract::RawBody;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::OrganizationId;
 use marquee_services::messaging::email_preferences::{self, SELLER_TOPICS, UnsubscribeLink};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::messages::{OptOutScope, OptOuts};
 
 use crate::messaging::notifications::{
     EmailPreferencesForm, TopicCheckbox, topic_checkboxes as listed, topic_label,
 };
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
 #[template(path = "letters.html")]

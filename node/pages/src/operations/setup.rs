@@ -6,19 +6,15 @@ use marquee_cluster::payments::payment_mode::PaymentMode;
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::GatewayKind;
 use marquee_http::monitor::last_backup_time;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
-use marquee_services::organizations::branding::Branding;
+use marquee_http::{App, routes};
 use marquee_services::operations::has_orders;
+use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::{Role, Roles};
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 
-use crate::site::legal::missing_settings;
-use crate::site::legal::settings_command;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::site::legal::{missing_settings, settings_command};
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
 #[template(path = "operator_setup.html")]

@@ -5,21 +5,16 @@ use std::collections::BTreeMap;
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
-use marquee_services::organizations::branding::Branding;
-use marquee_services::organizations::branding::site;
 use marquee_images::UPLOAD_BYTES_MAX;
+use marquee_services::organizations::branding::{Branding, site};
 use marquee_services::organizations::seller_branding::Logo;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::Role;
 use serde::Deserialize;
 
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "operator_site.html")]

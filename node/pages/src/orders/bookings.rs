@@ -4,31 +4,24 @@ use std::collections::BTreeSet;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_venue;
-use marquee_views::catalog::start_text::format_start;
 use marquee_http::extract::{Pagination, encode_cursor};
-use marquee_views::orders::purchase_details::ItemState;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::orders::purchase_details::PurchaseItem;
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::{Order, OrderId};
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::orders::account_lists::GROUP_TIMEOUT;
-use marquee_services::orders::account_lists::OrderFilter;
-use marquee_services::orders::account_lists::OrderPage;
+use marquee_services::orders::account_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::purchases::current_total;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_services::transfers::offers::tickets_transferred_to;
 use marquee_texts::FormattedTime;
+use marquee_views::catalog::display_text::format_venue;
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::orders::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
 
-use crate::orders::booking::StatusBadge;
-use crate::orders::booking::order_status_badge;
+use crate::orders::booking::{StatusBadge, order_status_badge};
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 use crate::transfers::received_ticket::ticket_status_badge;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
 
 /// Bookings per page. Pages are fetched by purchase date, so they are large to make it likely that the first
 /// one includes the next performance.

@@ -3,23 +3,20 @@
 //! A stranger may have received the booking's link, so the link does not authorize a correction. That takes a
 //! separate proof, which only the checkout hands out. The ledger limits the number and time of corrections.
 
-use marquee_services::orders::after_sales;
 use axum::http::header;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::orders::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
 use marquee_ledger::command::Secret;
+use marquee_ledger::orders::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{Order, OrderId};
+use marquee_services::orders::after_sales;
 use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::Problem;
 use serde::Deserialize;
 
 use crate::orders::booking::show_booking_with_problem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PostedForm, random_token, redirect_to};
 
 /// The data of the thank-you notice.
 pub(crate) struct Confirmation {

@@ -4,24 +4,17 @@
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::credentials::bookings_cookie;
-use marquee_http::credentials::bookings_cookie::BOOKINGS_COOKIE;
-use marquee_http::credentials::bookings_cookie::BOOKINGS_MAX;
-use marquee_http::credentials::bookings_cookie::BOOKINGS_PATH;
-use marquee_http::credentials::cookies;
 use marquee_http::App;
-use marquee_services::problem::Problem;
+use marquee_http::credentials::bookings_cookie::{BOOKINGS_COOKIE, BOOKINGS_MAX, BOOKINGS_PATH};
+use marquee_http::credentials::{bookings_cookie, cookies, guest_tokens};
 use marquee_ledger::command::Secret;
 use marquee_ledger::{Order, OrderId};
-use marquee_services::sales::SalesService;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::problem::Problem;
+use marquee_services::sales::SalesService;
 
 use super::booking::access::find_token;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, PageContext, PostedForm, redirect_to};
 
 /// Order ids with their unverified tokens, the most recently added first.
 pub(crate) struct RememberedBookings(Vec<(OrderId, Secret)>);

@@ -6,30 +6,24 @@ use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use jiff::tz::TimeZone;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
 use marquee_services::organizations::credentials::{CredentialCreator, api_key_creators};
 use marquee_services::organizations::use_cases;
+use marquee_services::problem::Problem;
 use marquee_state::organizations::{ApiKey, Edit};
 use marquee_texts::FormattedTime;
 
 use super::credentials::describe_creator;
 use super::organization_forms::{OrganizationContext, read_membership};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const DAY_MS: u64 = 86_400_000;
 /// The lifetimes that the form offers, in days.
@@ -59,10 +53,7 @@ struct KeyRow {
     is_expired: bool,
 }
 
-pub(crate) async fn show_api_keys(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_api_keys(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let context = OrganizationContext::load(organizer).await?;
     let revoked = selected_key(&context, &FormValues::from_query(&uri))?;
     context.organizer.render(&build_page(&context, revoked, &FormState::default()).await)

@@ -9,12 +9,11 @@ use futures_util::future::join_all;
 use marquee_config::ByteSize;
 use marquee_formats::numbers::parse_integer;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{EventId, OrganizationId};
 use marquee_search::fold::fold;
 use marquee_services::organizations::{fee_for, moderation, payouts, record_or_implicit, use_cases};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{
     Edit, MemberRole, OperatorControls, Organization, OrganizationStatus, PlatformFee,
@@ -22,13 +21,10 @@ use marquee_state::organizations::{
 use marquee_state::sanitize::parse_percent;
 use serde::Deserialize;
 
+use crate::site::page_context::{
+    NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to,
+};
 use crate::support::conversations::format_utc_time;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::ok_within_timeout;
-use crate::site::page_context::redirect_to;
 
 /// Organizations per page.
 const PAGE_SIZE: usize = 25;

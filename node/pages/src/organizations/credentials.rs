@@ -1,9 +1,9 @@
 //! The list of credentials on the team page.
 
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_ledger::AccountId;
 use marquee_services::organizations::credentials::{self, Credential, CredentialCreator};
+use marquee_services::problem::Problem;
 
 use super::organization_forms::OrganizationContext;
 use crate::back_office::localizer::Localizer;
@@ -47,10 +47,7 @@ impl CredentialSection {
     }
 }
 
-pub(crate) fn describe_creator(
-    localizer: &Localizer,
-    creator: Option<&CredentialCreator>,
-) -> String {
+pub(crate) fn describe_creator(localizer: &Localizer, creator: Option<&CredentialCreator>) -> String {
     match creator {
         Some(creator) => {
             localizer.with("credentials-created-by", "name", creator.name.as_ref().unwrap_or(&creator.id))

@@ -4,25 +4,18 @@ use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use jiff::tz::TimeZone;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_services::organizations::host_checks::DnsRecord;
 use marquee_services::organizations::host_claims::{self, HostSetup};
+use marquee_services::problem::Problem;
 
 use super::organization_forms::OrganizationContext;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/host_name.html")]
@@ -50,10 +43,7 @@ struct Step {
     record: Option<DnsRecord>,
 }
 
-pub(crate) async fn show_host_name(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_host_name(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let context = OrganizationContext::load(organizer).await?;
     let page = build_page(&context, &FormState::default()).await?;
     let check_note = FormValues::from_query(&uri).get_non_empty("checked").map(|checked| {

@@ -4,17 +4,12 @@ use askama::Template;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_services::organizations::use_cases;
+use marquee_services::problem::Problem;
 
 use crate::back_office::navigation::redirect_to_dashboard_of;
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token};
 use crate::support::staff_names::load_account_names;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
 
 #[derive(Template)]
 #[template(path = "organizer/invitation.html")]

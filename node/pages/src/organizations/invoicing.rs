@@ -4,30 +4,22 @@
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_services::organizations::invoicing::{
     BankDetailsForm, COMPONENTS_MAX, InvoiceSettingsForm, NOTE_CHARS_MAX, TAXES_MAX, TaxComponentForm,
     TaxDescriptionForm, read_settings, save_settings,
 };
+use marquee_services::problem::Problem;
 use serde_json::Value;
 
 use super::organization_forms::OrganizationContext;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/invoicing.html")]
@@ -40,10 +32,7 @@ struct InvoicingPage {
     settings_form: FormView,
 }
 
-pub(crate) async fn show_invoicing(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_invoicing(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let context = OrganizationContext::load(organizer).await?;
     let settings = read_settings(&context.caller, context.record.id).await?;
     let page = build_page(&context, &FormState::from_fields(to_fields(&settings)), settings.taxes.len());

@@ -2,14 +2,13 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_images::UPLOAD_BYTES_MAX;
 use marquee_services::organizations::record_or_implicit;
 use marquee_services::organizations::seller_branding::Logo;
+use marquee_services::problem::Problem;
 
 use crate::back_office::access::OrganizerContext;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/logo.html")]

@@ -1,8 +1,7 @@
 //! The organization itself: its profile, team, storefront, payouts and integrations.
 
-pub(crate) mod approvals;
-pub(crate) mod seller_sign_up;
 pub(crate) mod api_keys;
+pub(crate) mod approvals;
 pub(crate) mod audit_log;
 pub(crate) mod credentials;
 pub(crate) mod host_name;
@@ -12,5 +11,6 @@ pub(crate) mod logo;
 pub(crate) mod organization_forms;
 pub(crate) mod payouts;
 pub(crate) mod profile;
+pub(crate) mod seller_sign_up;
 pub(crate) mod storefront;
 pub(crate) mod team;

@@ -2,20 +2,15 @@
 
 use std::sync::Arc;
 
-use marquee_views::organizations::input::parse_membership;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::{RequestKey, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::organizations::{record_or_implicit, use_cases};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::organizations::{Edit, MemberRole, Membership, Organization, Permission};
+use marquee_views::organizations::input::parse_membership;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 
 /// An authorized request about the acting organization.
@@ -35,10 +30,7 @@ impl OrganizationContext {
     }
 
     /// Like [`load`](Self::load), for a submission. Rejects a form that was opened for another organization.
-    pub(crate) async fn load_for(
-        organizer: OrganizerContext,
-        form: &FormValues,
-    ) -> Result<Self, Problem> {
+    pub(crate) async fn load_for(organizer: OrganizerContext, form: &FormValues) -> Result<Self, Problem> {
         let context = Self::load(organizer).await?;
         if form.get("organization") != context.record.id.to_string() {
             return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
@@ -52,31 +44,17 @@ impl OrganizationContext {
         record_or_implicit(&self.caller.replica().catalog_cache().read(), self.record.id)
     }
 
-    pub(crate) async fn change(
-        &self,
-        key: Option<RequestKey>,
-        edit: Edit,
-    ) -> Result<(), Problem> {
+    pub(crate) async fn change(&self, key: Option<RequestKey>, edit: Edit) -> Result<(), Problem> {
         use_cases::change(&self.caller, key, self.record.id, edit).await.map(drop)
     }
 
-    pub(crate) fn form(
-        &self,
-        action: &str,
-        groups: Vec<FieldGroup>,
-        form_state: &FormState,
-    ) -> FormView {
+    pub(crate) fn form(&self, action: &str, groups: Vec<FieldGroup>, form_state: &FormState) -> FormView {
         FormView::new(&self.organizer.localizer, action.to_owned(), groups, form_state)
             .with_hidden_field("organization", self.record.id.to_string())
     }
 
     /// Builds a form that also asks for a one-time code if the account has a second factor.
-    pub(super) fn sensitive_form(
-        &self,
-        action: &str,
-        group: FieldGroup,
-        form_state: &FormState,
-    ) -> FormView {
+    pub(super) fn sensitive_form(&self, action: &str, group: FieldGroup, form_state: &FormState) -> FormView {
         self.sensitive_form_after(action, Vec::new(), group, form_state)
     }
 

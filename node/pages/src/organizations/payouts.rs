@@ -3,35 +3,28 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::StorefrontUrl;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_ledger::VenueId;
 use marquee_search::places::Country;
+use marquee_services::accounting::balances::{BalanceDay, BalanceReport};
 use marquee_services::accounting::books::Books;
-use marquee_services::accounting::balances::BalanceDay;
-use marquee_services::accounting::balances::BalanceReport;
 use marquee_services::organizations::credentials::Creators;
 use marquee_services::organizations::fee_for;
 use marquee_services::organizations::payouts::{self, PayoutStatus};
+use marquee_services::problem::Problem;
 use marquee_state::organizations::Permission;
 
 use super::credentials::describe_creator;
 use super::organization_forms::OrganizationContext;
-use crate::back_office::access::OrganizerContext;
 use crate::accounting::accounting_balances::warnings;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::access::OrganizerContext;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/payouts.html")]

@@ -3,33 +3,27 @@
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_views::organizations::input::parse_color;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_ledger::OrganizationId;
 use marquee_services::organizations::shares;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::validation::DESCRIPTION_CHARS_MAX;
 use marquee_state::organizations::{
     Capability, Edit, Permission, ProfileField, Resource, SecurityPolicy, ShareTerms, TillConsent, VenueShare,
 };
 use marquee_texts::FormattedTime;
+use marquee_views::organizations::input::parse_color;
 
 use super::organization_forms::OrganizationContext;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const MINUTE_MS: u64 = 60_000;
 
@@ -73,10 +67,7 @@ enum Section {
     Share,
 }
 
-pub(crate) async fn show_settings(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_settings(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let context = OrganizationContext::load(organizer).await?;
     let is_saved = FormValues::from_query(&uri).contains("saved");
     context.organizer.render(&SettingsPage { is_saved, ..build_page(&context, None) })

@@ -5,21 +5,14 @@ use axum::http::{HeaderMap, header};
 use axum::response::Response;
 use marquee_config::SignUpMode;
 use marquee_http::credentials::cookies;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use marquee_http::{App, routes};
 use marquee_services::organizations::{applications, use_cases};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::organizations::ProfileField;
 use serde::Deserialize;
 
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 /// Marks a browser whose sign-up as a seller waits for the confirmation of an e-mail address.
 const SIGN_UP_COOKIE: &str = "marquee_sell";

@@ -6,10 +6,10 @@ use axum::http::Uri;
 use axum::response::Response;
 use futures_util::future::try_join_all;
 use jiff::tz::TimeZone;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_ledger::AccountId;
 use marquee_services::organizations::{team, use_cases};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::{Edit, Member, MemberRole, Membership, Permission, Resource};
 use marquee_texts::FormattedTime;
@@ -17,19 +17,13 @@ use marquee_texts::FormattedTime;
 use super::credentials::CredentialSection;
 use super::organization_forms::{OrganizationContext, read_membership};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/team.html")]
@@ -71,10 +65,7 @@ struct InvitationRow {
     expires: FormattedTime,
 }
 
-pub(crate) async fn show_team(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_team(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let context = OrganizationContext::load(organizer).await?;
     let query = FormValues::from_query(&uri);
     let member = selected_member(&context, &query)?;

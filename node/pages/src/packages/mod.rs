@@ -1,32 +1,27 @@
 //! Season tickets for buyers. Every path ends with the holds of a complete set, which the ordinary checkout sells.
 
-pub(crate) mod staff;
 pub(crate) mod overview;
 pub(crate) mod renewal;
 pub(crate) mod seats;
+pub(crate) mod staff;
 
-use marquee_views::packages::offer::ShopPackage;
 use std::collections::BTreeSet;
 
-use marquee_views::pricing::price_text::order_fee_notice;
-use marquee_views::packages::pass_wording::is_pass;
-use marquee_views::packages::pass_wording::pass_key;
 use marquee_http::App;
-use marquee_services::problem::Problem;
 use marquee_ledger::packages::{PackageKind, PackageOffer};
 use marquee_ledger::pricing::{FeeScope, SaleKind};
 use marquee_ledger::{Order, PackageId};
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::packages;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_texts::Texts;
+use marquee_views::orders::performance_text::describe_performance;
+use marquee_views::packages::offer::ShopPackage;
+use marquee_views::packages::pass_wording::{is_pass, pass_key};
+use marquee_views::pricing::price_text::order_fee_notice;
 
 use crate::payments::options::package_options;
-use marquee_views::orders::performance_text::describe_performance;
 use crate::site::page_context::PageContext;
-
-
-
-
 
 /// Loads a package that the request's host sells.
 async fn load_shop_package(page_context: &PageContext, id: PackageId) -> Result<ShopPackage, Problem> {
@@ -66,8 +61,6 @@ pub(crate) fn describe_kind(texts: Texts, offer: &PackageOffer, is_pass: bool) -
         None => texts.count(pass_key("season-series-summary", is_pass), offer.dates.len()),
     }
 }
-
-
 
 /// States the largest saving over single tickets, rounded down to a whole percent.
 pub(crate) fn describe_saving(texts: Texts, offer: &PackageOffer) -> Option<String> {

@@ -1,6 +1,5 @@
 //! `/packages/{id}`: a package's performances and prices. Also the cards that lead there.
 
-use crate::packages::load_shop_package;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -9,34 +8,29 @@ use axum::http::Uri;
 use axum::response::Response;
 use futures_util::future::join_all;
 use marquee_cluster::availability::PublicAvailability;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_venue;
-use marquee_views::catalog::start_text::format_start;
 use marquee_http::extract::Id;
-use marquee_views::packages::pass_wording::pass_key;
-use marquee_ledger::packages::OfferPrice;
 use marquee_ledger::catalog::terms::Price;
+use marquee_ledger::packages::OfferPrice;
 use marquee_ledger::{EventId, PackageId, PerformanceId, VenueId};
 use marquee_services::organizations::storefronts::Shop;
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::packages;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::Texts;
+use marquee_views::catalog::display_text::format_venue;
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::packages::offer::{ShopPackage, highest_order_fees};
+use marquee_views::packages::pass_wording::pass_key;
 
 use super::seats::query_values;
-use marquee_views::packages::offer::ShopPackage;
-use super::describe_kind;
-use super::describe_saving;
-use marquee_views::packages::offer::highest_order_fees;
-use super::min_events;
-use super::sale_notice;
+use super::{describe_kind, describe_saving, min_events, sale_notice};
 use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::sold_out_label;
-use crate::payments::options::describe_options;
-use crate::payments::options::package_options;
+use crate::packages::load_shop_package;
+use crate::payments::options::{describe_options, package_options};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{PageContext, PageLayout};
 
 /// A storefront shows the packages of this many venues. Each venue's timetable shows its own.
 pub(crate) const VENUES_MAX: usize = 20;

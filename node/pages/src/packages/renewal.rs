@@ -1,40 +1,31 @@
 //! `/packages/{id}/renewal`: a subscriber renews, changes or gives up the kept seats, with the key of an e-mailed link.
 
-use marquee_views::packages::offer::KeptSeat;
-use marquee_views::packages::offer::RenewalOffer;
-use crate::packages::load_shop_package;
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_views::catalog::display_text::format_seat_with_kind;
-use marquee_views::catalog::display_text::format_venue;
-use marquee_http::extract::{Id, Query};
-use marquee_views::box_office::links::renewal_path;
-use marquee_http::credentials::guest_tokens;
 use marquee_http::App;
-use marquee_services::problem::Problem;
+use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, Query};
 use marquee_ledger::command::{SeatOrArea, Secret};
 use marquee_ledger::packages::{Renewal, RenewalStatus};
 use marquee_ledger::{PackageId, RenewalId, RequestKey};
-use marquee_services::payments::without_gateway::PaymentOptions;
 use marquee_services::packages;
 use marquee_services::packages::PackageHoldInput;
+use marquee_services::payments::without_gateway::PaymentOptions;
+use marquee_services::problem::Problem;
 use marquee_state::keys::random_bytes;
 use marquee_texts::Texts;
+use marquee_views::box_office::links::renewal_path;
+use marquee_views::catalog::display_text::{format_seat_with_kind, format_venue};
+use marquee_views::packages::offer::{KeptSeat, RenewalOffer, ShopPackage};
 use serde::Deserialize;
 
-use marquee_views::packages::offer::ShopPackage;
 use crate::checkout::basket::checkout_path;
-use crate::exchanges::buyer_exchange::FormPairs;
-use crate::exchanges::buyer_exchange::find_field;
-use crate::payments::options::describe_options;
-use crate::payments::options::package_options;
+use crate::exchanges::buyer_exchange::{FormPairs, find_field};
+use crate::packages::load_shop_package;
+use crate::payments::options::{describe_options, package_options};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "packages/renewal.html")]
@@ -56,10 +47,6 @@ struct RenewalPage {
     program: Vec<String>,
 }
 
-
-
-
-
 #[derive(Deserialize)]
 pub(crate) struct RenewalQuery {
     #[serde(default)]
@@ -67,8 +54,6 @@ pub(crate) struct RenewalQuery {
     /// Set in the e-mail's main link, which leads straight to the checkout.
     pay: Option<String>,
 }
-
-
 
 /// Returns the name of a renewal's status in forms and text keys.
 pub(crate) fn status_name(renewal: &Renewal) -> &'static str {
@@ -128,8 +113,6 @@ pub(crate) async fn submit_renewal(
     hold_seats(&offer, &page_context, &chosen, posted.content_idempotency_key(), posted.derive_token()).await
 }
 
-
-
 async fn load_offer(page_context: &PageContext, id: PackageId, key: &str) -> Result<RenewalOffer, Problem> {
     let (renewal, secret) = key.split_once('.').unwrap_or_default();
     let (Ok(renewal), Some(secret)) = (renewal.parse::<RenewalId>(), guest_tokens::decode(secret)) else {
@@ -149,7 +132,8 @@ fn has_same_types(offer: &RenewalOffer, page_context: &PageContext) -> Result<bo
 }
 
 /// Redirects to the checkout with the seats of `chosen`, or shows why they cannot be held.
-async fn hold_seats(offer: &RenewalOffer,
+async fn hold_seats(
+    offer: &RenewalOffer,
     page_context: &PageContext,
     chosen: &Renewal,
     key: Option<RequestKey>,
@@ -170,7 +154,8 @@ async fn hold_seats(offer: &RenewalOffer,
     }
 }
 
-fn build_page(offer: &RenewalOffer,
+fn build_page(
+    offer: &RenewalOffer,
     page_context: &PageContext,
     problem: Option<&Problem>,
 ) -> Result<RenewalPage, Problem> {

@@ -3,46 +3,36 @@
 //! A series takes one step. A choose-your-own package takes one per performance, and the URL carries the earlier
 //! selections, because seats are held only as a complete set.
 
-use marquee_views::exchanges::body;
-use marquee_http::waiting_room::passes;
-use crate::packages::load_shop_package;
 use std::collections::BTreeSet;
 
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::Response;
 use marquee_http::extract::Id;
-use marquee_views::packages::pass_wording::pass_key;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_http::waiting_room::passes;
+use marquee_ledger::catalog::terms::Price;
 use marquee_ledger::checkout::basket::MAX_TICKETS;
 use marquee_ledger::command::Selection;
 use marquee_ledger::packages::{MAX_SERIES_DATES, OfferPrice};
 use marquee_ledger::pricing::SaleKind;
-use marquee_ledger::catalog::terms::Price;
 use marquee_ledger::{HoldId, PackageId};
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::packages;
 use marquee_services::packages::PackageHoldInput;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::prices::PriceTable;
+use marquee_views::exchanges::body;
+use marquee_views::packages::offer::{ShopPackage, highest_order_fees};
+use marquee_views::packages::pass_wording::pass_key;
 
-use marquee_views::packages::offer::ShopPackage;
-use super::describe_kind;
-use marquee_views::packages::offer::highest_order_fees;
-use super::min_events;
-use super::overview;
-use super::sale_notice;
+use super::{describe_kind, min_events, overview, sale_notice};
 use crate::checkout::basket::checkout_path;
-use crate::exchanges::buyer_exchange::FormPairs;
-use crate::exchanges::buyer_exchange::find_field;
-use crate::holds::seat_selection::parse_selection;
-use crate::holds::seat_selection::show_package_seats;
-use crate::holds::ticket_form::parse_quantity;
-use crate::holds::ticket_form::tickets_per_hold;
-use crate::waiting_room::queue::redirect_to_queue;
+use crate::exchanges::buyer_exchange::{FormPairs, find_field};
+use crate::holds::seat_selection::{parse_selection, show_package_seats};
+use crate::holds::ticket_form::{parse_quantity, tickets_per_hold};
+use crate::packages::load_shop_package;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PostedForm, redirect_to};
+use crate::waiting_room::queue::redirect_to_queue;
 
 /// The seat page's role in a package.
 pub(crate) struct PackageSeats {

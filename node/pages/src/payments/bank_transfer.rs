@@ -1,19 +1,16 @@
 //! Bank transfers at checkout and on the booking page, and withdrawing an order that awaits one.
 
-use marquee_services::orders::after_sales;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::{BookingNumber, Order, OrderId};
-use marquee_services::sales::PerformanceDetails;
+use marquee_services::orders::after_sales;
 use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
+use marquee_views::refunds::refund_text::describe_transfer_request;
 
 use crate::checkout::basket::Basket;
-use marquee_views::refunds::refund_text::describe_transfer_request;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, PageContext, PostedForm, redirect_to};
 
 /// The checkout's option to pay by bank transfer.
 pub(crate) struct BankTransferChoice {

@@ -2,29 +2,22 @@
 
 use std::borrow::Cow;
 
-use marquee_services::problem::Problem;
-use marquee_views::gift_cards::wording::describe_credit;
-use marquee_views::orders::purchase_details::PurchaseItem;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardOrigin;
+use marquee_ledger::gift_cards::{CardCode, CardOrigin};
 use marquee_ledger::money::PurchaseView;
-use marquee_ledger::payments::debts::DebtKind;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::orders::eligibility::DisputeState;
+use marquee_ledger::orders::order::{GatewayRefundState, OrderStatus, PaymentStatus, Refund, RefundStatus};
+use marquee_ledger::payments::debts::DebtKind;
+use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::{Currency, Order};
 use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
-
 use marquee_views::checkout::links::selection_path;
-use crate::orders::booking::StatusBadge;
-use crate::orders::booking::translate_reason;
-use marquee_views::payments::failure_text::describe_payment_failure;
-use marquee_views::payments::failure_text::has_failed_payment;
+use marquee_views::gift_cards::wording::describe_credit;
+use marquee_views::orders::purchase_details::PurchaseItem;
+use marquee_views::payments::failure_text::{describe_payment_failure, has_failed_payment};
+
+use crate::orders::booking::{StatusBadge, translate_reason};
 use crate::site::page_context::PageContext;
 
 /// An explanation shown in addition to the booking's status.

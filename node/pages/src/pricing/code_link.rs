@@ -2,17 +2,17 @@
 
 use std::net::IpAddr;
 
-use marquee_services::problem::Problem;
 use marquee_ledger::PerformanceId;
-use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_ledger::pricing::promo_codes::CodeAccess;
+use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
 use marquee_texts::Texts;
+use marquee_views::orders::order_summary::format_percent;
 use serde_json::json;
 
-use marquee_views::orders::order_summary::format_percent;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::PageContext;
 

@@ -7,19 +7,14 @@ use marquee_formats::datetime::parse_time;
 use marquee_formats::forms::series::WEEKDAYS;
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_services::catalog::planner::DAY_MINUTES;
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::TermsLayer;
 use marquee_services::pricing::terms::price_lists;
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Format, VenueKind};
+use marquee_state::catalog::terms::{ListChoice, TermsLayer};
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues};
 use crate::back_office::localizer::Localizer;
 
 const UNLISTED: &str = "must be one of the listed values";
@@ -44,10 +39,7 @@ pub(crate) fn choice_field(
 }
 
 /// Returns `None` if the field is blank or invalid.
-pub(super) fn parse_choice(
-    fields: &FormValues,
-    errors: &mut FieldErrors,
-) -> Option<ListChoice> {
+pub(super) fn parse_choice(fields: &FormValues, errors: &mut FieldErrors) -> Option<ListChoice> {
     fields
         .get_non_empty("price_list")?
         .parse::<ListChoice>()
@@ -159,11 +151,7 @@ fn time_range(from: Option<u16>, until: Option<u16>) -> Option<(u16, u16)> {
 }
 
 /// Summarizes when a list applies, such as `Fri, Sat · 10:00 PM–2:00 AM`.
-pub(super) fn describe(
-    localizer: &Localizer,
-    catalog: &CatalogIndex,
-    list: &TermsLayer,
-) -> String {
+pub(super) fn describe(localizer: &Localizer, catalog: &CatalogIndex, list: &TermsLayer) -> String {
     let conditions = &list.conditions;
     let mut parts = Vec::new();
     if list.is_automatic {

@@ -4,33 +4,24 @@ use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use marquee_http::extract::Id;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_ledger::PriceListId;
-use marquee_services::pricing::terms::LayerChange;
-use marquee_services::pricing::terms::TermsReport;
+use marquee_services::pricing::terms::{
+    LayerChange, TermsReport, outdated_performances, planned_updates, preview_change, price_lists,
+    read_layer, save_change, update_outdated,
+};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::terms::TermsScope;
-use marquee_services::pricing::terms::outdated_performances;
-use marquee_services::pricing::terms::planned_updates;
-use marquee_services::pricing::terms::preview_change;
-use marquee_services::pricing::terms::price_lists;
-use marquee_services::pricing::terms::read_layer;
-use marquee_services::pricing::terms::save_change;
-use marquee_services::pricing::terms::update_outdated;
 
 use super::list_conditions;
 use super::shared_terms::is_within_reach;
 use super::terms_report::{ReportView, outdated_notice, report_page, saved_url, summarize};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/price_lists.html")]
@@ -64,10 +55,7 @@ struct ChangePage {
     has_pending: bool,
 }
 
-pub(crate) async fn list_price_lists(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn list_price_lists(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let query = FormValues::from_query(&uri);
     let localizer = &organizer.localizer;
     let context = organizer.context();
@@ -132,10 +120,7 @@ pub(crate) async fn delete_price_list(
 }
 
 /// Lists the performances that lack their inherited terms.
-pub(crate) async fn show_updates(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_updates(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let context = organizer.context();
     let page = report_page(&FormValues::from_query(&uri));
     let report =

@@ -12,17 +12,12 @@ use marquee_formats::forms::rules::TaxForm;
 use marquee_formats::forms::series::format_local_minute;
 use marquee_ledger::Currency;
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS, Tax};
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::TermsField;
 use marquee_state::catalog::rules::INSTRUCTIONS_CHARS_MAX;
+use marquee_state::catalog::terms::{PartialTerms, TermsField};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues};
 use crate::back_office::forms::form_json::JsonValueKind;
 use crate::back_office::localizer::Localizer;
 
@@ -321,10 +316,7 @@ pub(crate) fn push_tax_fields(tax: Option<Tax>, fields: &mut FormValues) {
 }
 
 /// Parses a venue's tax. Returns `None` if the submission lacks the fields, and `Some(None)` if the rate is blank.
-pub(crate) fn parse_tax(
-    fields: &FormValues,
-    errors: &mut FieldErrors,
-) -> Option<Option<TaxForm>> {
+pub(crate) fn parse_tax(fields: &FormValues, errors: &mut FieldErrors) -> Option<Option<TaxForm>> {
     if !fields.contains("tax-rate_percent") {
         return None;
     }
@@ -381,11 +373,7 @@ impl Section {
     }
 
     /// Builds a group for each row in `fields`, and one for a new row.
-    pub(crate) fn field_groups(
-        &self,
-        localizer: &Localizer,
-        fields: &FormValues,
-    ) -> Vec<FieldGroup> {
+    pub(crate) fn field_groups(&self, localizer: &Localizer, fields: &FormValues) -> Vec<FieldGroup> {
         let currency = fields.get("currency").parse::<Currency>().ok();
         let mut groups = Vec::new();
         let named = (0..self.row_count(fields)).take_while(|row| self.is_named(*row, fields)).count();

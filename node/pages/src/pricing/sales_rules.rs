@@ -2,17 +2,14 @@
 
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::pricing::stock::Stock;
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsRequest;
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::command::{Action, PerformanceOffer};
 use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::terms::{ListChoice, PartialTerms, TermsField, TermsRequest};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::list_conditions::{choice_field, parse_choice};
@@ -20,16 +17,12 @@ use super::terms_editor::performance_input::new_warnings;
 use super::terms_editor::table::NameScheme;
 use super::terms_editor::{FieldNames, TermsEditor, TermsPage, replace_fields};
 use crate::back_office::access::OrganizerContext;
-use crate::catalog::events::bulk_change::NotChanged;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{Field, FieldGroup, FieldOption, FormValues};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::catalog::events::bulk_change::NotChanged;
+use crate::site::page_context::{PostedForm, redirect_to};
 
 /// An authorized request about one performance's terms.
 struct RulesForm {

@@ -7,31 +7,18 @@ use std::collections::BTreeSet;
 
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_http::routes;
 use marquee_ledger::{PriceListId, RequestKey, VenueId};
 use marquee_services::RequestContext;
-use marquee_services::pricing::terms::LayerChange;
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsLayer;
-use marquee_services::pricing::terms::TermsReport;
-use marquee_state::catalog::terms::TermsScope;
-use marquee_services::pricing::terms::include_exceptions;
-use marquee_services::pricing::terms::layer_venues;
-use marquee_services::pricing::terms::layer_zone;
-use marquee_services::pricing::terms::needs_all_venues;
-use marquee_services::pricing::terms::new_list_id;
-use marquee_services::pricing::terms::planned_updates;
-use marquee_services::pricing::terms::preview_change;
-use marquee_services::pricing::terms::preview_exceptions;
-use marquee_services::pricing::terms::read_layer;
-use marquee_services::pricing::terms::resolve_layer;
-use marquee_services::pricing::terms::save_change;
+use marquee_services::pricing::terms::{
+    LayerChange, TermsReport, include_exceptions, layer_venues, layer_zone, needs_all_venues, new_list_id,
+    planned_updates, preview_change, preview_exceptions, read_layer, resolve_layer, save_change,
+};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::entity::PriceCategory;
-use marquee_state::catalog::terms::country_currency;
+use marquee_state::catalog::terms::{
+    ListChoice, PartialTerms, TermsField, TermsLayer, TermsScope, country_currency,
+};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{Permission, Resource};
 
@@ -41,13 +28,10 @@ use super::terms_editor::table::NameScheme;
 use super::terms_editor::{FieldNames, TermsEditor, TermsPage, digest, replace_fields};
 use super::terms_report::{ReportView, current_prices, outdated_notice, report_page, saved_url};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PostedForm, redirect_to};
 
 /// The hidden field with the digest of a table that was prefilled from the [`CurrentPrices`]. A preview keeps it,
 /// because the confirmation must be parsed like the first submission to yield the same change.
@@ -56,10 +40,7 @@ const PREFILL_FIELD: &str = "shown-prefill";
 const INCLUDE_OFFERED_FIELD: &str = "include-offered";
 
 /// Shows the terms that the URL names. A new price list starts as a copy of the list in the parameter `copy`.
-pub(crate) async fn show_terms(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_terms(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let form = Box::new(LayerForm::load(organizer, &uri, None)?);
     let query = FormValues::from_query(&uri);
     let editor = form.editor(&form.initial);
@@ -163,11 +144,7 @@ pub(crate) async fn submit_terms(
 }
 
 /// Returns whether the caller manages every venue at which the layer can apply.
-pub(super) fn is_within_reach(
-    organizer: &OrganizerContext,
-    scope: TermsScope,
-    layer: &TermsLayer,
-) -> bool {
+pub(super) fn is_within_reach(organizer: &OrganizerContext, scope: TermsScope, layer: &TermsLayer) -> bool {
     !needs_all_venues(&organizer.grant, scope, layer)
         || organizer.is_allowed(Permission::EditCatalog, Resource::Organization(organizer.grant.organization))
 }

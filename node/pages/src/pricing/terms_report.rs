@@ -2,24 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use marquee_services::problem::Problem;
 use marquee_ledger::EventId;
-use marquee_ledger::pricing::{PriceList, SaleKind};
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_services::pricing::terms::ReportPage;
-use marquee_services::pricing::terms::TermsReport;
+use marquee_ledger::pricing::{PriceList, SaleKind};
+use marquee_services::pricing::terms::{ReportPage, TermsReport};
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::terms::PartialTerms;
 
 use super::rules_form;
 use super::terms_editor::policies;
 use super::terms_editor::prices::ticket_name;
 use crate::back_office::access::OrganizerContext;
-use crate::catalog::events::bulk_change::price_categories;
 use crate::back_office::forms::form::FormValues;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
+use crate::catalog::events::bulk_change::price_categories;
 
 /// One page of a [`TermsReport`].
 pub(crate) struct ReportView {

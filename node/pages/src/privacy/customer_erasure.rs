@@ -3,31 +3,22 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_views::customers::bodies::CustomerReference;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::is_same_text;
 use marquee_ledger::privacy::erasure::RetainedData;
 use marquee_services::customers::actions;
-use marquee_services::customers::actions::ErasureReview;
-use marquee_services::customers::actions::format_reference;
+use marquee_services::customers::actions::{ErasureReview, format_reference};
+use marquee_services::problem::{Problem, kinds};
+use marquee_views::customers::bodies::CustomerReference;
 
-use crate::customers::customer::action_path;
-use crate::customers::customer::customer_path;
-use crate::customers::customer::customer_trail;
-use crate::customers::customer::display_name;
-use crate::customers::customer::list_trail;
-use crate::orders::staff::purchase_rows::PurchaseRow;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FormValues;
 use crate::back_office::view_models::Breadcrumb;
+use crate::customers::customer::{action_path, customer_path, customer_trail, display_name, list_trail};
+use crate::orders::staff::purchase_rows::PurchaseRow;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token};
 
 #[derive(Template)]
 #[template(path = "organizer/customer_erasure.html")]
@@ -81,14 +72,7 @@ pub(crate) async fn erase_customer(
 ) -> Result<Response, Problem> {
     let version = posted.form.get_non_empty("version");
     let context = organizer.context();
-    match actions::erase_customer(
-        &context,
-        posted.idempotency_key(),
-        path.record,
-        version.as_deref(),
-    )
-    .await
-    {
+    match actions::erase_customer(&context, posted.idempotency_key(), path.record, version.as_deref()).await {
         Ok(()) => organizer.render(&ErasurePage {
             frame: organizer.layout(NavItem::Organize),
             trail: list_trail(&organizer.localizer),

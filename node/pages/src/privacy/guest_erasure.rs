@@ -3,16 +3,12 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::privacy::erasure::RetainedData;
 use marquee_ledger::{OrderId, TicketId};
+use marquee_services::problem::Problem;
 
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm};
 
 #[derive(Template)]
 #[template(path = "erasure.html")]
@@ -52,7 +48,11 @@ pub(crate) async fn review_ticket_erasure(
     page_context: PageContext,
     Id(id): Id<TicketId>,
 ) -> Result<Response, Problem> {
-    marquee_services::privacy::use_cases::authorize_ticket_erasure(&page_context.app, id, &page_context.credentials())?;
+    marquee_services::privacy::use_cases::authorize_ticket_erasure(
+        &page_context.app,
+        id,
+        &page_context.credentials(),
+    )?;
     render(&page_context, format!("/tickets/{id}"), false, RetainedData::default())
 }
 

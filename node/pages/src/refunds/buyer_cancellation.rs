@@ -1,51 +1,39 @@
 //! `/bookings/{order}/cancel`: select tickets, review the refund, then confirm.
 
-use marquee_services::orders::access;
 use std::borrow::Cow;
 
 use askama::Template;
 use axum::http::{Uri, header};
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_line_item;
-use marquee_views::catalog::display_text::format_order_refund_terms;
-use marquee_views::catalog::display_text::format_seat_with_kind;
-use marquee_http::extract::Id;
-use marquee_views::gift_cards::wording::describe_card_refunds;
-use marquee_services::problem::kinds;
 use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::Id;
 use marquee_ledger::command::CancellingParty;
-use marquee_ledger::money::ChangeContext;
-use marquee_ledger::money::Purchase;
-use marquee_ledger::money::PurchaseChange;
-use marquee_ledger::money::PurchaseState;
-use marquee_ledger::money::PurchaseView;
-use marquee_ledger::money::RefundPreview;
-use marquee_ledger::money::Seller;
-use marquee_ledger::money::plan;
-use marquee_ledger::money::plan;
+use marquee_ledger::money::quote::Payout;
+use marquee_ledger::money::{
+    ChangeContext, Purchase, PurchaseChange, PurchaseState, PurchaseView, RefundPreview, Seller, plan,
+};
+use marquee_ledger::orders::eligibility::{Action, Prohibition};
 use marquee_ledger::orders::history::Actor;
 use marquee_ledger::orders::order::Ticket;
 use marquee_ledger::pricing::LineKind;
-use marquee_ledger::money::quote::Payout;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Prohibition;
 use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_services::door::order_status::DoorStatus;
-use marquee_services::orders::permissions::OrderRole;
+use marquee_services::orders::access;
 use marquee_services::orders::access::ActingAs;
+use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::refunds::use_cases::RefundInput;
 use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
+use marquee_views::catalog::display_text::{
+    format_line_item, format_order_refund_terms, format_seat_with_kind,
+};
+use marquee_views::gift_cards::wording::describe_card_refunds;
+use marquee_views::orders::performance_text::describe_performance;
 use serde::Deserialize;
 
-use marquee_views::orders::performance_text::describe_performance;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "cancel.html")]
@@ -424,6 +412,7 @@ pub(crate) async fn cancel_tickets(
     let tickets: Result<Vec<TicketId>, _> = posted.form.tickets.split_whitespace().map(str::parse).collect();
     let tickets = tickets.map_err(|_no_id| Problem::not_found("ticket"))?;
     let input = RefundInput::cancellation(ActingAs::Either, tickets);
-    marquee_services::refunds::use_cases(&page_context.context(), posted.idempotency_key(), id, input).await?;
+    marquee_services::refunds::use_cases(&page_context.context(), posted.idempotency_key(), id, input)
+        .await?;
     Ok(redirect_to(&format!("/bookings/{id}?notice=canceled")))
 }

@@ -3,29 +3,21 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_services::catalog::REASON_CHARS_MAX;
-use marquee_services::sales::PerformanceDetails;
+use marquee_services::problem::Problem;
 use marquee_services::reports::figures::SeatStatusCounts;
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::command::Action;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
-use crate::back_office::view_models::Breadcrumb;
-use crate::back_office::view_models::format_amounts;
+use crate::back_office::view_models::{Breadcrumb, format_amounts};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/calling_off.html")]

@@ -1,21 +1,18 @@
 //! The review step of the [refund form](super::staff_refund).
 
+use marquee_ledger::money::PurchaseView;
+use marquee_ledger::money::quote::Payout;
+use marquee_ledger::packages::RenewalStatus;
+use marquee_ledger::refunds::remaining_dates::RemainingDate;
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::Problem;
 use marquee_views::gift_cards::wording::describe_card_refunds;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::orders::purchase_details::PurchaseItem;
-use marquee_ledger::money::PurchaseView;
-use marquee_ledger::refunds::remaining_dates::RemainingDate;
-use marquee_ledger::packages::RenewalStatus;
-use marquee_ledger::money::quote::Payout;
-use marquee_services::orders::remote_records::RemoteRecords;
-
-use crate::orders::staff::order_history::has_seat_tickets;
-use super::staff_refund::ItemCheckbox;
-use super::staff_refund::RefundSelection;
-use super::staff_refund::ticket_id;
 use marquee_views::messaging::email_dates::count_seats;
+use marquee_views::orders::purchase_details::{PurchaseDetails, PurchaseItem};
+
+use super::staff_refund::{ItemCheckbox, RefundSelection, ticket_id};
 use crate::back_office::access::OrganizerContext;
+use crate::orders::staff::order_history::has_seat_tickets;
 use crate::packages::added_date_bookings;
 
 /// The refund awaiting confirmation.

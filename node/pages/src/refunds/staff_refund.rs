@@ -1,42 +1,31 @@
 //! `/organizer/orders/{id}/refund`: refunds selected tickets, the order's date, all remaining dates of its purchase,
 //! selected extras, or an amount that leaves the tickets valid. The total is shown before confirmation.
 
-use marquee_services::sales::input;
 use askama::Template;
 use axum::http::{StatusCode, Uri};
 use axum::response::Response;
 use marquee_formats::forms::amount::parse_amount;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::gift_cards::sold_cards::wording;
 use marquee_ledger::command::CancellingParty;
-use marquee_ledger::money::OrderAccount;
-use marquee_ledger::money::PurchaseView;
-use marquee_ledger::money::RefundPreview;
-use marquee_ledger::refunds::remaining_dates::RemainingDate;
-use marquee_ledger::refunds::remaining_dates::RemainingRefund;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
+use marquee_ledger::money::{OrderAccount, PurchaseView, RefundPreview};
+use marquee_ledger::orders::eligibility::{Action, Party};
+use marquee_ledger::refunds::remaining_dates::{RemainingDate, RemainingRefund};
 use marquee_ledger::{Order, OrderId, Refusal, TicketId};
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::gift_cards::credit_restriction;
 use marquee_services::orders::access::ActingAs;
-use marquee_services::refunds::use_cases::RefundInput;
-use marquee_services::refunds::use_cases::RefundScope;
+use marquee_services::problem::Problem;
+use marquee_services::refunds::use_cases::{RefundInput, RefundScope};
+use marquee_services::sales::{PerformanceDetails, input};
+use marquee_views::gift_cards::sold_cards::wording;
+use marquee_views::orders::purchase_details::PurchaseDetails;
 
-use super::review::RefundReview;
-use super::review::build_review;
+use super::review::{RefundReview, build_review};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{FormValues, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/refund.html")]
@@ -180,7 +169,8 @@ pub(crate) async fn issue_refund(
     };
     let input =
         RefundInput { scope, reason: Some(form.fields.get("reason")), is_credit: selection.is_credit };
-    let done = marquee_services::refunds::use_cases(&organizer.context(), posted.idempotency_key(), id, input).await;
+    let done =
+        marquee_services::refunds::use_cases(&organizer.context(), posted.idempotency_key(), id, input).await;
     match form.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&organizer.order_path(id))),
         None => {

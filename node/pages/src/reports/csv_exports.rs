@@ -7,40 +7,31 @@ use axum::http::Uri;
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use marquee_formats::csv_table;
+use marquee_http::App;
 use marquee_http::extract::{Id, Query};
 use marquee_http::responses::streaming;
 use marquee_http::responses::streaming::HeaderFooter;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_ledger::reports::campaigns::CAMPAIGN_PARAMETERS;
-use marquee_ledger::reports::campaigns::Campaign;
 use marquee_ledger::money::Tender;
 use marquee_ledger::orders::order::Ticket;
+use marquee_ledger::reports::campaigns::{CAMPAIGN_PARAMETERS, Campaign};
 use marquee_ledger::{BookingNumber, EventId, Order, PerformanceId};
 use marquee_services::catalog::hall::HallMap;
-use marquee_services::orders::view::OrderView;
 use marquee_services::orders::seller_list::OrderListParams;
+use marquee_services::orders::view::OrderView;
+use marquee_services::problem::Problem;
 use marquee_services::reports::scope::RevenueScope;
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::sales::SalesService;
+use marquee_services::sales::{PerformanceDetails, SalesService};
 use marquee_state::catalog::entity::Performance;
 use serde::Deserialize;
 
 use super::order_payments::{basket_share, channel_name, method_name, tender_cell, tender_cells};
 use super::order_reader::{ExportedOrder, OrderReader, OrderSource};
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
-use crate::back_office::spreadsheet::build_batch;
-use crate::back_office::spreadsheet::csv_response;
-use crate::back_office::spreadsheet::with_byte_order_mark;
 use crate::back_office::access::OrganizerContext;
+use crate::back_office::spreadsheet::{
+    Cell, Format, Row, Spreadsheet, build_batch, csv_response, with_byte_order_mark,
+};
 use crate::orders::staff::order_filters::select_orders;
-use crate::orders::staff::order_lines::add_on_cell;
-use crate::orders::staff::order_lines::amount_cells;
-use crate::orders::staff::order_lines::detail_cells;
-use crate::orders::staff::order_lines::extra_cells;
+use crate::orders::staff::order_lines::{add_on_cell, amount_cells, detail_cells, extra_cells};
 
 const PERFORMANCE_BATCH_SIZE: usize = 100;
 

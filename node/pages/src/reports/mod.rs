@@ -1,7 +1,7 @@
 //! Sales reports, box office reports and exports.
 
-pub mod seller_export;
 pub(crate) mod analytics;
 pub(crate) mod csv_exports;
 mod order_payments;
 mod order_reader;
+pub mod seller_export;

@@ -2,10 +2,9 @@
 
 use marquee_ledger::Order;
 use marquee_ledger::accounting::Method;
-use marquee_ledger::money::Payment;
-use marquee_ledger::money::Tender;
-use marquee_ledger::orders::history::Actor;
 use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::money::{Payment, Tender};
+use marquee_ledger::orders::history::Actor;
 
 use super::order_reader::ExportedOrder;
 use crate::back_office::spreadsheet::Cell;

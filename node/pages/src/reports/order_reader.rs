@@ -2,32 +2,26 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use marquee_services::reports::queries::campaigns::OrderCampaignsQuery;
-use marquee_services::orders::queries::order_list::OrderListCursor;
-use marquee_services::orders::queries::orders::FirstEntriesQuery;
-use marquee_services::orders::queries::orders::OrderPaymentsQuery;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_http::App;
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::money::{Payment, Tender, owed_refunds};
+use marquee_ledger::reports::campaigns::Campaign;
+use marquee_ledger::tickets::attendees::Attendees;
+use marquee_ledger::{EventId, Order, OrderId, PerformanceId, TicketId};
+use marquee_services::orders::queries::order_list::OrderListCursor;
+use marquee_services::orders::queries::orders::{FirstEntriesQuery, OrderPaymentsQuery};
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::orders::search::keywords::Keywords;
 use marquee_services::orders::search::order_search::OrderCursor;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_ledger::tickets::attendees::Attendees;
-use marquee_ledger::reports::campaigns::Campaign;
-use marquee_ledger::money::Payment;
-use marquee_ledger::money::Tender;
-use marquee_ledger::money::owed_refunds;
-use marquee_ledger::money::owed_refunds;
-use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::{EventId, Order, OrderId, PerformanceId, TicketId};
-use marquee_services::sales::SalesService;
-use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::orders::seller_list::SellerOrders;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::reports::queries::campaigns::OrderCampaignsQuery;
+use marquee_services::sales::SalesService;
 use marquee_state::partition::Partition;
+use marquee_views::orders::donations::{donation_line, open_donation};
 
 use crate::back_office::spreadsheet::ROW_BATCH_SIZE;
-use marquee_views::orders::donations::donation_line;
-use marquee_views::orders::donations::open_donation;
 
 const PAGE_SIZE: usize = 128;
 
@@ -65,10 +59,7 @@ impl OrderReader {
     }
 
     /// Returns orders with up to about [`ROW_BATCH_SIZE`] tickets, or `None` at the end. A batch may be empty.
-    pub(crate) async fn next_batch(
-        &mut self,
-        app: &App,
-    ) -> Result<Option<Vec<ExportedOrder>>, Problem> {
+    pub(crate) async fn next_batch(&mut self, app: &App) -> Result<Option<Vec<ExportedOrder>>, Problem> {
         if self.pending.is_empty() {
             if !self.has_next_page {
                 return Ok(None);

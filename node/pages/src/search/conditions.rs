@@ -2,9 +2,9 @@
 
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
-use marquee_views::search::body::ConditionsBody;
 use marquee_search::query::{Audience, TimeOfDay};
 use marquee_texts::Texts;
+use marquee_views::search::body::ConditionsBody;
 
 const AUDIENCES: [Audience; 3] = [Audience::Children, Audience::Adults, Audience::AdultsOnly];
 const TIMES: [TimeOfDay; 4] = [TimeOfDay::MORNING, TimeOfDay::AFTERNOON, TimeOfDay::NIGHT, TimeOfDay::LATE];

@@ -10,34 +10,27 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use marquee_http::extract::Query;
-use marquee_views::search::body::ConditionsBody;
-use marquee_views::search::body::ParsedQueryBody;
-use marquee_views::search::body::SearchOutcomeBody;
-use marquee_views::search::body::SearchResultsBody;
-use marquee_views::search::body::search_path;
-use marquee_views::search::params::CallerLocation;
-use marquee_views::search::params::SearchParams;
-use marquee_views::search::params::SearchRequest;
-use marquee_views::search::results::search_with_alternatives;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds::UNKNOWN_ZIP;
-use marquee_views::search::locations;
 use marquee_search::document::Currency;
 use marquee_search::query::{RADIUS_KM_DEFAULT, RADIUS_KM_MAX};
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::Problem;
+use marquee_services::problem::kinds::UNKNOWN_ZIP;
 use marquee_services::search::use_cases;
 use marquee_state::catalog::entity::Aid;
 use marquee_texts::Texts;
+use marquee_views::search::body::{
+    ConditionsBody, ParsedQueryBody, SearchOutcomeBody, SearchResultsBody, search_path,
+};
+use marquee_views::search::locations;
+use marquee_views::search::params::{CallerLocation, SearchParams, SearchRequest};
+use marquee_views::search::results::search_with_alternatives;
 use serde::Deserialize;
 
 use self::products::Products;
 use self::result_card::{CardOptions, ResultCard};
 use super::catalog::visitor_location::VisitorLocation;
-use super::site::error_pages::ProblemView;
-use super::site::error_pages::UNKNOWN_LOCATION_MESSAGE;
-use super::site::page_context::NavItem;
-use super::site::page_context::PageContext;
-use super::site::page_context::PageLayout;
+use super::site::error_pages::{ProblemView, UNKNOWN_LOCATION_MESSAGE};
+use super::site::page_context::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
 #[template(path = "search.html")]

@@ -1,18 +1,15 @@
 //! Finds season tickets, gift cards and passes. They are few and have no date, so they are not indexed.
 
-use marquee_views::search::body::ParsedLocationBody;
-use marquee_views::search::body::SearchResultsBody;
 use marquee_ledger::VenueId;
 use marquee_search::matching::{Document, Query};
 use marquee_search::places::Point;
 use marquee_state::catalog::cache::CatalogIndex;
+use marquee_views::checkout::links::card_shop_path;
+use marquee_views::search::body::{ParsedLocationBody, SearchResultsBody};
 
 use super::SearchForm;
-use crate::gift_cards::shop::ProductView;
-use marquee_views::checkout::links::card_shop_path;
-use crate::gift_cards::shop::products_on_sale;
-use crate::packages::overview::PackageCard;
-use crate::packages::overview::VENUES_MAX;
+use crate::gift_cards::shop::{ProductView, products_on_sale};
+use crate::packages::overview::{PackageCard, VENUES_MAX};
 use crate::site::page_context::PageContext;
 
 /// Folded words that find every product of a kind, in any language of the page.

@@ -2,14 +2,13 @@
 
 use marquee_cluster::availability::PublicAvailability;
 use marquee_http::App;
-use marquee_views::pricing::price_text::order_fee_notice;
-use marquee_views::catalog::start_text::format_start;
-use marquee_views::search::body::HighlightedText;
-use marquee_views::search::body::SearchHitBody;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::pricing::price_text::order_fee_notice;
+use marquee_views::search::body::{HighlightedText, SearchHitBody};
 
 use crate::catalog::event_card::{first_with_tickets, no_dates_note, performance_query};
 use crate::catalog::images::ImageView;

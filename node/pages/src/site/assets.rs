@@ -16,11 +16,10 @@ use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use marquee_cluster::membership::release_assets::AssetBundle;
-use marquee_http::extract::{ETag, IfNoneMatch};
-use marquee_services::problem::kinds;
-use marquee_http::responses::content_encoding::accepts_encoding;
 use marquee_http::App;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{ETag, IfNoneMatch};
+use marquee_http::responses::content_encoding::accepts_encoding;
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::{Language, Locale, UsedMessageKeys, editor_translation_modules};
 use rust_embed::Embed;
 

@@ -5,9 +5,7 @@
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use marquee_services::organizations::branding::Accents;
-use marquee_services::organizations::branding::Color;
-use marquee_services::organizations::branding::Palette;
+use marquee_services::organizations::branding::{Accents, Color, Palette};
 
 use super::assets::{read_source, url_prefix};
 

@@ -1,17 +1,14 @@
 //! Chooses the brand of a page from its subject, and the storefront that its links lead to.
 
 use marquee_ledger::{Order, OrderId, OrganizationId, TicketId};
-use marquee_services::organizations::branding::Branding;
-use marquee_services::organizations::branding::single_seller;
+use marquee_services::organizations::branding::{Branding, single_seller};
 use marquee_services::organizations::storefronts::{Shop, event_path};
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Event;
+use marquee_views::checkout::links::card_shop_path;
 
 use super::brand_assets;
-use super::page_context::NavItem;
-use super::page_context::PageContext;
-use super::page_context::PageLayout;
-use marquee_views::checkout::links::card_shop_path;
+use super::page_context::{NavItem, PageContext, PageLayout};
 
 /// The URL paths that the header of a seller's pages leads to.
 #[derive(Clone)]

@@ -7,20 +7,13 @@ use axum::http::{Method, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
 use http_body_util::BodyExt;
-use marquee_services::problem::ProblemCode;
-use marquee_services::problem::CommandDisposition;
-use marquee_services::problem::PROBLEM_JSON;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use marquee_http::{App, routes};
+use marquee_services::problem::{CommandDisposition, PROBLEM_JSON, Problem, ProblemCode, kinds};
 use marquee_state::accounts::roles::StaffRestriction;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 /// An error shown next to the form that caused it. Problem documents are in English and meant for API
 /// clients, so the displayed text is looked up by the problem code.
@@ -317,11 +310,10 @@ fn next_step_link(code: &str, frame: &PageLayout) -> ErrorPageLink {
 
 #[cfg(test)]
 mod tests {
-    use marquee_texts::Language;
-
     use marquee_state::accounts::passwords::InvalidPassword;
     use marquee_state::accounts::{EmailAddress, PersonName, ZipCode};
     use marquee_state::reviews::Stars;
+    use marquee_texts::Language;
 
     use super::*;
 

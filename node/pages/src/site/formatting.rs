@@ -1,7 +1,6 @@
 //! English formatting of times and keys for feeds and structured data, and small formats that several pages share.
 
-use marquee_texts::Texts;
-use marquee_texts::to_sentence_case as title;
+use marquee_texts::{Texts, to_sentence_case as title};
 
 /// Formats a countdown as `4:05`, or as `11:04:05` from one hour.
 pub(crate) fn format_countdown(ms: u64) -> String {

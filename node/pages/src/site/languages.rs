@@ -2,15 +2,12 @@
 
 use axum::http::header;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::cookies;
+use marquee_services::problem::Problem;
 use marquee_texts::Locale;
 use serde::Deserialize;
 
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
-use crate::site::page_context::safe_redirect_path;
+use crate::site::page_context::{PageContext, PostedForm, redirect_to, safe_redirect_path};
 
 /// The language form in the footer of every page.
 #[derive(Debug, Deserialize)]

@@ -9,16 +9,14 @@ use std::path::Path;
 use askama::Template;
 use axum::response::Response;
 use marquee_config::Seller;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::OrganizationId;
 use marquee_services::organizations::seller_branding::Brand;
+use marquee_services::problem::Problem;
 use marquee_texts::Locale;
 
 use crate::site::markdown;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 /// Maximum file size, about ten times that of a long document.
 const FILE_BYTES_MAX: u64 = 512 * 1_024;
@@ -132,8 +130,11 @@ pub(crate) async fn show_organization(
     page_context: PageContext,
     Id(id): Id<OrganizationId>,
 ) -> Result<Response, Problem> {
-    let brand =
-        page_context.app.selling.brand(id).ok_or_else(|| Problem::new(marquee_services::problem::kinds::NOT_FOUND))?;
+    let brand = page_context
+        .app
+        .selling
+        .brand(id)
+        .ok_or_else(|| Problem::new(marquee_services::problem::kinds::NOT_FOUND))?;
     let profile = brand.profile();
     let mut details = vec![profile.street_address.clone(), profile.contact_phone.clone()];
     if !profile.tax_number.is_empty() {

@@ -13,48 +13,42 @@ use axum::response::{Html, IntoResponse, Redirect, Response};
 use data_encoding::BASE64URL_NOPAD;
 use futures_util::Stream;
 use marquee_cluster::audit_notes;
+use marquee_http::App;
+use marquee_http::caches::page_locale;
+use marquee_http::credentials::bookings_cookie::ORDER_COOKIE_SECONDS;
+use marquee_http::credentials::cookies::VisitorId;
+use marquee_http::credentials::{cookies, csrf, guest_tokens};
 use marquee_http::extract::{
     Access, Caller, CanonicalUrl, ClientIp, ETag, IfNoneMatch, PageCaller, RawBody, selected_organization,
 };
-use marquee_http::routing::{Caching, Route, RouteFlag, find_route};
-use marquee_http::credentials::bookings_cookie::ORDER_COOKIE_SECONDS;
-use marquee_http::credentials::cookies;
-use marquee_http::credentials::cookies::VisitorId;
-use marquee_http::credentials::csrf;
-use marquee_http::caches::page_locale;
-use marquee_http::pipeline::request_secrets;
-use marquee_http::pipeline::seller_hosts;
+use marquee_http::pipeline::{request_secrets, seller_hosts, staleness};
 use marquee_http::responses::streaming;
 use marquee_http::responses::streaming::HeaderFooter;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::credentials::guest_tokens;
-use marquee_http::pipeline::staleness;
-use marquee_ledger::orders::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
+use marquee_http::routing::{Caching, Route, RouteFlag, find_route};
 use marquee_ledger::command::{Holder, Secret};
-use marquee_ledger::{AccountId, ConversationId, HoldId, OrderId, PerformanceId, RequestKey, TicketId};
-use marquee_services::organizations::branding::Branding;
+use marquee_ledger::orders::buyer_correction::BUYER_CORRECTION_WINDOW_MS;
+use marquee_ledger::{
+    AccountId, ConversationId, HoldId, OrderId, OrganizationId, PerformanceId, RequestKey, TicketId,
+};
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::support::AgentScope;
 use marquee_services::{RequestContext, SellerHost};
 use marquee_state::accounts::{Account, Role};
 use marquee_state::keys::SecretKey;
-use marquee_state::organizations::Grant;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
+use marquee_state::organizations::{Grant, Permission};
 use marquee_texts::{Countable, Language, LinkedText, Locale, Texts};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use crate::catalog::preview::DraftPreview;
-use crate::operations::demo::Tour;
 use crate::back_office::navigation::OrganizerNavigation;
+use crate::catalog::preview::DraftPreview;
 use crate::checkout::basket_cookie::BasketCookie;
+use crate::operations::demo::Tour;
 use crate::orders::remembered_bookings::RememberedBookings;
 use crate::site::branding::StorefrontLinks;
-use crate::site::assets;
-use crate::site::style_sheets;
+use crate::site::{assets, style_sheets};
 
 /// The visitor and the context of a page request.
 pub(crate) struct PageContext {

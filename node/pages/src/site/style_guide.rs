@@ -6,14 +6,11 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::Texts;
 
 use crate::site::assets;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 /// The file with the design tokens.
 const DESIGN_TOKENS_FILE: &str = "style/1-tokens.css";

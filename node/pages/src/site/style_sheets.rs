@@ -11,8 +11,7 @@ use std::sync::LazyLock;
 use data_encoding::BASE64;
 use sha2::{Digest, Sha256};
 
-use crate::site::assets::names_with_suffix;
-use crate::site::assets::read_source;
+use crate::site::assets::{names_with_suffix, read_source};
 
 /// The folder whose files are concatenated, in name order, into the shared sheet.
 const SHARED_STYLE_DIR: &str = "style/";

@@ -7,9 +7,7 @@ use std::path::{Path, PathBuf};
 
 use fluent_syntax::ast::{Entry, Expression, InlineExpression, Pattern, PatternElement};
 use marquee_state::catalog::entity::{Aid, EventKind, VenueKind};
-use marquee_texts::Language;
-use marquee_texts::message_files;
-use marquee_texts::message_files;
+use marquee_texts::{Language, message_files};
 
 /// Prefixes of keys that are built at run time, such as `problem-` plus a code.
 const DYNAMIC_KEY_PREFIXES: [&str; 7] =

@@ -5,22 +5,17 @@ use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_http::routes;
 use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_services::accounts::use_cases;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::{Account, EmailAddress, Role};
 use serde::Deserialize;
 
 use crate::orders::staff::purchase_rows::PurchaseRow;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::ok_within_timeout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{
+    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to,
+};
 
 /// Purchases per page.
 const PAGE_SIZE: usize = 20;

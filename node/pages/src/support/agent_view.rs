@@ -7,36 +7,31 @@ use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::Id;
-use marquee_views::orders::purchase_details::PurchaseItem;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{AccountId, ConversationId, Order};
-use marquee_services::search::help::HelpArticle;
+use marquee_services::orders::account_lists::{GROUP_TIMEOUT, OrderFilter};
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::SalesService;
-use marquee_services::orders::account_lists::GROUP_TIMEOUT;
-use marquee_services::orders::account_lists::OrderFilter;
+use marquee_services::search::help::HelpArticle;
 use marquee_services::support::identity::{BookingOwnership, RequesterIdentity};
 use marquee_services::support::use_cases::Side;
 use marquee_services::support::{self, AgentScope, use_cases};
 use marquee_state::accounts::Role;
 use marquee_state::support::{Author, Conversation, ConversationStatus};
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::orders::purchase_details::PurchaseItem;
 use serde::Deserialize;
 
+use super::super::orders::booking::StatusBadge;
+use super::super::orders::staff::order_items::has_remaining_dates;
 use super::super::orders::staff::purchase_rows::PurchaseRow;
 use super::super::refunds::staff_refund::can_refund;
-use super::super::orders::staff::order_items::has_remaining_dates;
-use super::super::orders::booking::StatusBadge;
+use super::super::site::error_pages::ProblemView;
+use super::super::site::page_context::{
+    NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to,
+};
 use super::super::support::conversations::{conversation_badge, format_utc_time};
 use super::super::support::staff_names::load_account_names;
-use super::super::site::error_pages::ProblemView;
-use super::super::site::page_context::NavItem;
-use super::super::site::page_context::PageContext;
-use super::super::site::page_context::PageLayout;
-use super::super::site::page_context::PostedForm;
-use super::super::site::page_context::random_token;
-use super::super::site::page_context::redirect_to;
 
 /// Maximum number of the requester's other purchases shown.
 const OTHER_BOOKINGS_MAX: usize = 5;

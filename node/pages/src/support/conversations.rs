@@ -3,31 +3,23 @@
 use askama::Template;
 use axum::http::header;
 use axum::response::Response;
-use marquee_views::catalog::start_text::format_start;
-use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::{BookingNumber, ConversationId, OrderId};
 use marquee_services::orders::account_lists::OrderFilter;
 use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::support;
 use marquee_services::support::booking_reference::booking_number;
 use marquee_services::support::use_cases::{self, Side, SupportRequest};
 use marquee_state::support::{Author, Conversation, ConversationStatus};
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::start_text::format_start;
 use serde::Deserialize;
 
-use crate::orders::booking::GuestTokenQuery;
-use crate::orders::booking::StatusBadge;
-use crate::orders::booking::load_visible_order;
+use crate::orders::booking::{GuestTokenQuery, StatusBadge, load_visible_order};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 /// Conversations per page.
 const PAGE_SIZE: usize = 30;

@@ -1,31 +1,23 @@
 //! `/help`: the help center. Articles also list the visitor's own bookings, with the relevant actions.
 
-use marquee_services::orders::after_sales;
 use std::time::Duration;
 
 use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
-use marquee_views::catalog::display_text::format_order_refund_terms;
-use marquee_views::catalog::display_text::format_venue;
 use marquee_http::extract::{Id, Query};
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::{Order, OrderId};
-use marquee_services::search::help::{HelpArticle, TranslatedParagraph, VENUES_PATH, search_articles};
 use marquee_services::orders::account_lists::OrderFilter;
+use marquee_services::orders::after_sales;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::search::help::{HelpArticle, TranslatedParagraph, VENUES_PATH, search_articles};
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::display_text::{format_order_refund_terms, format_venue};
+use marquee_views::orders::purchase_details::PurchaseDetails;
 use serde::Deserialize;
 
-use crate::orders::booking::StatusBadge;
-use crate::orders::booking::order_status_badge;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::orders::booking::{StatusBadge, order_status_badge};
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 /// Number of bookings an article shows, and number fetched to choose them from.
 const BOOKINGS_SHOWN: usize = 3;

@@ -1,21 +1,19 @@
 //! `/support`: open conversations, longest waiting first, and answered or closed ones. A search also finds
 //! matching purchases.
 
-use marquee_services::orders::queries::lookup::look_up;
 use std::time::Duration;
 
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::orders::queries::lookup::LookupQuery;
-use marquee_services::orders::queries::order_list::OrderFilter;
-use marquee_services::orders::queries::order_list::OrderListPage;
-use marquee_services::support::queries::ConversationSearchQuery;
-use marquee_services::orders::search::keywords::Keywords;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_ledger::BookingNumber;
+use marquee_services::orders::queries::lookup::{LookupQuery, look_up};
+use marquee_services::orders::queries::order_list::{OrderFilter, OrderListPage};
+use marquee_services::orders::search::keywords::Keywords;
 use marquee_services::orders::staff_search::MAX_RESULTS;
+use marquee_services::problem::Problem;
+use marquee_services::support::queries::ConversationSearchQuery;
 use marquee_services::support::{AgentScope, list_for_agent};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::support::{Conversation, ConversationStatus, QueueCursor};
@@ -24,14 +22,11 @@ use serde::Deserialize;
 
 use super::super::back_office::LookupHits;
 use super::super::orders::staff::purchase_rows::PurchaseRow;
+use super::super::site::page_context::{
+    NavItem, PageContext, PageLayout, format_age, ok_within_timeout, redirect_to,
+};
 use super::super::support::conversations::{conversation_badge, format_utc_time};
 use super::super::support::reservations::ReservationHit;
-use super::super::site::page_context::NavItem;
-use super::super::site::page_context::PageContext;
-use super::super::site::page_context::PageLayout;
-use super::super::site::page_context::format_age;
-use super::super::site::page_context::ok_within_timeout;
-use super::super::site::page_context::redirect_to;
 
 /// Conversations per page.
 const PAGE_SIZE: usize = 50;

@@ -1,29 +1,24 @@
 //! `/bookings/{order}/attendees`: the buyer changes the names on the tickets.
 
-use marquee_services::orders::access;
-use marquee_services::tickets::attendee_use_cases;
-use marquee_services::sales::input;
 use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_line_item;
 use marquee_http::extract::Id;
-use marquee_views::orders::purchase_details::PurchaseDetails;
 use marquee_ledger::command::PricedSeat;
 use marquee_ledger::{Order, OrderId, TicketId};
-use marquee_services::sales::PerformanceDetails;
+use marquee_services::orders::access;
 use marquee_services::orders::access::ActingAs;
+use marquee_services::problem::Problem;
 use marquee_services::sales::input::NAME_CHARS_MAX;
+use marquee_services::sales::{PerformanceDetails, input};
+use marquee_services::tickets::attendee_use_cases;
 use marquee_texts::Texts;
+use marquee_views::catalog::display_text::format_line_item;
+use marquee_views::orders::purchase_details::PurchaseDetails;
 
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 /// The field error for an empty name. Only pages require names.
 const MISSING_NAME: &str = "enter the name of each attendee";
@@ -75,7 +70,8 @@ pub(crate) async fn submit_names(
     let names = ticket_names(posted.form.iter().map(|(field, name)| (field.as_str(), name.as_str())));
     let result = match check_none_removed(&page_context, &order, &names) {
         Ok(()) => {
-            attendee_use_cases::name_tickets(&context, posted.idempotency_key(), id, ActingAs::Buyer, names).await
+            attendee_use_cases::name_tickets(&context, posted.idempotency_key(), id, ActingAs::Buyer, names)
+                .await
         }
         Err(problem) => Err(problem),
     };

@@ -1,30 +1,25 @@
 //! Booking downloads: the tickets and gift cards as PDF, and a calendar entry.
 
-use marquee_views::tickets::calendar::render_calendar_entry;
-use marquee_views::tickets::calendar::render_orders_calendar;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use icalendar::{Calendar, Component, EventStatus};
 use marquee_formats::calendar;
-use marquee_views::catalog::display_text::format_seat_with_kind;
-use marquee_http::extract::{CanonicalUrl, Id, Query};
-use marquee_views::gift_cards::sold_cards::cards_pdf_response;
-use marquee_views::tickets::pdf::PaperSizeQuery;
-use marquee_views::tickets::pdf::orders_pdf_response;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_http::extract::{CanonicalUrl, Id, Query};
+use marquee_ledger::orders::order::{Ticket, TicketStatus};
 use marquee_ledger::{BookingNumber, Order, OrderId};
-use marquee_services::organizations::branding::Branding;
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::Problem;
 use marquee_texts::{Language, Texts};
+use marquee_views::catalog::display_text::format_seat_with_kind;
+use marquee_views::gift_cards::sold_cards::cards_pdf_response;
+use marquee_views::tickets::calendar::{render_calendar_entry, render_orders_calendar};
+use marquee_views::tickets::pdf::{PaperSizeQuery, orders_pdf_response};
 
 use crate::orders::booking::access::OpenedPurchase;
 use crate::orders::booking::load_visible_order;
 use crate::site::page_context::PageContext;
-
-
 
 /// Serves the tickets of a booking's page as PDF.
 pub(crate) async fn download_tickets_pdf(
@@ -93,9 +88,3 @@ fn calendar_download(app: &App, order: &Order, document: String) -> Response {
     ];
     (headers, document).into_response()
 }
-
-
-
-
-
-

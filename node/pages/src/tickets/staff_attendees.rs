@@ -1,28 +1,22 @@
 //! `/organizer/orders/{id}/attendees`: corrects or removes the names on an order's tickets.
 
-use marquee_services::tickets::attendee_use_cases;
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::{Order, OrderId};
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::orders::access::ActingAs;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_services::sales::input::NAME_CHARS_MAX;
+use marquee_services::tickets::attendee_use_cases;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
-use crate::tickets::attendees::ticket_label;
-use crate::tickets::attendees::ticket_names;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
+use crate::tickets::attendees::{ticket_label, ticket_names};
 
 #[derive(Template)]
 #[template(path = "organizer/attendees.html")]
@@ -56,7 +50,8 @@ pub(crate) async fn submit_names(
     let names = ticket_names(state.fields.iter());
     let context = organizer.context();
     let result =
-        attendee_use_cases::name_tickets(&context, posted.idempotency_key(), id, ActingAs::Seller, names).await;
+        attendee_use_cases::name_tickets(&context, posted.idempotency_key(), id, ActingAs::Seller, names)
+            .await;
     if state.record_result(result, |pointer| pointer.trim_start_matches("names/").to_owned())?.is_some() {
         return Ok(redirect_to(&organizer.order_path(id)));
     }

@@ -4,23 +4,21 @@
 //! forbids forms that redirect to Google. Their paths are below the booking's or ticket's path, so that a
 //! guest's cookie is sent.
 
-use marquee_views::tickets::apple_pass;
 use std::borrow::Cow;
 
 use axum::extract::Path;
 use axum::response::Response;
 use marquee_config::WalletKind;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::{OrderId, TicketId};
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_services::tickets::wallets::use_cases::PassRequest;
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::tickets::wallets::fetch_orders;
+use marquee_services::tickets::wallets::use_cases::PassRequest;
+use marquee_views::tickets::apple_pass;
 
-use crate::site::page_context::PageContext;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, redirect_to};
 
 pub(crate) struct WalletButton {
     /// The wallet's name in URLs.
@@ -71,7 +69,9 @@ pub(crate) async fn add_from_booking_page(
 async fn add_pass(app: &App, wallet: &str, request: PassRequest<'_>) -> Result<Response, Problem> {
     match wallet {
         "apple" => apple_pass::apple_pass_download(app, request).await,
-        "google" => Ok(redirect_to(&marquee_services::tickets::wallets::use_cases::save_google_pass(app, request).await?)),
+        "google" => Ok(redirect_to(
+            &marquee_services::tickets::wallets::use_cases::save_google_pass(app, request).await?,
+        )),
         _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
     }
 }

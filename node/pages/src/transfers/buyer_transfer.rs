@@ -1,23 +1,18 @@
 //! Ticket transfers from the booking or ticket page: start a transfer, show its link, or cancel it.
 
-use marquee_views::orders::body;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::guest_tokens;
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
+use marquee_ledger::orders::eligibility::{Action, Party};
+use marquee_ledger::orders::order::{Ticket, TicketStatus};
 use marquee_ledger::{Order, TicketId};
 use marquee_services::door::order_status::DoorStatus;
-use marquee_services::orders::permissions::CallerCredentials;
-use marquee_services::orders::permissions::TicketRole;
-use marquee_services::orders::permissions::transfer_token;
+use marquee_services::orders::permissions::{CallerCredentials, TicketRole, transfer_token};
+use marquee_services::problem::Problem;
 use marquee_services::sales::input::Contact;
 use marquee_texts::Texts;
+use marquee_views::orders::body;
 use serde::Deserialize;
 
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
+use crate::site::page_context::{PageContext, PostedForm};
 
 /// The transfer actions available to a ticket's holder.
 pub(crate) struct TransferControls {
@@ -89,7 +84,13 @@ pub(crate) async fn offer_ticket(
     posted: PostedForm<TransferForm>,
 ) -> Result<(), Problem> {
     let recipient = Contact::from_page(&posted.form.email, &posted.form.name);
-    marquee_services::transfers::use_cases::transfer_ticket(&page_context.context(), posted.idempotency_key(), id, recipient).await
+    marquee_services::transfers::use_cases::transfer_ticket(
+        &page_context.context(),
+        posted.idempotency_key(),
+        id,
+        recipient,
+    )
+    .await
 }
 
 /// Names the recipient of a completed or pending transfer, for display to the buyer or seller.

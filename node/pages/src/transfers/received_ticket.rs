@@ -4,60 +4,43 @@
 //! Transfer links and guests' ticket links are both this URL with `?key=`. As for bookings, the token is
 //! moved to a cookie.
 
-use marquee_views::orders::body;
-use marquee_services::orders::access;
 use std::borrow::Cow;
 
 use askama::Template;
 use axum::http::{StatusCode, header};
 use axum::response::Response;
-use marquee_views::catalog::display_text::format_line_item;
-use marquee_views::catalog::display_text::directions_url;
-use marquee_views::catalog::display_text::distinct_hall_name;
-use marquee_views::catalog::display_text::format_door_time;
-use marquee_views::catalog::display_text::format_venue;
-use marquee_views::catalog::display_text::title_with_formats;
-use marquee_views::catalog::start_text::format_start;
-use marquee_http::extract::{CanonicalUrl, Id, Query};
-use marquee_views::tickets::pdf;
-use marquee_views::tickets::pdf::PaperSizeQuery;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_http::credentials::guest_tokens;
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
-use marquee_ledger::orders::eligibility::TicketState;
+use marquee_http::extract::{CanonicalUrl, Id, Query};
+use marquee_ledger::orders::eligibility::{Action, Party, TicketState};
+use marquee_ledger::orders::order::{Ticket, TicketStatus};
 use marquee_ledger::{Order, TicketId};
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::door::order_status::DoorStatus;
 use marquee_services::catalog::hall::HallMap;
-use marquee_services::orders::permissions::CallerCredentials;
-use marquee_services::orders::permissions::TicketRole;
+use marquee_services::door::order_status::DoorStatus;
+use marquee_services::orders::access;
+use marquee_services::orders::permissions::{CallerCredentials, TicketRole};
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::PerformanceDetails;
 use marquee_services::sales::input::Contact;
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::display_text::{
+    directions_url, distinct_hall_name, format_door_time, format_line_item, format_venue, title_with_formats,
+};
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::orders::body;
+use marquee_views::tickets::pdf;
+use marquee_views::tickets::pdf::PaperSizeQuery;
 use serde::Deserialize;
 
 use crate::catalog::event::details::LabeledValue;
-use crate::orders::booking::GuestTokenQuery;
-use crate::orders::booking::StatusBadge;
-use crate::orders::booking::render_qr_svg;
-use crate::orders::booking::seat_details;
-use crate::tickets::downloads;
-use crate::transfers::buyer_transfer;
-use crate::transfers::buyer_transfer::TransferControls;
-use crate::transfers::buyer_transfer::TransferForm;
-use crate::tickets::wallets;
+use crate::orders::booking::{GuestTokenQuery, StatusBadge, render_qr_svg, seat_details};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{
+    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to,
+};
+use crate::tickets::{downloads, wallets};
+use crate::transfers::buyer_transfer;
+use crate::transfers::buyer_transfer::{TransferControls, TransferForm};
 
 /// The ticket page for its holder.
 #[derive(Template)]
@@ -380,8 +363,14 @@ pub(crate) async fn accept_transfer(
     let account = page_context.caller.caller().account_id();
     let secret = posted.derive_token();
     let holder = Contact::from_page(&posted.form.email, &posted.form.name);
-    match marquee_services::transfers::use_cases::accept_transfer(&page_context.context(), posted.idempotency_key(), secret, id, holder)
-        .await
+    match marquee_services::transfers::use_cases::accept_transfer(
+        &page_context.context(),
+        posted.idempotency_key(),
+        secret,
+        id,
+        holder,
+    )
+    .await
     {
         Ok(()) => {
             let mut response = redirect_to(&format!("/tickets/{id}"));
@@ -419,7 +408,12 @@ pub(crate) async fn cancel_transfer(
     Id(id): Id<TicketId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let canceled = marquee_services::transfers::use_cases::cancel_transfer(&page_context.context(), posted.idempotency_key(), id).await;
+    let canceled = marquee_services::transfers::use_cases::cancel_transfer(
+        &page_context.context(),
+        posted.idempotency_key(),
+        id,
+    )
+    .await;
     redirect_or_show_error(&page_context, id, canceled)
 }
 

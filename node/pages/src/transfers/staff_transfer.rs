@@ -2,35 +2,26 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_http::extract::Id;
-use marquee_views::orders::body::ticket_link;
 use marquee_http::credentials::guest_tokens;
-use marquee_views::orders::purchase_details::PurchaseDetails;
+use marquee_http::extract::Id;
 use marquee_ledger::command::Secret;
+use marquee_ledger::orders::eligibility::{Action, Party, Prohibition};
 use marquee_ledger::orders::history::OrderAction;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
-use marquee_ledger::orders::eligibility::Prohibition;
 use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_services::orders::permissions::transfer_token;
-use marquee_services::sales::input::Contact;
-use marquee_services::sales::input::NAME_CHARS_MAX;
+use marquee_services::problem::Problem;
+use marquee_services::sales::input::{Contact, NAME_CHARS_MAX};
+use marquee_views::orders::body::ticket_link;
+use marquee_views::orders::purchase_details::PurchaseDetails;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/transfer.html")]
@@ -86,8 +77,14 @@ pub(crate) async fn submit_transfer(
     let tickets = selected.iter().map(|ticket| ticket.parse::<TicketId>()).collect::<Result<Vec<_>, _>>();
     let tickets = tickets.map_err(|_error| Problem::not_found("ticket"))?;
     let context = organizer.context();
-    let result =
-        marquee_services::transfers::use_cases::transfer_as_staff(&context, posted.idempotency_key(), id, tickets, recipient).await;
+    let result = marquee_services::transfers::use_cases::transfer_as_staff(
+        &context,
+        posted.idempotency_key(),
+        id,
+        tickets,
+        recipient,
+    )
+    .await;
     let field_of = |pointer: &str| first_pointer_segment(pointer).replace("tickets", "ticket");
     if state.record_result(result, field_of)?.is_some() {
         return Ok(redirect_to(&format!("{}/transfer", organizer.order_path(id))));

@@ -2,34 +2,26 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::RoomStatus;
 use marquee_cluster::waiting_room::publish_status;
+use marquee_cluster::waiting_room::queue::{RoomMode, RoomStatus};
 use marquee_http::extract::Id;
 use marquee_http::waiting_room::passes::room_state;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::waiting_room::{ADMISSIONS_PER_MINUTE_RANGE, MESSAGE_CHARS_MAX};
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
-use marquee_services::waiting_room::settings::WaitingRoomForm;
-use marquee_services::waiting_room::settings::WaitingRoomPatch;
-use marquee_services::waiting_room::settings::close_room;
-use marquee_services::waiting_room::settings::control_room;
-use marquee_services::waiting_room::settings::schedule_room;
+use marquee_services::waiting_room::settings::{
+    WaitingRoomForm, WaitingRoomPatch, close_room, control_room, schedule_room,
+};
 use marquee_texts::Texts;
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::validation_messages::translate_error;
 use crate::back_office::view_models::Breadcrumb;
-use crate::waiting_room::queue::STATE_MESSAGES;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::waiting_room::queue::STATE_MESSAGES;
 
 /// The number of earlier and of later performances that the form offers for sharing the room.
 const NEIGHBORS_MAX: usize = 50;

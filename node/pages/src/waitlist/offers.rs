@@ -1,38 +1,28 @@
 //! `/waitlist/{performance}`: confirming a party's entry, and accepting or declining its offer. The links in e-mails
 //! change nothing until a form is submitted, because mail scanners open them.
 
-use marquee_views::waitlist::wording::describe_offer;
-use marquee_views::waitlist::wording::describe_party;
-use marquee_views::waitlist::wording::describe_performance;
 use askama::Template;
 use axum::http::header;
 use axum::response::Response;
-use marquee_views::catalog::display_text::format_seat_with_kind;
-use marquee_views::catalog::display_text::format_venue;
-use marquee_views::catalog::start_text::format_start;
-use marquee_http::extract::{Id, Query};
-use marquee_views::waitlist::links::acceptance_path;
-use marquee_views::waitlist::links::decode_confirmation_token;
-use marquee_views::waitlist::links::decode_token;
-use marquee_views::waitlist::links::entry_path;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_http::extract::{Id, Query};
 use marquee_ledger::command::Holder;
 use marquee_ledger::waitlist::{Party, offer_deadline_ms};
 use marquee_ledger::{Hold, PerformanceId};
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::waitlist::offers::ConfirmationToken;
 use marquee_texts::Texts;
+use marquee_views::catalog::display_text::{format_seat_with_kind, format_venue};
+use marquee_views::catalog::start_text::format_start;
+use marquee_views::messaging::email_dates::count_seats;
+use marquee_views::waitlist::links::{acceptance_path, decode_confirmation_token, decode_token, entry_path};
+use marquee_views::waitlist::wording::{describe_offer, describe_party, describe_performance};
 use serde::Deserialize;
 
-use marquee_views::messaging::email_dates::count_seats;
-use crate::waitlist::party_form::PartyForm;
 use crate::holds::seat_selection::show_rejected_form;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PageLayout, PostedForm, redirect_to};
+use crate::waitlist::party_form::PartyForm;
 
 #[derive(Template)]
 #[template(path = "waitlist.html")]
@@ -68,8 +58,13 @@ pub(crate) async fn join(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<PartyForm>,
 ) -> Result<Response, Problem> {
-    match marquee_services::waitlist::use_cases::add_party(&page_context.context(), id, posted.form.to_request(), posted.derive_token())
-        .await
+    match marquee_services::waitlist::use_cases::add_party(
+        &page_context.context(),
+        id,
+        posted.form.to_request(),
+        posted.derive_token(),
+    )
+    .await
     {
         Ok(Some(token)) => Ok(redirect_to(&entry_path(id, token))),
         Ok(None) => Ok(redirect_to(&format!("/waitlist/{id}/confirmation"))),
@@ -93,8 +88,12 @@ pub(crate) async fn show_confirmation(
             "waitlist-inbox-words",
         ));
     }
-    let (party, _contact) =
-        marquee_services::waitlist::use_cases::unconfirmed_party(&page_context.context(), id, parse_confirmation(&token)?).await?;
+    let (party, _contact) = marquee_services::waitlist::use_cases::unconfirmed_party(
+        &page_context.context(),
+        id,
+        parse_confirmation(&token)?,
+    )
+    .await?;
     let mut page = build_page(&page_context, &details, "waitlist-confirm", "waitlist-confirm-words");
     page.facts.extend(describe_party(&page_context.app, texts, &details, &party)?);
     let action = format!("/waitlist/{id}/confirmation");
@@ -109,7 +108,12 @@ pub(crate) async fn confirm(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<LinkToken>,
 ) -> Result<Response, Problem> {
-    match marquee_services::waitlist::use_cases::confirm_party(&page_context.context(), id, parse_confirmation(&posted.form.token)?).await
+    match marquee_services::waitlist::use_cases::confirm_party(
+        &page_context.context(),
+        id,
+        parse_confirmation(&posted.form.token)?,
+    )
+    .await
     {
         Ok(token) => Ok(redirect_to(&entry_path(id, token))),
         Err(problem) if problem.code() == kinds::WAITLIST_ENTRY_ENDED.code => Err(problem),
@@ -133,7 +137,9 @@ pub(crate) async fn show_entry(
             "waitlist-left-words",
         ));
     }
-    let status = marquee_services::waitlist::use_cases::load_party(&page_context.app, id, decode_token(&token)).await?;
+    let status =
+        marquee_services::waitlist::use_cases::load_party(&page_context.app, id, decode_token(&token))
+            .await?;
     let (mut page, label) = if let Some(hold) = &status.hold {
         let mut page = build_page(&page_context, &details, "waitlist-offer", "waitlist-offer-words");
         page.facts.extend(describe_offer(&page_context.app, texts, &details, hold)?);
@@ -156,7 +162,12 @@ pub(crate) async fn leave(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<LinkToken>,
 ) -> Result<Response, Problem> {
-    marquee_services::waitlist::use_cases::remove_party(&page_context.app, id, decode_token(&posted.form.token)).await?;
+    marquee_services::waitlist::use_cases::remove_party(
+        &page_context.app,
+        id,
+        decode_token(&posted.form.token),
+    )
+    .await?;
     Ok(redirect_to(&format!("/waitlist/{id}")))
 }
 
@@ -166,7 +177,9 @@ pub(crate) async fn accept(
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let status = marquee_services::waitlist::use_cases::load_party(&page_context.app, id, decode_token(&token)).await?;
+    let status =
+        marquee_services::waitlist::use_cases::load_party(&page_context.app, id, decode_token(&token))
+            .await?;
     let (Some(hold), Some(Holder::Guest(guest))) = (status.entry.offer, status.hold.map(|hold| hold.holder))
     else {
         return Ok(redirect_to(&entry_path(id, status.entry.token())));
@@ -181,12 +194,6 @@ pub(crate) async fn accept(
     }
     Ok(response)
 }
-
-
-
-
-
-
 
 fn parse_confirmation(token: &str) -> Result<ConfirmationToken, Problem> {
     decode_confirmation_token(token).ok_or_else(|| Problem::new(kinds::WAITLIST_ENTRY_ENDED))

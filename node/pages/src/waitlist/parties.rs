@@ -5,20 +5,19 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use futures_util::future::join_all;
-use marquee_services::waitlist::queries::NotificationListQuery;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{Id, Pagination, encode_cursor};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::waitlist::{ListedParty, PartyCursor};
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
+use marquee_services::waitlist::queries::NotificationListQuery;
 use marquee_state::messages::WaitlistMember;
 use marquee_state::messages::waitlist::waitlist_shard;
 use marquee_state::partition::Partition;
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 const PAGE_SIZE: usize = 50;
 /// The time after which the page is shown without the notification list.

@@ -1,12 +1,16 @@
 //! The sandbox as a [`PaymentGateway`].
 
-use std::{ops::Range, sync::Arc, time::Duration};
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use bytes::Bytes;
 use http_body_util::Full;
 use jiff::Timestamp;
-use serde::{Serialize, de::DeserializeOwned};
+use marquee_outbound::{Secret, StandardWebhook, WebhookError};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use super::records::url_origin;
 use super::wire::{
@@ -15,48 +19,15 @@ use super::wire::{
     LinkBody, LinkView, ListResponse, METADATA_HEADER, PaymentRecordView, RefundBody, RefundState,
     RefundView, WebhookBody,
 };
-use crate::AccountOptions;
-use crate::AccountPage;
-use crate::AccountRequest;
-use crate::AccountScope;
-use crate::BalancePage;
-use crate::ChargeRequest;
-use crate::ConnectedAccount;
-use crate::DatedEvent;
-use crate::DatedEventPage;
-use crate::Dispute;
-use crate::DisputeId;
-use crate::DisputeStatus;
-use crate::DomainStatus;
-use crate::EventId;
-use crate::EventKind;
-use crate::EventPage;
-use crate::FormCspSources;
-use crate::GatewayError;
-use crate::GatewayEvent;
-use crate::GatewayFuture;
-use crate::Intent;
-use crate::IntentId;
-use crate::IntentStatus;
-use crate::InvalidOptions;
-use crate::Money;
-use crate::OnboardingRequest;
-use crate::PaymentForm;
-use crate::PaymentGateway;
-use crate::PaymentRecord;
-use crate::PurchaseDetails;
-use crate::Refund;
-use crate::RefundId;
-use crate::RefundRequest;
-use crate::RefundStatus;
-use marquee_outbound::Secret;
-use marquee_outbound::StandardWebhook;
-use crate::WebhookDelivery;
-use marquee_outbound::WebhookError;
 use crate::gateway::validate_path_segment;
-use crate::http::HttpClient;
-use crate::http::bearer_header;
-use crate::http::parse_base_url;
+use crate::http::{HttpClient, bearer_header, parse_base_url};
+use crate::{
+    AccountOptions, AccountPage, AccountRequest, AccountScope, BalancePage, ChargeRequest, ConnectedAccount,
+    DatedEvent, DatedEventPage, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId, EventKind,
+    EventPage, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, Intent, IntentId, IntentStatus,
+    InvalidOptions, Money, OnboardingRequest, PaymentForm, PaymentGateway, PaymentRecord, PurchaseDetails,
+    Refund, RefundId, RefundRequest, RefundStatus, WebhookDelivery,
+};
 
 /// The page size for listing events.
 const EVENTS_PAGE_SIZE: usize = 500;

@@ -1,20 +1,19 @@
 //! Delivers the sandbox's events as webhooks, in batches, with bounded concurrency and retries.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
+use std::time::Duration;
 
 use axum::http::{HeaderValue, Request, Uri, header};
 use bytes::Bytes;
 use http_body_util::Full;
 use jiff::Timestamp;
+use marquee_outbound::StandardWebhook;
 use marquee_retry::Backoff;
 use tokio::task::JoinSet;
 
-use super::{
-    Limits, WebhookTarget,
-    server::{ServerState, StartError},
-    wire::{EventView, WebhookBody, WebhookKind},
-};
-use marquee_outbound::StandardWebhook;
+use super::server::{ServerState, StartError};
+use super::wire::{EventView, WebhookBody, WebhookKind};
+use super::{Limits, WebhookTarget};
 use crate::http::HttpClient;
 
 /// The timeout of one delivery attempt.

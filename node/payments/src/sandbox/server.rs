@@ -1,22 +1,23 @@
 //! Startup, background tasks and shutdown of the sandbox server.
 
-use std::{io, net::SocketAddr, sync::Arc};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
 
 use axum::serve::ListenerExt;
 use jiff::Timestamp;
+use marquee_outbound::{InvalidWebhookSecret, Secret};
 use parking_lot::Mutex;
-use tokio::{net::TcpListener, sync::Notify, task::JoinSet, time::Instant};
+use tokio::net::TcpListener;
+use tokio::sync::Notify;
+use tokio::task::JoinSet;
+use tokio::time::Instant;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::{
-    Delays, Faults, Limits,
-    deliveries::{self, WebhookSender},
-    handlers,
-    settings::RunConfig,
-    state::SandboxState,
-};
-use marquee_outbound::InvalidWebhookSecret;
-use marquee_outbound::Secret;
+use super::deliveries::{self, WebhookSender};
+use super::settings::RunConfig;
+use super::state::SandboxState;
+use super::{Delays, Faults, Limits, handlers};
 
 /// Settings of a sandbox server.
 #[derive(Debug)]

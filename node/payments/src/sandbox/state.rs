@@ -6,21 +6,17 @@ pub(super) mod accounts;
 #[path = "state_balances.rs"]
 pub(super) mod balances;
 
-use std::{
-    collections::{BTreeMap, HashMap, VecDeque},
-    sync::Arc,
-    time::Duration,
-};
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
 
 use self::accounts::{AccountRecord, scoped_key};
-use super::{
-    bounded_store::BoundedStore,
-    records::{IntentRecord, NewIntent, NewRefund, RefundRecord, Rejection, TestCardKind, TimerKey},
-    settings::{RunConfig, Stats},
-    wire::{
-        CaptureMode, DisputeState, DisputeView, ErrorDetail, EventPayload, EventView, IntentState,
-        IntentView, PaymentRecordView, RefundBody, RefundState, RefundView,
-    },
+use super::bounded_store::BoundedStore;
+use super::records::{IntentRecord, NewIntent, NewRefund, RefundRecord, Rejection, TestCardKind, TimerKey};
+use super::settings::{RunConfig, Stats};
+use super::wire::{
+    CaptureMode, DisputeState, DisputeView, ErrorDetail, EventPayload, EventView, IntentState, IntentView,
+    PaymentRecordView, RefundBody, RefundState, RefundView,
 };
 
 /// The data for the hosted approval page.

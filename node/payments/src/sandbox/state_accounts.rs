@@ -4,9 +4,9 @@ use std::borrow::Cow;
 
 use super::{SandboxState, constant_time_eq};
 use crate::AccountScope;
-use crate::sandbox::{
-    records::{IntentRecord, Rejection, url_origin},
-    wire::{ACCOUNTS_PAGE_SIZE, AccountState, AccountView, ConnectedView, EventPayload, LinkView},
+use crate::sandbox::records::{IntentRecord, Rejection, url_origin};
+use crate::sandbox::wire::{
+    ACCOUNTS_PAGE_SIZE, AccountState, AccountView, ConnectedView, EventPayload, LinkView,
 };
 
 /// A stored connected account.

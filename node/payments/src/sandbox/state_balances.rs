@@ -5,7 +5,8 @@ use std::collections::{HashMap, VecDeque};
 use serde::{Deserialize, Serialize};
 
 use super::SandboxState;
-use crate::sandbox::{records::Rejection, wire::DisputeState};
+use crate::sandbox::records::Rejection;
+use crate::sandbox::wire::DisputeState;
 use crate::{BalanceKind, BalancePage, BalanceTransaction, Money, currency};
 
 const PAGE_SIZE: usize = 100;

@@ -1,5 +1,6 @@
 use super::*;
-use crate::sandbox::{Delays, Limits, wire::IntentBody, wire::RefundBody};
+use crate::sandbox::wire::{IntentBody, RefundBody};
+use crate::sandbox::{Delays, Limits};
 
 const RUN_ID: &str = "0a0b0c0d";
 

@@ -1,36 +1,28 @@
 //! Tests of the sandbox server and client over real sockets.
 
-use std::{net::SocketAddr, time::Duration};
+use std::net::SocketAddr;
+use std::time::Duration;
 
-use axum::{
-    Router,
-    body::Bytes,
-    extract::State,
-    http::{HeaderMap, Request, StatusCode, header},
-    routing::post,
-};
+use axum::Router;
+use axum::body::Bytes;
+use axum::extract::State;
+use axum::http::{HeaderMap, Request, StatusCode, header};
+use axum::routing::post;
 use http_body_util::Full;
 use jiff::Timestamp;
+use marquee_outbound::Secret;
 use serde_json::{Value, json};
-use tokio::{net::TcpListener, sync::mpsc, task::AbortHandle};
+use tokio::net::TcpListener;
+use tokio::sync::mpsc;
+use tokio::task::AbortHandle;
 
 use super::{Client, ClientOptions, Delays, Faults, Limits, SandboxOptions, Server, WebhookTarget};
-use crate::DisputeStatus;
-use crate::EventKind;
-use crate::FailureOutcome;
-use crate::GatewayError;
-use crate::GatewayEvent;
-use crate::Intent;
-use crate::IntentStatus;
-use crate::PaymentGateway;
-use crate::RefundStatus;
-use marquee_outbound::Secret;
-use crate::contract_tests;
-use crate::contract_tests::GatewayFixture;
-use crate::contract_tests::charge_request;
-use crate::contract_tests::refund_request;
-use crate::http::HttpClient;
-use crate::http::HttpResponse;
+use crate::contract_tests::{GatewayFixture, charge_request, refund_request};
+use crate::http::{HttpClient, HttpResponse};
+use crate::{
+    DisputeStatus, EventKind, FailureOutcome, GatewayError, GatewayEvent, Intent, IntentStatus,
+    PaymentGateway, RefundStatus, contract_tests,
+};
 
 mod connected_accounts;
 

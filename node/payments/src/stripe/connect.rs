@@ -6,23 +6,17 @@
 use axum::http::{HeaderMap, StatusCode};
 use form_urlencoded::Serializer;
 use jiff::Timestamp;
+use marquee_outbound::{Secret, WebhookError};
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::webhook::{self, Event, EventError};
 use super::wire::ErrorBody;
 use super::{Stripe, amount, error_for_status};
-use crate::AccountPage;
-use crate::ConnectedAccount;
-use crate::GatewayError;
-use crate::Money;
-use marquee_outbound::Secret;
-use crate::WebhookDelivery;
-use marquee_outbound::WebhookError;
-use crate::accounts::ACCOUNT_INVALID;
-use crate::accounts::PERMISSION_DENIED;
+use crate::accounts::{ACCOUNT_INVALID, PERMISSION_DENIED};
 use crate::gateway::validate_path_segment;
 use crate::http::HttpResponse;
+use crate::{AccountPage, ConnectedAccount, GatewayError, Money, WebhookDelivery};
 
 /// Accounts are large objects, and a page must fit the limit on a response's size.
 const ACCOUNTS_PAGE_SIZE: &str = "25";

@@ -66,11 +66,10 @@ pub use rehearsal::{Rehearsal, RehearsalStep};
 #[cfg(test)]
 mod tests;
 
-use std::{
-    ops::Range,
-    sync::{Arc, atomic::AtomicBool},
-    time::Duration,
-};
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use bytes::Bytes;
@@ -78,52 +77,22 @@ use form_urlencoded::Serializer;
 use http_body_util::Full;
 use jiff::Timestamp;
 use marquee_config::Payments;
+use marquee_outbound::{Secret, WebhookError};
 use marquee_retry::Backoff;
 use parking_lot::Mutex;
 
 use self::wire::{
     DisputeObject, DomainObject, ErrorBody, EventList, IntentObject, RefundList, RefundObject, SearchResult,
 };
-use super::AccountOptions;
-use super::AccountPage;
-use super::AccountRequest;
-use super::AccountScope;
-use super::BalancePage;
-use super::ChargeRequest;
-use super::ConnectedAccount;
-use super::DatedEventPage;
-use super::Dispute;
-use super::DisputeId;
-use super::DomainStatus;
-use super::EventId;
-use super::EventPage;
-use super::FormCspSources;
-use super::GatewayError;
-use super::GatewayEvent;
-use super::GatewayFuture;
-use super::HOSTED_PAGE_METHOD;
-use super::Intent;
-use super::IntentId;
-use super::IntentStatus;
-use super::InvalidOptions;
-use super::Money;
-use super::OnboardingRequest;
-use super::PaymentForm;
-use super::PaymentGateway;
-use super::PaymentRecord;
-use super::PollSubject;
-use super::PurchaseDetails;
-use super::Refund;
-use super::RefundId;
-use super::RefundRequest;
-use marquee_outbound::Secret;
-use super::WebhookDelivery;
-use marquee_outbound::WebhookError;
 use super::gateway::validate_path_segment;
-use super::http::HttpClient;
-use super::http::HttpResponse;
-use super::http::bearer_header;
-use super::http::parse_base_url;
+use super::http::{HttpClient, HttpResponse, bearer_header, parse_base_url};
+use super::{
+    AccountOptions, AccountPage, AccountRequest, AccountScope, BalancePage, ChargeRequest, ConnectedAccount,
+    DatedEventPage, Dispute, DisputeId, DomainStatus, EventId, EventPage, FormCspSources, GatewayError,
+    GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, IntentStatus, InvalidOptions, Money,
+    OnboardingRequest, PaymentForm, PaymentGateway, PaymentRecord, PollSubject, PurchaseDetails, Refund,
+    RefundId, RefundRequest, WebhookDelivery,
+};
 
 /// The API version that the adapter targets. It is the first in which payment methods can be excluded in
 /// every flow:

@@ -2,7 +2,8 @@
 //!
 //! The payments name no valid order id, so a node verifies their webhooks and then ignores them.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
+use std::time::Duration;
 
 use jiff::Timestamp;
 use marquee_config::Payments;

@@ -1,29 +1,22 @@
 //! Tests of the adapter against a local server that replays responses modeled on Stripe's API reference.
 
-use std::{collections::HashMap, sync::Arc};
+use std::collections::HashMap;
+use std::sync::Arc;
 
-use axum::{
-    Router,
-    extract::{Request, State},
-    http::HeaderMap,
-    response::{IntoResponse, Response},
-};
+use axum::Router;
+use axum::extract::{Request, State};
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
 use hmac::Mac;
+use marquee_outbound::signature::hmac_sha256;
 use parking_lot::Mutex;
-use tokio::{net::TcpListener, task::AbortHandle};
+use tokio::net::TcpListener;
+use tokio::task::AbortHandle;
 
 use super::*;
-use crate::DisputeStatus;
-use crate::EventKind;
-use crate::FailureOutcome;
-use crate::Money;
-use crate::RefundStatus;
-use crate::contract_tests;
-use crate::contract_tests::GatewayFixture;
-use crate::contract_tests::charge_request;
-use crate::contract_tests::refund_request;
-use marquee_outbound::signature::hmac_sha256;
+use crate::contract_tests::{GatewayFixture, charge_request, refund_request};
+use crate::{DisputeStatus, EventKind, FailureOutcome, Money, RefundStatus, contract_tests};
 
 mod account_variants;
 mod all_requests;

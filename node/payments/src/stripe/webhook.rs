@@ -4,21 +4,13 @@ use axum::http::HeaderMap;
 use data_encoding::HEXLOWER_PERMISSIVE;
 use hmac::Mac;
 use jiff::Timestamp;
-use serde::{Deserialize, de::IgnoredAny};
+use marquee_outbound::signature::{check_timestamp, header_text, hmac_sha256};
+use marquee_outbound::{Secret, WebhookError};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use super::wire::{DisputeObject, IntentObject, RefundObject};
-use crate::Dispute;
-use crate::EventId;
-use crate::EventKind;
-use crate::GatewayError;
-use crate::GatewayEvent;
-use crate::Intent;
-use crate::Refund;
-use marquee_outbound::Secret;
-use marquee_outbound::WebhookError;
-use marquee_outbound::signature::check_timestamp;
-use marquee_outbound::signature::header_text;
-use marquee_outbound::signature::hmac_sha256;
+use crate::{Dispute, EventId, EventKind, GatewayError, GatewayEvent, Intent, Refund};
 
 const SIGNATURE_HEADER: &str = "stripe-signature";
 

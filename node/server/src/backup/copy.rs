@@ -8,8 +8,10 @@ use std::time::Duration;
 use bytes::{BufMut, Bytes, BytesMut};
 use marquee_cluster::images::ImageStore;
 use marquee_cluster::membership::net::ClusterNetwork;
+use marquee_cluster::replica::Replica;
 use marquee_ledger::audit;
 use marquee_replication::{GroupId, MachineError, NodeId};
+use marquee_state::backup::{BackupCoverage, BackupPreamble, BackupRecord, FORMAT_VERSION, GroupAudit};
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::keys::KeyFolder;
 use redb::ReadTransaction;
@@ -18,12 +20,6 @@ use tokio::sync::mpsc;
 
 use super::group_copy::NodeOpener;
 use super::selection::{Selection, Selector};
-use marquee_state::backup::BackupCoverage;
-use marquee_state::backup::BackupPreamble;
-use marquee_state::backup::BackupRecord;
-use marquee_state::backup::FORMAT_VERSION;
-use marquee_state::backup::GroupAudit;
-use marquee_cluster::replica::Replica;
 
 /// The lowest scheduling priority (nice value), so that sales come first.
 const THREAD_NICE_VALUE: i32 = 19;

@@ -5,19 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use marquee_cluster::placement::check::GroupHoldings;
-use marquee_ledger::recovery::discarded::DiscardedChange;
-use marquee_ledger::recovery::discarded::DiscardedCommand;
 use marquee_ledger::accounting::documents::DocumentNumber;
+use marquee_ledger::recovery::discarded::{DiscardedChange, DiscardedCommand};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AccountId, Command, FatalError, PerformanceId};
 use marquee_replication::{GroupId, OfflineEntry, Restoration, StorageKey, StoreOptions};
 use marquee_state::accounts;
+use marquee_state::backup::BackupPreamble;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::keys::random_bytes;
 use marquee_state::machine::{self, RegisteredCommand as _};
 use redb::ReadTransaction;
 
-use marquee_state::backup::BackupPreamble;
 use super::decisions::{DecisionList, RestoredPositions};
 use super::erasures::apply_erasures;
 use super::restore::{FinalGroups, RestoreBackupError, RestoreSource, RestoreTarget, resolve_restored_moves};

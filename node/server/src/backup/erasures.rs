@@ -13,8 +13,8 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use marquee_ledger::change::OutboxTask;
-use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::plural::counted;
+use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AccountId, FatalError, OrderId, Request};
 use marquee_replication::{GroupId, Restoration};
@@ -85,8 +85,10 @@ impl Erasure {
                 continue;
             };
             for other in ledger.orders_erased_with(&order)? {
-                let erasure =
-                    Some(marquee_ledger::privacy::erasure::Erasure { scope: other.buyer_erasure_scope(), ..terms });
+                let erasure = Some(marquee_ledger::privacy::erasure::Erasure {
+                    scope: other.buyer_erasure_scope(),
+                    ..terms
+                });
                 let command =
                     marquee_ledger::Command::Anonymise { orders: vec![other.id], account: None, erasure };
                 let command = Command::Ledger(Request { key: None, command }).encode();

@@ -10,18 +10,14 @@ use std::path::{Path, PathBuf};
 use bytes::{Buf, BytesMut};
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use marquee_formats::timestamps::format_timestamp;
-use marquee_state::backup::{RecordSequence, SequenceError, decode_record};
+use marquee_state::backup::encryption::{DecryptError, DecryptingReader, EncryptingWriter};
+use marquee_state::backup::{
+    BackupCoverage, BackupPreamble, BackupRecord, BackupSummary, GroupAudits, RecordSequence, SequenceError,
+    decode_record,
+};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-use marquee_state::backup::encryption::DecryptError;
-use marquee_state::backup::encryption::DecryptingReader;
-use marquee_state::backup::encryption::EncryptingWriter;
-use marquee_state::backup::BackupCoverage;
-use marquee_state::backup::BackupPreamble;
-use marquee_state::backup::BackupRecord;
-use marquee_state::backup::BackupSummary;
-use marquee_state::backup::GroupAudits;
 use crate::generated_files::write_new;
 
 const STATE_FILE: &str = "state.sealed";
@@ -399,9 +395,9 @@ pub fn read_records<E: From<FolderError>>(
 #[cfg(test)]
 mod tests {
     use bytes::{BufMut, Bytes};
+    use marquee_state::backup::FORMAT_VERSION;
 
     use super::*;
-    use marquee_state::backup::FORMAT_VERSION;
 
     fn encode_frame(piece: &BackupRecord) -> Vec<u8> {
         let packed = zstd::bulk::compress(&rmp_serde::to_vec(piece).unwrap(), 1).unwrap();

@@ -6,15 +6,13 @@ use std::path::PathBuf;
 use marquee_cluster::box_office::confinement::FORM_KEY_NAME;
 use marquee_cluster::placement::check::GroupHoldings;
 use marquee_replication::{GroupId, GroupRestoration, NodeId};
+use marquee_state::backup::{BackupPreamble, BackupRecord, GroupAudits};
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::keys::{SecretKey, form_key};
 use marquee_state::machine::GroupStateMachine;
 
 use super::folder::{self, KeyFile, StaleCopy};
 use super::restore::{LoadedGroups, RestoreBackupError, RestoreSource, RestoreTarget, new_machine};
-use marquee_state::backup::BackupPreamble;
-use marquee_state::backup::BackupRecord;
-use marquee_state::backup::GroupAudits;
 
 /// One or more backups with their keys. If several contain the same group, the newest copy is used.
 pub struct BackupFolders<'f>(pub &'f [(PathBuf, KeyFile)]);

@@ -38,39 +38,24 @@ pub mod verify;
 
 use marquee_state::backup::encryption;
 
-pub(crate) use self::archive::ArchiveError;
-pub use self::archive::ArchiveSource;
-pub use self::archive::ArchiveStore;
-pub(crate) use self::archive::ArchiveSupervisor;
-pub use self::archive::RestorePoint;
-pub(crate) use self::archive::is_archived_here;
-pub use self::archive::probe_archive;
-pub use self::confirmation::confirm_restore;
-pub use self::confirmation::is_restore_unconfirmed;
+pub(crate) use self::archive::{ArchiveError, ArchiveSupervisor, is_archived_here};
+pub use self::archive::{ArchiveSource, ArchiveStore, RestorePoint, probe_archive};
+pub use self::confirmation::{confirm_restore, is_restore_unconfirmed};
 pub(crate) use self::copy::BackupSource;
 pub use self::copy::start_backup;
-pub use self::decisions::DecisionList;
-pub use self::decisions::DecisionReport;
-pub use self::decisions::RestoredPositions;
-pub use self::decisions::WithDecisions;
-pub use self::folder::BackupManifest;
-pub use self::folder::StaleCopy;
-pub use self::folder::read_manifest;
-pub use self::folder::{BackupWriter, FolderError, KeyFile, read_records};
+pub use self::decisions::{DecisionList, DecisionReport, RestoredPositions, WithDecisions};
+pub use self::folder::{
+    BackupManifest, BackupWriter, FolderError, KeyFile, StaleCopy, read_manifest, read_records,
+};
 pub(crate) use self::group_copy::serve_group_copies;
 pub use self::loading::BackupFolders;
 pub use self::offline::OfflineCluster;
-pub use self::restore::restore;
 pub(crate) use self::restore::RestoreBackupError;
-pub use self::restore::RestoreSummary;
-pub use self::restore::RestoreOptions;
-pub use self::restore::RestoreSource;
-pub use self::restore::restore_from;
-pub use self::temporary::TemporaryDir;
-pub use self::temporary::TemporaryRestore;
+pub use self::restore::{RestoreOptions, RestoreSource, RestoreSummary, restore, restore_from};
+pub use self::temporary::{TemporaryDir, TemporaryRestore};
 pub use self::verify::verify;
 
 /// The steps of a backup and a restore that need no files or threads. The cluster simulator runs them.
 pub mod steps {
-            use super::selection::SnapshotOpener;
+    use super::selection::SnapshotOpener;
 }

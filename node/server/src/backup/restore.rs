@@ -6,26 +6,23 @@
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
+use std::{fs, io};
 
 use bytes::Bytes;
-use marquee_cluster::membership::identity::ClusterMembership;
-use marquee_cluster::membership::identity::MembershipFileError;
 use marquee_cluster::images;
+use marquee_cluster::membership::identity::{ClusterMembership, MembershipFileError};
 use marquee_cluster::migration::restored::resolve_moves;
-use marquee_cluster::placement::check::GroupHoldings;
-use marquee_cluster::placement::check::check_placements;
-use marquee_cluster::placement::check::directory_of;
-use marquee_cluster::settings::SettingsFile;
+use marquee_cluster::placement::check::{GroupHoldings, check_placements, directory_of};
 use marquee_cluster::placement::shard_moves;
+use marquee_cluster::settings::SettingsFile;
 use marquee_ledger::FatalError;
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_replication::{
     GroupId, NodeId, OfflineEntry, Restoration, RestoreError, RestoredGroup, StoreError, StoreOptions,
 };
+use marquee_state::backup::{BackupPreamble, GroupAudits};
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, NodeStatus};
 use marquee_state::keys::{KeyError, KeyFolder};
@@ -33,13 +30,11 @@ use marquee_state::machine::{Answer, GroupStateMachine, RegisteredPart as _, Sub
 use marquee_state::rollback;
 use marquee_state::secret_files::SecretFiles;
 
+use super::confirmation;
 use super::decisions::{DecisionList, DecisionReport, RestoredPositions, repeat_decisions};
 use super::discarded::{DiscardedChanges, RestoredState};
 use super::folder::{FolderError, KeyFile, StaleCopy};
 use super::loading::BackupFolders;
-use marquee_state::backup::BackupPreamble;
-use marquee_state::backup::GroupAudits;
-use super::confirmation;
 
 /// Staging subdirectory in which the files are built before they are moved into place.
 const STAGING_DIR: &str = "restoring";

@@ -10,8 +10,7 @@ use std::time::Duration;
 
 use marquee_cluster::box_office::assignments::is_copy_of_closed_office;
 use marquee_cluster::context::NodeContext;
-use marquee_cluster::placement::check::PlacementProblem;
-use marquee_cluster::placement::check::check_placements;
+use marquee_cluster::placement::check::{PlacementProblem, check_placements};
 use marquee_cluster::rpc::GroupStatus;
 use marquee_compile_once::compile_once;
 use marquee_replication::{GroupId, NodeId};

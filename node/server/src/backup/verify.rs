@@ -4,11 +4,10 @@ use std::path::Path;
 
 use marquee_ledger::audit;
 use marquee_replication::inspect_state;
+use marquee_state::backup::GroupAudit;
 
 use super::restore::{RestoreBackupError, RestoreSource, RestoreSummary};
-use super::DecisionReport;
-use marquee_state::backup::GroupAudit;
-use super::TemporaryRestore;
+use super::{DecisionReport, TemporaryRestore};
 
 /// Restores `source` into a new subdirectory of `parent`, audits the restored ledgers, and deletes the
 /// subdirectory. The summary has the results of these audits.

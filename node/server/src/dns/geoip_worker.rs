@@ -7,8 +7,7 @@ use std::time::Duration;
 use marquee_cluster::geo::GeoRouter;
 use marquee_http::App;
 use marquee_services::NodeServices;
-use marquee_services::operations::Condition;
-use marquee_services::operations::ConditionKind;
+use marquee_services::operations::{Condition, ConditionKind};
 use maxminddb::MaxMindDbError;
 
 use super::geoip::{GeoIpDatabase, GeoIpError};

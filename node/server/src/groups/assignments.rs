@@ -14,9 +14,7 @@ use marquee_replication::{GroupId, GroupNetwork, NodeId, Store, delete_group, st
 use tokio::sync::{Mutex, RwLock, mpsc};
 
 use super::{groups_to_open, should_open_group, voter_groups};
-use crate::workers::replica_deletion::is_unneeded;
-use crate::workers::replica_deletion::record_divergence;
-use crate::workers::replica_deletion::was_diverged;
+use crate::workers::replica_deletion::{is_unneeded, record_divergence, was_diverged};
 
 /// Retry delay after a group fails to open.
 const OPEN_RETRY_DELAY: Duration = Duration::from_secs(2);

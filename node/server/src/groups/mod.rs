@@ -10,23 +10,21 @@ mod provider_workers;
 pub mod router;
 mod workers;
 
-use self::router::complete_router;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use marquee_api::box_office::devices;
 use marquee_cluster::blocking::run_in_place;
 use marquee_cluster::context::NodeContext;
+use marquee_cluster::membership::adaptive_timeouts;
 use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::replica::{Failure, Replica, ReplicaOptions};
-use marquee_cluster::timekeeper::Timekeeper;
-use marquee_cluster::membership::adaptive_timeouts;
 use marquee_cluster::rpc::dead_leaders;
+use marquee_cluster::timekeeper::Timekeeper;
 use marquee_cluster::waiting_room;
-use marquee_api::box_office::devices;
 use marquee_http::holds::seat_map_cache::SeatMapCache;
-use marquee_http::pipeline::group_servers::GroupServer;
-use marquee_http::pipeline::group_servers::GroupServers;
+use marquee_http::pipeline::group_servers::{GroupServer, GroupServers};
 use marquee_http::{App, AppState, NodeState};
 use marquee_ledger::Limits;
 use marquee_mail::Mailer;
@@ -34,20 +32,19 @@ use marquee_replication::{
     GroupError, GroupId, GroupNetwork, GroupOptions, NodeId, Store, groups_with_voter,
 };
 use marquee_services::ProviderClients;
-use marquee_services::messaging::email_delivery::MessageSignal;
-use marquee_services::outbox::{Gateways, Outbox, TaskChannel};
-use marquee_services::sales::SalesService;
-use marquee_services::tickets::codes::TicketKeys;
-use marquee_services::holds::live::LiveUpdates;
-use marquee_services::privacy::retention;
-use marquee_services::reports::sales_totals;
-use marquee_services::reports::sales_totals::ChangedPerformances;
-use marquee_services::holds::unpaid_limit::UnpaidSeatLimiter;
-use marquee_services::operations::consistency_check;
-use marquee_services::packages::renewal_notices;
-use marquee_services::reports::view_counts;
 use marquee_services::accounting::waiting_invoices;
+use marquee_services::holds::live::LiveUpdates;
+use marquee_services::holds::unpaid_limit::UnpaidSeatLimiter;
+use marquee_services::messaging::email_delivery::MessageSignal;
+use marquee_services::operations::consistency_check;
+use marquee_services::outbox::{Gateways, Outbox, TaskChannel};
+use marquee_services::packages::renewal_notices;
+use marquee_services::privacy::retention;
+use marquee_services::reports::sales_totals::ChangedPerformances;
+use marquee_services::reports::{sales_totals, view_counts};
+use marquee_services::sales::SalesService;
 use marquee_services::support::emails::SupportEmailSignal;
+use marquee_services::tickets::codes::TicketKeys;
 use marquee_services::webhooks::delivery;
 use marquee_state::directory::DirectoryView;
 use marquee_state::levels;
@@ -62,7 +59,7 @@ pub use self::assignments::{ReplicaAssignments, ReplicaHost};
 pub use self::feeds::AvailabilityChanges;
 pub(crate) use self::feeds::{run_availability_feed, run_state_feed};
 pub(crate) use self::leadership::run_leadership_worker;
-use self::router::pending_router;
+use self::router::{complete_router, pending_router};
 pub use self::workers::GroupWorkers;
 
 /// The number of synced log entries that a replica keeps if there is no archive.
@@ -358,7 +355,9 @@ impl GroupManager {
         provider_workers::start(&workers, app, &self.providers.subscribe(), bells);
         workers.spawn(feeds::run_availability_backfill(replica.clone(), Arc::clone(&bells.sold)));
         if net.is_some() {
-            workers.spawn_for_leader(marquee_cluster::placement::shard_moves::run_shard_move_worker(replica.clone()));
+            workers.spawn_for_leader(marquee_cluster::placement::shard_moves::run_shard_move_worker(
+                replica.clone(),
+            ));
         }
         self.workers.lock().insert(replica.id(), (workers.tasks, workers.stopping));
     }

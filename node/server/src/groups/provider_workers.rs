@@ -1,20 +1,19 @@
 //! A group's workers that depend on an external provider. They start, restart and stop as its client changes.
 
-use marquee_services::NodeServices as _;
 use std::sync::Arc;
 
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, join_all};
 use marquee_http::App;
-use marquee_views::messaging::emails::MessageComposer;
-use marquee_services::ProviderClients;
 use marquee_services::messaging::{
     announcements, email_delivery, follower_notifications, reminders, scheduled, sms_and_push,
 };
-use marquee_services::waitlist::notifications;
-use marquee_services::tickets::wallets::pass_updates;
 use marquee_services::support::emails;
+use marquee_services::tickets::wallets::pass_updates;
+use marquee_services::waitlist::notifications;
 use marquee_services::webhooks::delivery;
+use marquee_services::{NodeServices as _, ProviderClients};
+use marquee_views::messaging::emails::MessageComposer;
 use tokio::sync::watch;
 
 use super::{GroupWorkers, WorkerWakers};

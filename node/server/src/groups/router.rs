@@ -1,11 +1,11 @@
 //! Builds a group's router, and keeps the node responsive meanwhile, because that is slow.
 
-use marquee_http::App;
 use axum::Router;
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use futures_util::FutureExt;
+use marquee_http::App;
 use tokio::sync::oneshot;
 use tower::ServiceExt;
 

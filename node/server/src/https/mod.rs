@@ -10,8 +10,7 @@ use rustls::ServerConfig;
 use tokio_util::task::TaskTracker;
 
 use self::acme::{ACME_PROTOCOL, Challenges};
-pub use self::acme::Slot;
-pub use self::acme::read_acme_certificate;
+pub use self::acme::{Slot, read_acme_certificate};
 use crate::node::ServeError;
 
 /// Returns the listener's TLS configuration, or `None` for plain HTTP. With ACME, this also adds the renewal

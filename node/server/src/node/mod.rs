@@ -20,25 +20,18 @@ use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_compile_once::compile_once;
 use marquee_http::App;
-use marquee_http::pipeline::group_servers::GroupServer;
-use marquee_http::pipeline::group_servers::GroupServers;
+use marquee_http::pipeline::group_servers::{GroupServer, GroupServers};
 use marquee_replication::StoreError;
 use tokio::task::JoinHandle;
 
-pub use self::admin::ClockCorrection;
-pub use self::admin::{backup_source, confirm_clock};
+pub use self::admin::{ClockCorrection, backup_source, confirm_clock};
 pub use self::errors::{OpenError, ServeError};
 pub use self::open::system_clock;
-pub use self::providers::build_email_sender;
-pub use self::providers::build_gateways;
-pub use self::providers::build_stripe;
-pub use self::providers::check_providers;
-pub use self::providers::inline_secrets;
+pub use self::providers::{
+    build_email_sender, build_gateways, build_stripe, check_providers, inline_secrets,
+};
 pub(crate) use self::reconfiguration::SettingsWatcher;
-pub use self::storage::store_options;
-pub use self::storage::is_replicated_elsewhere;
-pub use self::storage::load_membership;
-pub use self::storage::with_replicated_settings;
+pub use self::storage::{is_replicated_elsewhere, load_membership, store_options, with_replicated_settings};
 pub use self::workers::{describe_node, follow_leader_hints, register_node, remove_lost_nodes};
 use crate::groups::GroupManager;
 

@@ -1,58 +1,56 @@
 //! Assembles a node from its configuration and starts its background workers.
 
-use marquee_views::tickets::wallet_pass::pass_composer;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use marquee_cluster::timekeeper::peers::clock_peers;
+use marquee_cluster::box_office::{assignments, confinement, venue_secrets};
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::geo::{
     CandidateSource, GeoRouter, Geography, StandaloneNode, local_candidate, public_url,
 };
-use marquee_cluster::membership::identity::MembershipFileError;
 use marquee_cluster::images::ImageStore;
 use marquee_cluster::key_rotation::KeyRotation;
-use marquee_cluster::rpc::leader_client::LeaderClient;
 use marquee_cluster::load::run_load_monitor;
 use marquee_cluster::local_records::LocalRecords;
+use marquee_cluster::membership::identity::MembershipFileError;
+use marquee_cluster::membership::join_protocol;
 use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::membership::peer_names::run_name_resolution;
 use marquee_cluster::membership::peers::RoutablePeers;
+use marquee_cluster::payments::provider_lookup;
 use marquee_cluster::public_cache::{PublicCache, offline_copy};
 use marquee_cluster::replica::Clock;
-use marquee_cluster::timekeeper::{self, Timekeeper};
-use marquee_cluster::box_office::assignments;
-use marquee_cluster::box_office::confinement;
-use marquee_cluster::membership::join_protocol;
-use marquee_cluster::payments::provider_lookup;
+use marquee_cluster::rpc::leader_client::LeaderClient;
 use marquee_cluster::rpc::server;
-use marquee_cluster::box_office::venue_secrets;
+use marquee_cluster::timekeeper::peers::clock_peers;
+use marquee_cluster::timekeeper::{self, Timekeeper};
 use marquee_config::{FailoverMode, Settings};
 use marquee_http::NodeState;
+use marquee_http::caches::page_cache::PageCache;
 use marquee_http::catalog::layout_cache::HallLayoutCache;
+use marquee_http::credentials::api_keys::ApiKeyTokenCache;
+use marquee_http::holds::remote_seat_maps::RemoteSeatMapCache;
+use marquee_http::limits::rate_limits::RateLimiter;
 use marquee_http::monitor::conditions::HealthBoard;
 use marquee_http::monitor::{ArchiveStatus, MetricsRecorder, ResponseCounters};
-use marquee_http::holds::remote_seat_maps::RemoteSeatMapCache;
-use marquee_http::credentials::api_keys::ApiKeyTokenCache;
-use marquee_http::caches::page_cache::PageCache;
-use marquee_http::limits::rate_limits::RateLimiter;
 use marquee_http::pipeline::siblings::PeerOrigins;
 use marquee_http::pipeline::staleness::StalenessTracker;
 use marquee_outbound::trust;
 use marquee_replication::{GroupId, GroupNetwork, NodeId, Store, StoreOptions};
-use marquee_services::catalog::images::ImageService;
-use marquee_services::operations::ConditionKind;
-use marquee_services::operations::forecast::scaling::DemandPeaks;
 use marquee_services::box_office::member_notices;
-use marquee_services::search::{SearchService, indexer};
+use marquee_services::catalog::images::ImageService;
 use marquee_services::holds::live::StreamPacer;
 use marquee_services::holds::mirror::SeatMirror;
+use marquee_services::operations::ConditionKind;
+use marquee_services::operations::forecast::scaling::DemandPeaks;
+use marquee_services::search::{SearchService, indexer};
 use marquee_state::accounts::{PasswordHasher, Revocations};
 use marquee_state::catalog::CatalogCache;
 use marquee_state::directory::SharedDirectoryView;
 use marquee_state::keys::KeyFolder;
 use marquee_state::secret_files::SecretFiles;
+use marquee_views::tickets::wallet_pass::pass_composer;
 use tokio_util::sync::CancellationToken;
 
 use super::providers::ProviderBuilder;
@@ -65,15 +63,15 @@ use super::workers::{
 };
 use super::{Node, OpenError};
 use crate::backup::{confirm_restore, is_restore_unconfirmed, serve_group_copies};
-use crate::workers::catalog::run_catalog_compaction;
-use crate::workers::forecast::run_forecast_worker;
 use crate::go_live::{check_start, check_start_without_gateway};
 use crate::groups::{GroupManager, GroupResources};
+use crate::secrets::Secrets;
+use crate::shared_limits::share_limits;
+use crate::workers::catalog::run_catalog_compaction;
+use crate::workers::forecast::run_forecast_worker;
 use crate::workers::health_monitor::run_health_monitor;
 use crate::workers::overwrite::run_overwrite_worker;
 use crate::workers::sales_index::run_sales_index_worker;
-use crate::secrets::Secrets;
-use crate::shared_limits::share_limits;
 
 /// Time after which a node starts even if it has not loaded its stored catalog, as when the file is unreadable.
 const CATALOG_LOAD_TIMEOUT: Duration = Duration::from_secs(20);

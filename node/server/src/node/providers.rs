@@ -9,16 +9,14 @@ use marquee_config::{
     GatewayKind, Mail, Payments, PublicUrl, RelaySettings, SecretError, SecretSource, Settings, Wallets,
     Webhooks,
 };
-use marquee_services::webhooks::use_cases::allowed_destinations;
 use marquee_mail::{Mailer, MailerOptions, ServerOptions};
+use marquee_outbound::Secret;
 use marquee_payments::sandbox::{self, Client, ClientOptions};
 use marquee_payments::stripe::{Stripe, StripeOptions};
-use marquee_payments::GuardOptions;
-use marquee_payments::GuardedGateway;
-use marquee_payments::PaymentGateway;
-use marquee_outbound::Secret;
+use marquee_payments::{GuardOptions, GuardedGateway, PaymentGateway};
 use marquee_services::ProviderClients;
 use marquee_services::outbox::Gateways;
+use marquee_services::webhooks::use_cases::allowed_destinations;
 use marquee_webhooks::{SmsPushRelay, WebhookClient};
 use parking_lot::Mutex;
 use zeroize::Zeroizing;
@@ -190,9 +188,7 @@ fn read_secret(source: &SecretSource) -> Result<marquee_config::Secret, SecretEr
 
 /// Builds the configured payment gateway, wraps it with rate limits and a circuit breaker, and registers it
 /// under its name. Returns `None` if the gateway is turned off.
-pub fn build_gateways(
-    payments: &Payments,
-) -> Result<Option<(Gateways, Arc<GuardedGateway>)>, OpenError> {
+pub fn build_gateways(payments: &Payments) -> Result<Option<(Gateways, Arc<GuardedGateway>)>, OpenError> {
     let (name, gateway): (&str, Arc<dyn PaymentGateway>) = match payments.gateway {
         GatewayKind::Sandbox => {
             let client = Client::new(&ClientOptions {

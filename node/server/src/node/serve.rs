@@ -9,18 +9,16 @@ use marquee_config::ListenAddress;
 use marquee_http::listener::server;
 use marquee_http::{App, monitor};
 use marquee_replication::transport::{BanNotice, RejectionReason};
-use marquee_services::payments::missed_events::run_event_polling;
 use marquee_services::payments::gateway_jobs::run_gateway_jobs;
+use marquee_services::payments::missed_events::run_event_polling;
 use marquee_services::payments::wallet_domains::run_wallet_registration;
 use tokio::net::TcpListener;
 use tokio_util::task::TaskTracker;
 
 use super::{Node, ServeError};
 use crate::backup::ArchiveSupervisor;
-use crate::control;
-use crate::dns;
 use crate::workers::host_names;
-use crate::https;
+use crate::{control, dns, https};
 
 impl Node {
     /// Serves HTTP, and DNS if a zone is configured, until the app's `stopping` token is cancelled and

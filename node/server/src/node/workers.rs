@@ -7,16 +7,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_cluster::geo::public_url;
-use marquee_cluster::rpc::leader_client::LeaderClient;
 use marquee_cluster::replica::Replica;
+use marquee_cluster::rpc::leader_client::LeaderClient;
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_compile_once::compile_once;
 use marquee_config::Settings;
 use marquee_http::App;
-use marquee_services::operations::CLOCK_OFFSET_GOSSIP_KEY;
 use marquee_replication::gossip::Gossip;
 use marquee_replication::{GroupId, NodeId};
 use marquee_retry::Backoff;
+use marquee_services::operations::CLOCK_OFFSET_GOSSIP_KEY;
 use marquee_state::directory::{Command, NodeDescription, NodeStatus, Point};
 use tokio::sync::watch;
 

@@ -6,22 +6,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use marquee_api::holds::seats::warm_seat_map;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_http::App;
-use marquee_api::holds::seats::warm_seat_map;
-use marquee_http::pipeline::group_servers::GroupServer;
-use marquee_http::pipeline::group_servers::GroupServers;
 use marquee_http::caches::page_cache;
+use marquee_http::pipeline::group_servers::{GroupServer, GroupServers};
 use marquee_ledger::VenueId;
 use marquee_replication::GroupId;
 use marquee_services::operations::forecast::model::DemandRange;
-use marquee_services::operations::forecast::recorder::OnSaleRecorder;
-use marquee_services::operations::forecast::recorder::peak_visitors;
+use marquee_services::operations::forecast::recorder::{OnSaleRecorder, peak_visitors};
 use marquee_services::operations::forecast::scaling::DEMAND_GOSSIP_KEY;
-use marquee_services::operations::forecast::OnSale;
-use marquee_services::operations::forecast::RUSH_MS;
-use marquee_services::operations::forecast::list_on_sales;
+use marquee_services::operations::forecast::{OnSale, RUSH_MS, list_on_sales};
 use marquee_state::partition::Partition;
 
 /// Rooms are armed and caches are warmed this long before a sale opens.

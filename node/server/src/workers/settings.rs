@@ -10,8 +10,7 @@ use marquee_config::Settings;
 use marquee_http::App;
 use marquee_replication::NodeId;
 use marquee_services::NodeServices as _;
-use marquee_services::operations::Condition;
-use marquee_services::operations::ConditionKind;
+use marquee_services::operations::{Condition, ConditionKind};
 
 use crate::backup::ArchiveStore;
 use crate::node::check_providers;
@@ -57,8 +56,7 @@ async fn run(app: &App, net: &ClusterNetwork, store: &SettingsStore) {
 }
 
 async fn report_differences(app: &App, net: &ClusterNetwork, store: &SettingsStore) {
-    use marquee_services::operations::ConditionKind::SettingsDiffer;
-use marquee_services::operations::ConditionKind::SettingsFileIgnored;
+    use marquee_services::operations::ConditionKind::{SettingsDiffer, SettingsFileIgnored};
     let mut reported: Option<(NodeId, NodeSettings)> = None;
     loop {
         store.gossip(&net.gossip);

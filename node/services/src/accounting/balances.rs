@@ -3,24 +3,18 @@
 use std::collections::BTreeMap;
 
 use jiff::civil::Date;
-use crate::accounting::queries::books::BooksReport;
 use marquee_cluster::replica::Failure;
-use crate::accounting::queries::book_sums::BookBalances;
-use crate::accounting::queries::book_sums::Debt;
-use crate::accounting::queries::book_sums::Sides;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{Currency, OrganizationId, PerformanceId};
 use marquee_state::accounts::Role;
 use marquee_state::sales_index::views::books::SLOT_MS;
 use serde::Deserialize;
 
-use crate::accounting::books::Books;
-use crate::accounting::books::VenueBooks;
-use crate::reports::params::ReportPeriod;
-use crate::reports::params::parse_date_param;
-use crate::accounting::settlement::local_date;
-use crate::accounting::settlement::open_books;
-use crate::accounting::settlement::select_period;
+use crate::accounting::books::{Books, VenueBooks};
+use crate::accounting::queries::book_sums::{BookBalances, Debt, Sides};
+use crate::accounting::queries::books::BooksReport;
+use crate::accounting::settlement::{local_date, open_books, select_period};
+use crate::reports::params::{ReportPeriod, parse_date_param};
 use crate::{Problem, RequestContext};
 
 /// The day of a report of balances.

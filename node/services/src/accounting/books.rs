@@ -7,28 +7,19 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::RemoteQuery;
-use crate::accounting::queries::journal::JournalFilter;
-use crate::accounting::queries::journal::JournalPage;
-use crate::accounting::queries::journal::JournalQuery;
-use crate::accounting::queries::journal::JournalTotals;
-use crate::accounting::queries::journal::JournalTotalsQuery;
-use crate::accounting::queries::journal::PAGE_SIZE_MAX;
-use crate::accounting::queries::journal::PeriodsQuery;
-use crate::accounting::queries::books::BookEntry;
-use crate::accounting::queries::books::BooksPage;
-use crate::accounting::queries::books::BooksQuery;
-use crate::accounting::queries::books::BooksReport;
-use crate::accounting::queries::books::GuestPeriodsQuery;
 use marquee_cluster::replica::{Failure, Replica};
-use crate::accounting::queries::book_sums::BookSums;
 use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::{AccountingPeriod, JournalSelection, PeriodClosing, SellerClosing};
 use marquee_ledger::{AccountId, Command, OrganizationId, Refusal, RequestKey, VenueId};
 use marquee_state::organizations::Grant;
 use marquee_state::partition::Partition;
 
-use crate::sales::SalesError;
-use crate::sales::unexpected_outcome;
+use crate::accounting::queries::book_sums::BookSums;
+use crate::accounting::queries::books::{BookEntry, BooksPage, BooksQuery, BooksReport, GuestPeriodsQuery};
+use crate::accounting::queries::journal::{
+    JournalFilter, JournalPage, JournalQuery, JournalTotals, JournalTotalsQuery, PAGE_SIZE_MAX, PeriodsQuery,
+};
+use crate::sales::{SalesError, unexpected_outcome};
 
 /// The time that a venue's home node has to answer one query.
 pub(crate) const QUERY_TIMEOUT: Duration = Duration::from_secs(5);

@@ -1,20 +1,16 @@
 //! Issuing and listing receipts, invoices and credit notes.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentNumber;
-use marquee_ledger::accounting::documents::IssueMode;
-use marquee_ledger::accounting::documents::MissingContent;
-use marquee_ledger::accounting::documents::WaitingInvoice;
+use marquee_ledger::accounting::documents::{
+    Document, DocumentNumber, IssueMode, MissingContent, WaitingInvoice,
+};
 use marquee_ledger::{Order, OrderId, OrganizationId, RequestKey, VenueId};
 use marquee_state::organizations::{Permission, Resource};
 
-use crate::orders::access::ActingAs;
-use crate::orders::access::authorize_order;
-use crate::orders::access::load_authorized_order;
-use crate::sales::input::validate_text;
+use crate::orders::access::{ActingAs, authorize_order, load_authorized_order};
 use crate::orders::permissions::CallerCredentials;
 use crate::orders::remote_records::RemoteRecords;
+use crate::sales::input::validate_text;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// The maximum number of waiting invoices that one request tries to issue.

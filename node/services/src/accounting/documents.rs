@@ -5,20 +5,13 @@ use std::time::Duration;
 use jiff::Timestamp;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::command::{PaymentChoice, PricedSeat, SeatOrArea};
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentDetails;
-use marquee_ledger::accounting::documents::DocumentHeading;
-use marquee_ledger::accounting::documents::DocumentNumber;
-use marquee_ledger::accounting::documents::DocumentRequest;
-use marquee_ledger::accounting::documents::InvoiceRequest;
-use marquee_ledger::accounting::documents::IssueMode;
-use marquee_ledger::accounting::documents::MissingContent;
-use marquee_ledger::accounting::documents::TaxDescription;
-use marquee_ledger::accounting::documents::TicketLabel;
-use marquee_ledger::accounting::documents::WaitingInvoice;
-use marquee_ledger::orders::history::Actor;
+use marquee_ledger::accounting::documents::{
+    Document, DocumentDetails, DocumentHeading, DocumentNumber, DocumentRequest, InvoiceRequest, IssueMode,
+    MissingContent, TaxDescription, TicketLabel, WaitingInvoice,
+};
 use marquee_ledger::box_office::till::ReceiptEvent;
+use marquee_ledger::command::{PaymentChoice, PricedSeat, SeatOrArea};
+use marquee_ledger::orders::history::Actor;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::pricing::LineKind;
 use marquee_ledger::store::read::Reader;
@@ -29,9 +22,7 @@ use marquee_replication::DivergenceStatus;
 use marquee_texts::Locale;
 
 use crate::catalog::hall::HallMap;
-use crate::sales::PerformanceDetails;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::sales::{PerformanceDetails, SalesError, SalesService};
 
 /// How often, and at which interval, a read checks whether the replicas have compared their states.
 const COMPARISON_POLLS: u32 = 150;

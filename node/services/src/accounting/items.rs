@@ -4,9 +4,6 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 use jiff::civil::Date;
-use crate::accounting::queries::journal_items::DonationEntry;
-use crate::accounting::queries::journal_items::DonationsQuery;
-use crate::accounting::queries::journal_items::TicketRevenueQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::TicketRevenue;
@@ -14,14 +11,10 @@ use marquee_ledger::{Currency, EventId, OrganizationId};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 
-use crate::accounting::books::Books;
-use crate::accounting::books::JournalCursor;
-use crate::accounting::books::MAX_CONCURRENT_VENUES;
-use crate::accounting::books::QUERY_TIMEOUT;
-use crate::accounting::books::VenueBooks;
+use crate::accounting::books::{Books, JournalCursor, MAX_CONCURRENT_VENUES, QUERY_TIMEOUT, VenueBooks};
+use crate::accounting::queries::journal_items::{DonationEntry, DonationsQuery, TicketRevenueQuery};
+use crate::accounting::settlement::{open_books, select_period};
 use crate::reports::params::ReportPeriod;
-use crate::accounting::settlement::open_books;
-use crate::accounting::settlement::select_period;
 use crate::{Problem, RequestContext};
 
 /// The donations that a caller has selected, and may see with their donors.

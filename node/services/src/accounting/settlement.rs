@@ -3,27 +3,17 @@
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_cluster::replica::Failure;
-use crate::accounting::queries::book_sums::BookSums;
 use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::AccountingPeriod;
-use marquee_ledger::{RequestKey, VenueId};
-use marquee_state::organizations::Denial;
-use marquee_state::organizations::Grant;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Resource;
+use marquee_ledger::{OrganizationId, RequestKey, VenueId};
+use marquee_state::organizations::{Denial, Grant, Permission, Resource};
 
 use crate::accounting::books;
-use crate::accounting::books::Books;
-use crate::accounting::books::VenueBooks;
-use crate::payments::settlement::ComparisonError;
-use crate::payments::comparison_job::ComparisonProgress;
-use crate::payments::settlement::GatewayComparison;
-use crate::payments::comparison_job::compare_or_resume;
-use crate::reports::params::ReportPeriod;
-use crate::reports::params::invalid_param;
-use crate::reports::params::non_empty_param;
-use crate::reports::params::time_of_days;
+use crate::accounting::books::{Books, VenueBooks};
+use crate::accounting::queries::book_sums::BookSums;
+use crate::payments::comparison_job::{ComparisonProgress, compare_or_resume};
+use crate::payments::settlement::{ComparisonError, GatewayComparison};
+use crate::reports::params::{ReportPeriod, invalid_param, non_empty_param, time_of_days};
 use crate::{NodeServices, Problem, RequestContext};
 
 /// A settlement report before it is formatted.
@@ -147,16 +137,8 @@ pub async fn close_period(
         through.map_err(|_invalid| Problem::invalid("/through", "enter a date such as 2026-11-30"))?;
     let zone = context.replica().catalog_cache().read().time_zone(venue);
     let until_ms = through.map(|day| time_of_days(day, day, &zone).end);
-    Ok(books::close_seller_period(
-        context.replica(),
-        key,
-        venue,
-        guest,
-        until_ms,
-        last_entry,
-        grant.account,
-    )
-    .await?)
+    Ok(books::close_seller_period(context.replica(), key, venue, guest, until_ms, last_entry, grant.account)
+        .await?)
 }
 
 /// Returns the first and last day of a period.

@@ -5,17 +5,12 @@ use std::collections::BTreeSet;
 
 use jiff::civil::Date;
 use marquee_cluster::audit_notes::note_change;
-use crate::accounting::queries::statements::StatementSelection;
-use crate::accounting::queries::statements::StatementsPage;
-use crate::accounting::queries::statements::StatementsQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_ledger::accounting::statement::{
+    StatementCommand, StatementEntry, StatementItem, StatementItemKind, StatementRefusal,
+};
 use marquee_ledger::money::Initiator;
-use marquee_ledger::accounting::statement::StatementCommand;
-use marquee_ledger::accounting::statement::StatementEntry;
-use marquee_ledger::accounting::statement::StatementItem;
-use marquee_ledger::accounting::statement::StatementItemKind;
-use marquee_ledger::accounting::statement::StatementRefusal;
 use marquee_ledger::{Command, Currency, Money, OrganizationId, RequestKey, VenueId};
 use marquee_state::organizations::{Authority, Grant, Permission, Resource};
 use marquee_state::partition::Partition;
@@ -24,16 +19,10 @@ use marquee_texts::currency::is_known_currency;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use crate::accounting::books::Books;
-use crate::accounting::books::QUERY_TIMEOUT;
-use crate::accounting::books::VenueBooks;
-use crate::accounting::books::selling_venues;
-use crate::reports::params::ReportPeriod;
-use crate::reports::params::non_empty_param;
-use crate::reports::params::time_of_days;
-use crate::accounting::settlement::local_date;
-use crate::accounting::settlement::open_books;
-use crate::accounting::settlement::select_period;
+use crate::accounting::books::{Books, QUERY_TIMEOUT, VenueBooks, selling_venues};
+use crate::accounting::queries::statements::{StatementSelection, StatementsPage, StatementsQuery};
+use crate::accounting::settlement::{local_date, open_books, select_period};
+use crate::reports::params::{ReportPeriod, non_empty_param, time_of_days};
 use crate::{Problem, RequestContext};
 
 /// One amount from the statement of a bank, gateway or reseller.

@@ -7,12 +7,10 @@ use std::time::Duration;
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::accounting::documents::IssueMode;
-use marquee_ledger::accounting::documents::MissingContent;
+use marquee_ledger::accounting::documents::{IssueMode, MissingContent};
 use marquee_ledger::{OrganizationId, VenueId};
 
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::sales::{SalesError, SalesService};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(3);
 const SELLER_DETAILS: [MissingContent; 3] =

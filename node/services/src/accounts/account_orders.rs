@@ -6,9 +6,8 @@ use marquee_ledger::{AccountId, Command, OrderId};
 use marquee_state::accounts;
 use marquee_state::partition::Partition;
 
-use crate::outbox::Outbox;
-use crate::outbox::RetryBackoff;
 use crate::accounts::finish_deletions;
+use crate::outbox::{Outbox, RetryBackoff};
 
 impl Outbox {
     /// Adds an order to its account's index, in the group that owns the account.

@@ -3,9 +3,11 @@
 //! Anybody can buy under another person's e-mail address, and families share one. A seller's details are therefore
 //! exported only if they have the account's name, and the seller knows nobody else under its e-mail address.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::customers::contact::ContactDetails;
@@ -16,13 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::customers::queries::contacts::CustomerRecords;
 use crate::customers::queries::customers::CustomerReader;
-use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
 use crate::customers::queries::people::person_with_copy;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Fetches the details that all sellers store under an account's confirmed e-mail address.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -86,7 +82,8 @@ impl IndexQuery for AccountDetailsQuery {
 
 /// Returns the details that an account with this name and confirmed e-mail address may export, as `entries`.
 #[compile_once]
-pub async fn account_details(replica: &Replica,
+pub async fn account_details(
+    replica: &Replica,
     selection: &Selection,
     email: String,
     name: String,

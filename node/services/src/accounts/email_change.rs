@@ -15,14 +15,13 @@ use marquee_state::messages::command::ProfileChange;
 use marquee_state::messages::preferences::Preferences;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 
+use crate::accounts::pending_email_changes::{apply_email_changes, store_email_change};
 use crate::accounts::signed_links::AccountLink;
 use crate::accounts::{
     AccountService, Error, check_email_available, load_account, second_factor, unexpected_outcome,
 };
 use crate::messaging::email_preferences;
 use crate::messaging::queueing::{queue_messages, submit_message_command};
-use crate::accounts::pending_email_changes::apply_email_changes;
-use crate::accounts::pending_email_changes::store_email_change;
 
 /// The window in which repeated requests of one kind produce one e-mail.
 const DEDUP_WINDOW_MS: u64 = 5 * 60_000;

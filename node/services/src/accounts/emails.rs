@@ -8,8 +8,8 @@ use marquee_state::messages::{Command, DirectEmail, DirectSubject};
 
 use crate::RequestContext;
 use crate::accounts::{email_change, new_device_alerts, second_factor};
-use crate::messaging::notice_retries::queue_notice;
 use crate::holds::unpaid_limit::ClientNetwork;
+use crate::messaging::notice_retries::queue_notice;
 
 const DAY_MS: u64 = 86_400_000;
 

@@ -1,7 +1,5 @@
 //! Reads the caller's personal data for an export. Long histories are read in batches.
 
-use crate::accounts::detail_queries::account_details;
-use crate::customers::queries::contacts::CustomerRecords;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
@@ -16,12 +14,13 @@ use marquee_state::reviews::entity::Review;
 use marquee_state::support::{Author, Conversation, SupportMessage};
 use marquee_state::webhooks::Endpoint;
 
+use crate::accounts::detail_queries::account_details;
+use crate::customers::queries::contacts::CustomerRecords;
 use crate::messaging::preferences;
 use crate::messaging::seller_opt_outs::{SellerOptOut, load_seller_opt_outs};
-use crate::orders::account_lists::OrderFilter;
-use crate::orders::account_lists::OrderPage;
-use crate::packages::SubscriberData;
+use crate::orders::account_lists::{OrderFilter, OrderPage};
 use crate::orders::remote_records::RemoteRecords;
+use crate::packages::SubscriberData;
 use crate::{Problem, RequestContext};
 
 /// Number of orders read per batch.
@@ -85,7 +84,8 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
     let (customer, customer_gaps) = if account.address.is_proved {
         let selection = context.selling().seller_selection(None);
         subscriber = SubscriberData::find(replica, &selection, &account.email).await;
-        account_details(replica, &selection, account.email.to_string(), account.name.as_str().to_owned()).await
+        account_details(replica, &selection, account.email.to_string(), account.name.as_str().to_owned())
+            .await
     } else {
         Default::default()
     };

@@ -1,15 +1,15 @@
 //! Account operations, independent of HTTP: authorization, passwords, tokens and the resulting commands.
 
 mod account_orders;
-pub mod detail_queries;
-pub(crate) mod pending_email_changes;
 pub mod authentication;
 pub mod buyer_sessions;
+pub mod detail_queries;
 pub mod email_change;
 pub mod emails;
 pub mod export;
 pub mod interests;
 pub(crate) mod new_device_alerts;
+pub(crate) mod pending_email_changes;
 pub mod recovery;
 pub mod second_factor;
 pub mod sign_in;
@@ -26,9 +26,9 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, FatalError, OrderId, Request, RequestKey};
 use marquee_state::accounts::command::{
-    Command, CreateAccount, RefreshSession, SessionGrant, TokenLifetimes, UpdateAccount, ZipChange,
+    Command, CreateAccount, Outcome, RefreshSession, Refusal, SessionGrant, TokenLifetimes, UpdateAccount,
+    ZipChange,
 };
-use marquee_state::accounts::command::{Outcome, Refusal};
 use marquee_state::accounts::email::EmailAddress;
 use marquee_state::accounts::entity::{Account, Session};
 use marquee_state::accounts::passwords::{
@@ -46,7 +46,8 @@ use marquee_state::{messages, organizations, reviews, support};
 use zeroize::Zeroizing;
 
 use crate::accounts::signed_links::{AccountLink, LinkAction};
-use crate::{messaging::email_preferences, messaging::queueing, webhooks};
+use crate::messaging::{email_preferences, queueing};
+use crate::webhooks;
 
 /// The batch size for reading unfinished account deletions.
 const DELETION_BATCH_SIZE: usize = 20;
@@ -602,8 +603,7 @@ impl<'a> AccountService<'a> {
         let next = account.address.next;
         let left = account.address.left.map(|left| left.email);
         for address in std::iter::once(account.email).chain(next).chain(left) {
-            Box::pin(crate::waitlist::offers::erase_entries(self.replica, &address, Some(id)))
-                .await?;
+            Box::pin(crate::waitlist::offers::erase_entries(self.replica, &address, Some(id))).await?;
             queueing::delete_account_messages(self.replica, address, id).await?;
         }
         // This also covers data that an API key added just before its organization ended.

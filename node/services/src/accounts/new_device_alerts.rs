@@ -8,8 +8,8 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_state::accounts::{Claims, UserAgent};
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 
-use crate::messaging::queueing::queue_messages;
 use crate::holds::unpaid_limit::ClientNetwork;
+use crate::messaging::queueing::queue_messages;
 
 /// How long after sign-up the first session causes no e-mail, in milliseconds.
 const SIGN_UP_GRACE_MS: u64 = 24 * 3_600_000;

@@ -6,8 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::customers::queries::email_records::AccountRecords;
-use crate::customers::queries::email_records::AccountRecordsQuery;
 use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
@@ -19,10 +17,10 @@ use marquee_state::directory::PENDING_EMAIL_CHANGES_RECORD;
 use marquee_state::messages;
 use serde::{Deserialize, Serialize};
 
-use crate::payments::gateway_jobs::Checkpoint;
-use crate::payments::gateway_jobs::decode;
-use crate::privacy::pending_erasures::update_record;
 use crate::Problem;
+use crate::customers::queries::email_records::{AccountRecords, AccountRecordsQuery};
+use crate::payments::gateway_jobs::{Checkpoint, decode};
+use crate::privacy::pending_erasures::update_record;
 use crate::reports::scope::OrganizerScope;
 
 /// Every change rewrites the record, so its size is limited. Further changes fail until a venue returns.

@@ -10,8 +10,8 @@ use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 
 use crate::accounts::email_change;
-use crate::messaging::queueing::queue_messages;
 use crate::imports::imported_buyers::find_imported_orders;
+use crate::messaging::queueing::queue_messages;
 
 /// The window in which repeated requests produce one message.
 const DEDUP_WINDOW_MS: u64 = 5 * 60_000;

@@ -10,8 +10,8 @@ use crate::accounts::authentication::limit_guesses;
 use crate::accounts::email_change::is_claimable;
 use crate::accounts::emails::{queue_password_notice, queue_second_factor_notice};
 use crate::accounts::{AccountPatch, Error, load_account, second_factor};
-use crate::organizations::team;
 use crate::context::quotas::Quotas;
+use crate::organizations::team;
 use crate::privacy::use_cases::preview_account_erasure;
 use crate::{Problem, RequestContext, kinds};
 

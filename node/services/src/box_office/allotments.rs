@@ -1,18 +1,12 @@
 //! Requests of a venue and of its branches; see the [protocol](marquee_ledger::box_office::allotment).
 
-use crate::box_office::queries::branches::VenueBranchesQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::box_office::allotment::Allotment;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::AllotmentSeats;
-use marquee_ledger::box_office::allotment::AllottedSeat;
-use marquee_ledger::box_office::allotment::Branch;
-use marquee_ledger::box_office::allotment::BranchCommand;
+use marquee_ledger::box_office::allotment::{
+    Allotment, AllotmentCommand, AllotmentSeats, AllottedSeat, Branch, BranchCommand,
+};
 use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::box_office::OfficeRefusal;
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::{AllotmentId, OfficeId, OrderId, PerformanceId, RequestKey, VenueId};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::accounts::Role;
@@ -22,8 +16,9 @@ use super::seating::Seating;
 use super::staff_access::{StaffPermission, authorize, require_manager};
 use super::staff_orders::{StaffOrder, load_order};
 use super::{Parsed, read_ledger, submit_action};
-use crate::sales::unexpected_outcome;
+use crate::box_office::queries::branches::VenueBranchesQuery;
 use crate::holds::use_cases::seat_problem;
+use crate::sales::unexpected_outcome;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// How a venue takes an allotment back.

@@ -10,25 +10,20 @@ use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use marquee_cluster::public_cache::offline_copy;
-use crate::box_office::queries::branches::AllotmentsQuery;
-use crate::box_office::queries::branches::AllotmentsResponse;
-use crate::box_office::queries::branches::grant_fingerprint;
-use crate::box_office::queries::branches::return_deadline_ms;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::workers::Worker;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::AutoAllotmentRule;
-use marquee_ledger::box_office::allotment::BranchCommand;
-use marquee_ledger::box_office::allotment::BranchRequest;
-use marquee_ledger::box_office::allotment::Consignment;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::allotment::{
+    AllotmentCommand, AutoAllotmentRule, BranchCommand, BranchRequest, Consignment,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{AllotmentId, Command, OfficeId, OrderId, PerformanceId};
 use tokio::time::{sleep, timeout};
 
 use super::read_ledger;
-use crate::sales::SalesError;
-use crate::sales::unexpected_outcome;
+use crate::box_office::queries::branches::{
+    AllotmentsQuery, AllotmentsResponse, grant_fingerprint, return_deadline_ms,
+};
+use crate::sales::{SalesError, unexpected_outcome};
 
 /// The pause between two rounds.
 const SYNC_INTERVAL: Duration = Duration::from_millis(500);

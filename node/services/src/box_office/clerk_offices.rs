@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use crate::box_office::queries::branches::ClerkOfficesQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{OfficeId, VenueId};
@@ -15,6 +14,7 @@ use marquee_state::partition::Partition;
 
 use super::staff::{is_office_manager, is_revoked, office_venue};
 use super::{Parsed, read_ledger};
+use crate::box_office::queries::branches::ClerkOfficesQuery;
 use crate::orders::account_lists::GROUP_TIMEOUT;
 use crate::{NodeServices, Problem, RequestContext};
 

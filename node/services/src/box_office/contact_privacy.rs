@@ -2,12 +2,10 @@
 
 use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::replica::Replica;
-use crate::box_office::queries::known_customers::Suggestion;
-use crate::box_office::queries::known_customers::suggest_customers;
 use marquee_compile_once::compile_once;
+use marquee_ledger::box_office::OfficeRefusal;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::box_office::OfficeRefusal;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{OfficeId, OrganizationId, PerformanceId};
 use marquee_state::organizations::Resource;
@@ -15,6 +13,7 @@ use marquee_state::organizations::Resource;
 use super::customer_picks::venue_owner;
 use super::run_blocking;
 use super::staff_access::{AuthorizedStaff, StaffPermission, authorize};
+use crate::box_office::queries::known_customers::{Suggestion, suggest_customers};
 use crate::customers::contacts::read_local_contact;
 use crate::{NodeServices, Problem, RequestContext};
 

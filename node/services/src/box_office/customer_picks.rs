@@ -1,17 +1,13 @@
 //! The known customer that a clerk picks for a sale or reservation. It uses only the venue's ledger, so it works offline.
 
-use crate::customers::queries::customer_lookup::FindPersonQuery;
 use marquee_cluster::queries::indexed::Selection;
-use crate::customers::queries::people::PersonQuery;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::customers::contact::ContactDetails;
-use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale};
+use marquee_ledger::customers::contact::{ContactDetails, ContactInput};
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{
     CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef, MAX_LISTED_RECORDS, is_same_text,
 };
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketSale;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{CustomerId, OfficeId, OrganizationId, PerformanceId, RequestKey};
 use marquee_state::organizations::Resource;
@@ -20,8 +16,10 @@ use super::read_ledger;
 use super::staff::office_venue;
 use super::staff_access::TillClerk;
 use crate::Problem;
-use crate::customers::contacts::submit_commands;
 use crate::customers::actions::parse_reference;
+use crate::customers::contacts::submit_commands;
+use crate::customers::queries::customer_lookup::FindPersonQuery;
+use crate::customers::queries::people::PersonQuery;
 
 /// The customer of a sale or reservation, as its command names them.
 #[derive(Debug, Default)]

@@ -6,16 +6,15 @@ use std::sync::Arc;
 use jiff::ToSpan;
 use jiff::civil::Date;
 use marquee_cluster::replica::{Failure, Replica};
-use crate::reports::queries::revenue::try_for_each_order;
 use marquee_ledger::accounting::TaxClass;
-use marquee_ledger::money::Item;
-use marquee_ledger::money::OrderAccount;
+use marquee_ledger::money::{Item, OrderAccount};
 use marquee_ledger::{Currency, EventId, VenueId};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::program_day;
 use marquee_state::organizations::{Permission, Resource};
 
 use crate::reports::params::invalid_param;
+use crate::reports::queries::revenue::try_for_each_order;
 use crate::{Problem, RequestContext};
 
 /// The admissions of one venue on seven program days.

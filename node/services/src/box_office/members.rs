@@ -2,17 +2,11 @@
 
 use marquee_cluster::audit_notes::note_change;
 use marquee_cluster::queries::ReadQuery as _;
-use crate::box_office::queries::branches::OfficeMembersQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
+use marquee_ledger::box_office::member::{ClerkPermissions, Member, MemberCommand, OfficeRole};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::command::Secret;
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::member::Member;
-use marquee_ledger::box_office::member::MemberCommand;
-use marquee_ledger::box_office::member::OfficeRole;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::box_office::OfficeRefusal;
 use marquee_ledger::{AccountId, Command, OfficeId, OrganizationId, Outcome, Refusal, RequestKey};
 use marquee_state::accounts::passwords::Password;
 use marquee_state::accounts::{EmailAddress, Role};
@@ -22,10 +16,10 @@ use super::staff::{self, MemberKey, active_member, hash_secret, is_revoked};
 use super::staff_access::{StaffPermission, authorize, require_manager, require_venue};
 use super::{Parsed, member_notices, read_ledger, submit_action};
 use crate::accounts::authentication::limit_guesses;
+use crate::box_office::queries::branches::OfficeMembersQuery;
 use crate::organizations::credentials::creator_for;
 use crate::organizations::record_or_implicit;
-use crate::sales::SalesError;
-use crate::sales::unexpected_outcome;
+use crate::sales::{SalesError, unexpected_outcome};
 use crate::{Problem, RequestContext, accounts};
 
 /// A person or device to add to a box office.

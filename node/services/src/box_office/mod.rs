@@ -11,8 +11,6 @@
 //! A function that takes a [`RequestContext`] authorizes the request, and a [`TillClerk`](staff_access::TillClerk) is
 //! already authorized. For the others, the caller does.
 
-pub mod queries;
-mod reservation_lookup;
 pub mod allotments;
 pub mod branches;
 pub mod clerk_offices;
@@ -24,7 +22,9 @@ pub mod members;
 pub mod nodes;
 pub mod office_overview;
 pub mod phone_orders;
+pub mod queries;
 pub mod reports;
+mod reservation_lookup;
 pub mod reservations;
 mod search;
 pub mod seating;
@@ -37,8 +37,7 @@ pub mod venue_report;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Command, FatalError, OfficeId, Outcome, Request, RequestKey};
 use marquee_replication::Level;

@@ -1,12 +1,11 @@
 //! Reads, opens and closes a venue's box office node. The rules are in [`marquee_cluster::box_office::assignments`].
 
 use marquee_cluster::box_office::assignments;
-use marquee_cluster::box_office::assignments::AssignmentError;
-use marquee_cluster::box_office::assignments::BoxOfficeState;
-use marquee_cluster::box_office::assignments::BoxOfficeStatus;
+use marquee_cluster::box_office::assignments::{AssignmentError, BoxOfficeState, BoxOfficeStatus};
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_compile_once::compile_once;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::{OfficeId, VenueId};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::organizations::{Permission, Resource};
@@ -15,7 +14,6 @@ use utoipa::ToSchema;
 
 use crate::operations::LEADER_TIMEOUT;
 use crate::problem::kinds;
-use marquee_formats::timestamps::format_timestamp;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// A venue's box office node.

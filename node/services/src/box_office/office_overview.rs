@@ -4,21 +4,17 @@ use std::sync::Arc;
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_ledger::box_office::till::{LATE_SALE_WINDOW_MS, Till};
 use marquee_ledger::door::AdmissionRules;
-use marquee_ledger::box_office::till::LATE_SALE_WINDOW_MS;
-use marquee_ledger::box_office::till::Till;
 use marquee_ledger::pricing::{QuantityLimits, SalesRules};
 use marquee_ledger::{OfficeId, PerformanceId, TillId};
 use marquee_state::catalog::entity::{Performance, Venue};
 
 use super::staff_access::{AuthorizedStaff, StaffPermission, authorize, require_venue};
-use super::Parsed;
-use crate::door::scanning;
-use super::office_level;
-use super::read_ledger;
-use super::run_blocking;
-use crate::sales::PerformanceDetails;
+use super::{Parsed, office_level, read_ledger, run_blocking};
 use crate::catalog::hall::HallMap;
+use crate::door::scanning;
+use crate::sales::PerformanceDetails;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// Maximum duration of a door rule, reservation or allotment in minutes: one year.

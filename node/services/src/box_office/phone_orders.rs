@@ -5,14 +5,11 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::command::Secret;
 use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::box_office::phone_orders::PaymentLinkRequest;
-use marquee_ledger::box_office::phone_orders::PhoneOrder;
+use marquee_ledger::box_office::phone_orders::{PaymentLinkRequest, PhoneOrder};
 use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::BasketSale;
-use marquee_ledger::box_office::till_basket::BasketTrade;
-use marquee_ledger::box_office::till_basket::TillBasket;
+use marquee_ledger::box_office::till_basket::{BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::command::Secret;
 use marquee_ledger::packages::{Renewal, RenewalStatus};
 use marquee_ledger::{Command, HoldId, OfficeId, Outcome, PackageId, RenewalId, RequestKey};
 use marquee_state::accounts::EmailAddress;
@@ -21,14 +18,12 @@ use marquee_state::messages::{self, DirectEmail, DirectSubject};
 use super::contact_privacy::DetailsGuard;
 use super::reservations::StaffReservation;
 use super::staff_access::{StaffPermission, TillClerk, authorize};
-use super::Parsed;
-use super::read_ledger;
 use super::tills::baskets;
-use crate::messaging::queueing::SHARD_TIMEOUT;
+use super::{Parsed, read_ledger};
 use crate::context::quotas::Quotas;
+use crate::messaging::queueing::SHARD_TIMEOUT;
 use crate::sales::SalesError;
-use crate::packages;
-use crate::{NodeServices, Problem, RequestContext, kinds};
+use crate::{NodeServices, Problem, RequestContext, kinds, packages};
 
 /// A basket that a customer pays online.
 pub struct BasketLinkRequest {
@@ -86,8 +81,7 @@ pub async fn send_basket_link(
     let mut basket = TillBasket::new(clerk.till, transaction, Tender::Card, secret, clerk.staff.name.clone());
     basket.expected = expected;
     let quotas = link_quotas(node, clerk.till.partition(), &to);
-    let outcome =
-        quotas.enforce(key, baskets::submit(node.selling(), node.replica(), key, basket)).await?;
+    let outcome = quotas.enforce(key, baskets::submit(node.selling(), node.replica(), key, basket)).await?;
     if let Outcome::Office(outcome) = &outcome
         && let OfficeOutcome::Reserved(id) = **outcome
     {

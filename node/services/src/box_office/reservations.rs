@@ -2,15 +2,12 @@
 //! reservation is not notified of changes.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::command::{Secret, Selection};
-use marquee_ledger::customers::contact::ContactDetails;
-use marquee_ledger::customers::contact::ContactInput;
-use marquee_ledger::box_office::till::DeskCommand;
-use marquee_ledger::box_office::till::Reservation;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::box_office::till::{DeskCommand, Reservation};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::command::{Secret, Selection};
+use marquee_ledger::customers::contact::{ContactDetails, ContactInput};
+use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{Hold, HoldId, OfficeId, PerformanceId, RequestKey};
 
 use super::contact_privacy::{DetailsGuard, has_guest_seller, phone_only};
@@ -18,8 +15,8 @@ use super::customer_picks::{SaleCustomer, resolve_pick};
 use super::seating::Seating;
 use super::staff_access::{StaffPermission, authorize};
 use super::{Parsed, read_ledger, submit_action, submit_with_customer};
-use crate::sales::PerformanceDetails;
 use crate::holds::use_cases::seat_problem;
+use crate::sales::PerformanceDetails;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// An open reservation: its id, its customer and the hold on its seats.

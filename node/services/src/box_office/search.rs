@@ -5,23 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::queries::ReadQuery as _;
 use marquee_cluster::queries::indexed::{IndexQuery, Selection};
-use crate::orders::queries::lookup::Lookup;
-use crate::orders::queries::lookup::LookupQuery;
-use crate::orders::queries::order_list::OrderFilter;
-use crate::box_office::queries::reservations::ReservationQuery;
 use marquee_cluster::replica::{Failure, Replica};
-use crate::orders::search::order_search::IndexedMatches;
-use crate::orders::search::keywords::Keywords;
-use crate::orders::search::order_search::OrderSearchQuery;
-use crate::orders::search::order_search::START_CURSOR;
-use crate::orders::search::order_search::indexed_matches;
-use crate::orders::search::order_search::needs_scan;
-use crate::orders::search::references::orders_of_caller;
-use crate::orders::search::references::referenced_orders;
-use crate::orders::search::order_search::search_orders_with;
-use crate::orders::search::order_search::search_purchases;
-use marquee_ledger::change::SeatStatus;
 use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::change::SeatStatus;
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::packages::{MAX_RENEWALS, Renewal, RenewalStatus};
 use marquee_ledger::{HoldId, OfficeId, Order, OrderId, PackageId, PerformanceId, RenewalId};
@@ -30,6 +16,15 @@ use marquee_state::catalog::entity::Performance;
 
 use super::reservations::OpenReservation;
 use super::{read_ledger, staff};
+use crate::box_office::queries::reservations::ReservationQuery;
+use crate::orders::queries::lookup::{Lookup, LookupQuery};
+use crate::orders::queries::order_list::OrderFilter;
+use crate::orders::search::keywords::Keywords;
+use crate::orders::search::order_search::{
+    IndexedMatches, OrderSearchQuery, START_CURSOR, indexed_matches, needs_scan, search_orders_with,
+    search_purchases,
+};
+use crate::orders::search::references::{orders_of_caller, referenced_orders};
 
 /// Maximum number of performances that one page of a venue-wide search reads.
 const PERFORMANCES_PER_PAGE_MAX: usize = 500;

@@ -6,10 +6,9 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_ledger::box_office::member::{Member, OfficeRole};
 use marquee_ledger::command::Secret;
 use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::box_office::member::Member;
-use marquee_ledger::box_office::member::OfficeRole;
 use marquee_ledger::{AccountId, OfficeId, OrganizationId};
 use marquee_state::accounts::passwords::{Password, PasswordCheck, PasswordHash};
 use marquee_state::accounts::{Claims, PasswordHasher, Role};
@@ -17,8 +16,8 @@ use marquee_state::catalog::entity::Venue;
 use marquee_state::organizations::{Permission, Resource};
 
 use super::read_ledger;
-use crate::context::access;
 use crate::accounts;
+use crate::context::access;
 
 /// An office member's API key or invitation: `mqk.OFFICE.MEMBER.SECRET`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

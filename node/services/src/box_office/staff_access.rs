@@ -4,9 +4,7 @@ use std::sync::Arc;
 
 use marquee_cluster::replica::Replica;
 use marquee_ledger::box_office::OfficeRefusal;
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::member::Member;
-use marquee_ledger::box_office::member::OfficeRole;
+use marquee_ledger::box_office::member::{ClerkPermissions, Member, OfficeRole};
 use marquee_ledger::box_office::till::DeviceJob;
 use marquee_ledger::{OfficeId, TillId};
 use marquee_state::catalog::entity::Venue;

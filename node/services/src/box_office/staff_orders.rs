@@ -1,10 +1,10 @@
 //! An order as counter and door staff see it.
 
 use marquee_cluster::replica::Replica;
+use marquee_ledger::box_office::till::DoorNote;
+use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::customers::CustomerRef;
-use marquee_ledger::box_office::till::DoorNote;
 use marquee_ledger::orders::order::PaymentStatus;
 use marquee_ledger::packages::MovableSeries;
 use marquee_ledger::pricing::{LineKind, OrderLine};

@@ -4,8 +4,6 @@
 use std::collections::BTreeSet;
 
 use http::StatusCode;
-use crate::orders::queries::lookup::Lookup;
-use crate::orders::search::keywords::Keywords;
 use marquee_compile_once::compile_once;
 use marquee_ledger::box_office::OfficeRefusal;
 use marquee_ledger::box_office::member::OfficeRole;
@@ -20,6 +18,8 @@ use super::staff_access::{StaffPermission, authorize};
 use super::staff_orders::StaffOrder;
 use super::tills::products::OpenRenewal;
 use super::{Parsed, run_blocking};
+use crate::orders::queries::lookup::Lookup;
+use crate::orders::search::keywords::Keywords;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// A search by counter or door staff.

@@ -7,17 +7,15 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::store::read::Reader;
 use marquee_ledger::orders::eligibility::Channel;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, PerformanceId, VenueId};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::sales_index::views::orders::{OrderList, split_recency};
 use marquee_state::sales_index::{SalesIndex, View};
 
 use super::reports::{OfficeReport, RECORDS_MAX};
-use crate::reports::params::ReportPeriod;
-use crate::reports::params::invalid_param;
-use crate::reports::params::time_of_days;
+use crate::reports::params::{ReportPeriod, invalid_param, time_of_days};
 use crate::{NodeServices, Problem, RequestContext};
 
 /// A box office report with its period.

@@ -5,26 +5,22 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::{join_all, try_join_all};
-use crate::reports::queries::sales::Inventory;
-use crate::reports::queries::sales::InventoryQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::catalog::capacity::AreaChange;
-use marquee_ledger::store::tables::AreaCount;
-use marquee_ledger::catalog::capacity::CAPACITY_MAX;
-use marquee_ledger::catalog::capacity::CapacityChange;
-use marquee_ledger::catalog::capacity::CapacityRefusal;
-use marquee_ledger::plural::counted;
+use marquee_formats::timestamps::format_local_time;
+use marquee_ledger::catalog::capacity::{AreaChange, CAPACITY_MAX, CapacityChange, CapacityRefusal};
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::plural::counted;
+use marquee_ledger::store::tables::AreaCount;
 use marquee_ledger::{Command, PerformanceId, Refusal, RequestKey};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::StandingArea;
 use marquee_state::organizations::{Capability, Permission, Resource};
 use marquee_state::partition::Partition;
 
-use crate::reports::figures::MAX_PERFORMANCES_PER_QUERY;
 use crate::catalog::step_keys::derive_key;
-use marquee_formats::timestamps::format_local_time;
+use crate::reports::figures::MAX_PERFORMANCES_PER_QUERY;
+use crate::reports::queries::sales::{Inventory, InventoryQuery};
 use crate::{Problem, RequestContext, kinds};
 
 /// Maximum number of performances in one change. A larger one is rejected.

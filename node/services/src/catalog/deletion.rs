@@ -1,7 +1,6 @@
 //! Deleting an event, optionally with its performances.
 
 use futures_util::future::try_join_all;
-use crate::reports::queries::sales::InventoryQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, PerformanceId, RequestKey};
@@ -10,6 +9,7 @@ use marquee_state::catalog::command::Action;
 use marquee_state::partition::Partition;
 
 use super::{CatalogWriter, WriteError};
+use crate::reports::queries::sales::InventoryQuery;
 use crate::{Problem, kinds};
 
 /// Maximum number of performances deleted along with their event.

@@ -6,12 +6,10 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, RequestKey};
 use marquee_state::catalog::cache::{CatalogUsage, stored_size};
 use marquee_state::catalog::images::{ImageEdit, ImageOwner};
+use marquee_state::catalog::terms::{TermsLayer, TermsRequest, TermsScope};
 use marquee_state::catalog::{Action, Command};
 use marquee_state::organizations::{Permission, Resource};
 
-use marquee_state::catalog::terms::TermsLayer;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsScope;
 use super::{CatalogWriter, WriteError, derive_idempotency_key};
 use crate::{Problem, RequestContext};
 

@@ -8,9 +8,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use marquee_cluster::replica::Failure;
+use marquee_ledger::catalog::layout::{SeatIndex, SeatKind};
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::catalog::layout::SeatIndex;
-use marquee_ledger::catalog::layout::SeatKind;
 use marquee_ledger::{FatalError, HallId};
 use marquee_state::catalog::seat_map::{SeatFlags, SeatMap, StandingArea};
 use moka::sync::Cache;

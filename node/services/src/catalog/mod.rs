@@ -4,57 +4,51 @@
 //! from the API, a web page or an import.
 
 pub mod capacity;
-pub mod hall;
-pub mod rescheduling_impact;
-pub mod review_queries;
-mod table_detection;
 mod deletion;
 pub mod duplication;
 mod event_extensions;
+pub mod hall;
 pub mod images;
 mod placement;
 pub mod planner;
 pub mod publishing;
 pub mod quotas;
 pub mod repetition;
+pub mod rescheduling_impact;
 mod restrictions;
+pub mod review_queries;
 pub mod reviews;
 pub mod scheduling;
 pub mod standing;
 pub(crate) mod step_keys;
 pub mod strict_times;
+mod table_detection;
 pub mod venue_updates;
 
-use crate::gift_cards::products;
 use futures_util::FutureExt as _;
 use jiff::{Timestamp, ZonedDateTime};
 use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::catalog::terms::DEFAULT_DURATION_MS;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::Rescheduling;
-use marquee_ledger::{AccountId, EventId, PerformanceId, RequestKey, VenueId};
+use marquee_ledger::catalog::terms::{DEFAULT_DURATION_MS, HallOccupancy, Rescheduling};
+use marquee_ledger::{AccountId, EventId, OrganizationId, PerformanceId, RequestKey, VenueId};
 use marquee_state::catalog::ActionRequest;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Actor, CreatedEntity, Outcome, PerformanceOffer, Refusal};
 use marquee_state::catalog::entity::{Performance, Schedule, VenueDetails};
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::rules::{TaxSetting, validate_currency_change};
-use marquee_state::catalog::terms::TicketPolicy;
+use marquee_state::catalog::terms::{RecordExtension, TicketPolicy};
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::directory;
-use marquee_state::organizations::Grant;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Resource;
-use marquee_state::organizations::is_hall_shared_with;
+use marquee_state::organizations::{Grant, Resource, is_hall_shared_with};
 use marquee_state::partition::Partition;
 use marquee_state::sanitize::strip_invisible_in_place;
 use quotas::QuotaExceeded;
 pub(crate) use restrictions::DecodedWriteError;
 pub use step_keys::derive_idempotency_key;
-use marquee_state::catalog::terms::RecordExtension;
 
+use crate::gift_cards::products;
 use crate::organizations::shares;
 use crate::pricing::promo_codes::copy_to_venues;
 

@@ -11,8 +11,8 @@ use marquee_state::catalog::command::{Action, PerformanceOffer};
 use marquee_state::catalog::entity::TermsOfSale;
 use marquee_state::catalog::images::ImageEdit;
 use marquee_state::catalog::publication::PublicationAction;
-
 use marquee_state::catalog::terms::RecordExtension;
+
 use super::{CatalogWriter, WriteError};
 
 /// The approximate stored size of one price.

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
-use marquee_ledger::catalog::capacity::AreaChange;
-use marquee_ledger::catalog::capacity::CapacityChange;
+use marquee_ledger::catalog::capacity::{AreaChange, CapacityChange};
 use marquee_ledger::{Command, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::Outcome;
@@ -14,9 +13,8 @@ use marquee_state::organizations::{Permission, Resource};
 
 use super::CatalogWriter;
 use super::scheduling::{NewPerformance, end_ms, find_existing};
+use crate::catalog::capacity::{IN_FLIGHT_MAX, read_areas};
 use crate::door::admission_window::AdmissionWindow;
-use crate::catalog::capacity::IN_FLIGHT_MAX;
-use crate::catalog::capacity::read_areas;
 use crate::sales::has_seats;
 use crate::{Problem, RequestContext};
 

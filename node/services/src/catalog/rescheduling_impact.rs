@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 
 use marquee_cluster::replica::{Failure, Replica};
-use crate::reports::queries::revenue::try_for_each_order;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::money::PurchaseView;
+use marquee_ledger::orders::eligibility::{Action, Party};
 use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
 use marquee_ledger::{PerformanceId, TicketId};
 
+use crate::reports::queries::revenue::try_for_each_order;
 use crate::sales::SalesService;
 
 /// The effect of a rescheduling on a performance's orders.

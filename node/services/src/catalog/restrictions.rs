@@ -1,12 +1,10 @@
 //! The capability that each catalog write needs.
 
+use marquee_ledger::OrganizationId;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Refusal};
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_state::organizations::Capability;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Resource;
-use marquee_state::organizations::Restriction;
+use marquee_state::organizations::{Capability, Resource, Restriction};
 
 use super::{CatalogWriter, WriteError, affected_resources};
 

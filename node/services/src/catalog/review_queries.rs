@@ -1,15 +1,11 @@
 //! The reviews on an event's page, answered by the group that stores events.
 
-use marquee_cluster::queries::ConfinedAccess;
+use marquee_cluster::queries::{ConfinedAccess, ReadQuery};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::EventId;
 use marquee_state::reviews::Review;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 const REVIEWS_MAX: usize = 10;
 

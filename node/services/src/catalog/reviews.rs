@@ -2,8 +2,7 @@
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_state::accounts::{self, Claims, PersonName, Role};
 use marquee_state::organizations::{Capability, Permission, Resource};
@@ -12,9 +11,9 @@ use marquee_state::reviews::command::{Command, Outcome, Refusal};
 use marquee_state::reviews::entity::{REVIEW_CHARS_MAX, Review, Stars};
 use marquee_state::sanitize::normalize_text;
 
-use crate::orders::account_lists::GROUP_TIMEOUT;
 use crate::Problem;
 use crate::context::access;
+use crate::orders::account_lists::GROUP_TIMEOUT;
 
 /// The batch size for reading an account's orders.
 const ORDER_BATCH_SIZE: usize = 50;

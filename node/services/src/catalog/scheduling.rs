@@ -8,16 +8,15 @@ use std::sync::{Arc, Weak};
 
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
-use marquee_ledger::catalog::terms::DEFAULT_DURATION_MS;
-use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::catalog::terms::{DEFAULT_DURATION_MS, PerformanceStatus};
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Outcome, PerformanceOffer};
 use marquee_state::catalog::entity::{Performance, Schedule};
+use marquee_state::catalog::terms::RecordExtension;
 use tokio::sync::Mutex;
 
 use super::step_keys::derive_key;
-use marquee_state::catalog::terms::RecordExtension;
 use super::{CatalogWriter, WriteError};
 use crate::Problem;
 

@@ -4,19 +4,17 @@ use std::sync::Arc;
 
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::catalog::capacity::AreaChange;
-use marquee_ledger::catalog::capacity::CAPACITY_MAX;
-use marquee_ledger::catalog::capacity::CapacityChange;
+use marquee_ledger::catalog::capacity::{AreaChange, CAPACITY_MAX, CapacityChange};
 use marquee_ledger::{Command, EventId, HallId, RequestKey, VenueId};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer};
 use marquee_state::catalog::entity::{EventDetails, Hall, PriceCategory, VenueDetails};
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::seat_map::{SeatColumns, SeatMap, Section, StandingArea};
+use marquee_state::catalog::terms::RecordExtension;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::Capability;
 
-use marquee_state::catalog::terms::RecordExtension;
 use super::{CatalogWriter, WriteError, derive_idempotency_key};
 use crate::{Problem, kinds};
 

@@ -1,19 +1,15 @@
 //! Joining holds into a basket, and ordering them with one payment.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::MAX_HOLDS;
-use marquee_ledger::checkout::basket::PlacedBasket;
+use marquee_ledger::checkout::basket::{BasketHold, MAX_HOLDS, PlacedBasket};
 use marquee_ledger::command::Secret;
 use marquee_ledger::{Command, HoldId, RequestKey};
 
-use crate::tickets::attendee_use_cases::validate_names;
-use super::use_cases::missing_payment;
 use super::held_checkout::{HeldCheckout, OrderedHolds};
-use super::use_cases::OrderInput;
+use super::use_cases::{OrderInput, missing_payment};
+use crate::checkout::baskets::{about_hold, basket_limit};
 use crate::holds::use_cases::hold_secret;
-use crate::checkout::baskets::about_hold;
-use crate::checkout::baskets::basket_limit;
+use crate::tickets::attendee_use_cases::validate_names;
 use crate::{Problem, RequestContext, kinds};
 
 /// A hold to order with others.

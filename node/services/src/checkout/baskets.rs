@@ -1,17 +1,14 @@
 //! Several holds that expire together and are ordered with one payment.
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::checkout::basket::BasketOrder;
-use marquee_ledger::checkout::basket::BasketRefusal;
-use marquee_ledger::checkout::basket::MAX_HOLDS;
-use marquee_ledger::checkout::basket::MAX_TICKETS;
+use marquee_ledger::checkout::basket::{BasketOrder, BasketRefusal, MAX_HOLDS, MAX_TICKETS};
 use marquee_ledger::{Hold, HoldId, Order, OrderId};
 
-use crate::sales::SalesService;
+use crate::box_office::office_level;
 use crate::orders::lifecycle::OrderWithReceipt;
 use crate::orders::permissions::CallerCredentials;
-use crate::box_office::office_level;
 use crate::organizations::payouts::payment_blocks::seller_id;
+use crate::sales::SalesService;
 use crate::{Problem, kinds};
 
 impl SalesService {

@@ -4,10 +4,8 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::comps::CompRequest;
 use marquee_ledger::{Command, OrderId, Outcome, RequestKey};
 
-use crate::sales::SalesError;
-use crate::sales::SalesService;
-use crate::sales::unexpected_outcome;
 use crate::organizations::suspension;
+use crate::sales::{SalesError, SalesService, unexpected_outcome};
 
 impl SalesService {
     /// Books complimentary tickets. The caller must have authorized the request.

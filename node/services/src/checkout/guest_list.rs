@@ -4,31 +4,26 @@ use std::collections::BTreeMap;
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_ledger::checkout::guest_list::{
+    Guest, GuestAddition, GuestPlacement, MAX_GUEST_TICKETS, MAX_GUESTS, is_same_guest,
+};
 use marquee_ledger::command::Secret;
-use marquee_ledger::checkout::guest_list::Guest;
-use marquee_ledger::checkout::guest_list::GuestAddition;
-use marquee_ledger::checkout::guest_list::GuestPlacement;
-use marquee_ledger::checkout::guest_list::MAX_GUEST_TICKETS;
-use marquee_ledger::checkout::guest_list::MAX_GUESTS;
-use marquee_ledger::checkout::guest_list::is_same_guest;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Command, FatalError, Order, OrderId, Outcome, PerformanceId, RequestKey, TicketId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::Permission;
 
-use crate::sales::SalesError;
 use super::guest_lines::GuestLine;
-use crate::orders::access::ActingAs;
-use crate::sales::input::NAME_CHARS_MAX;
-use crate::refunds::use_cases::RefundInput;
-use crate::orders::access::authorize_performance;
-use crate::refunds::use_cases;
-use crate::holds::use_cases::seat_problem;
-use crate::sales::input::validate_reason;
 use crate::box_office::read_ledger;
-use crate::organizations::suspension;
 use crate::context::quotas::Quotas;
+use crate::holds::use_cases::seat_problem;
+use crate::orders::access::{ActingAs, authorize_performance};
+use crate::organizations::suspension;
+use crate::refunds::use_cases;
+use crate::refunds::use_cases::RefundInput;
+use crate::sales::SalesError;
+use crate::sales::input::{NAME_CHARS_MAX, validate_reason};
 use crate::{Problem, RequestContext, kinds};
 
 const ORDER_BATCH_SIZE: usize = 500;

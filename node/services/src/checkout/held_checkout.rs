@@ -3,16 +3,15 @@
 //! Payments count toward the limit on declines. Free holds have their own quotas, because they are booked at once and so
 //! escape the unpaid-seat limit.
 
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::PlacedBasket;
-use marquee_ledger::command::Secret;
+use marquee_ledger::checkout::basket::{BasketHold, PlacedBasket};
 use marquee_ledger::checkout::order_input::OrderSeats;
+use marquee_ledger::command::Secret;
 use marquee_ledger::{Hold, HoldId, RequestKey};
 
 use super::use_cases::ValidatedInput;
 use crate::box_office::read_ledger;
-use crate::context::quotas::Quotas;
 use crate::checkout::decline_limit::PaymentPermit;
+use crate::context::quotas::Quotas;
 use crate::holds::unpaid_limit::ClientNetwork;
 use crate::{Problem, RequestContext};
 

@@ -3,24 +3,17 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::checkout::basket::BasketOrder;
-use marquee_ledger::checkout::basket::BasketRefusal;
-use marquee_ledger::checkout::basket::PlacedBasket;
+use marquee_ledger::checkout::basket::{BasketOrder, BasketRefusal, PlacedBasket};
+use marquee_ledger::checkout::order_input::{OrderPlacement, OrderSeats};
 use marquee_ledger::command::PaymentChoice;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::checkout::order_input::OrderPlacement;
-use marquee_ledger::checkout::order_input::OrderSeats;
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::{Command, HoldId, OrderId, Outcome, PerformanceId, Refusal, RequestKey};
 
 use super::baskets::{about_hold, basket_limit};
 use crate::accounting::documents::has_billing_address;
-use crate::holds::unpaid_limit::ClientNetwork;
-use crate::holds::unpaid_limit::is_paid;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
-use crate::sales::unexpected_outcome;
+use crate::holds::unpaid_limit::{ClientNetwork, is_paid};
+use crate::sales::{SalesError, SalesService, unexpected_outcome};
 use crate::{Problem, kinds};
 
 /// The steps that a prepared payment needs once the ledger has answered.

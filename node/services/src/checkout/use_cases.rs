@@ -1,33 +1,27 @@
 //! The input of a checkout, and placing a single order.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::BasketOrder;
-use marquee_ledger::reports::campaigns::Campaign;
-use marquee_ledger::gift_cards::CardCredential;
+use marquee_ledger::checkout::basket::{BasketHold, BasketOrder};
 use marquee_ledger::checkout::input::Checkout;
+use marquee_ledger::checkout::order_input::{OrderPlacement, OrderSeats};
 use marquee_ledger::command::{HoldRequest, PaymentChoice, Secret, Selection};
 use marquee_ledger::customers::marketing::MarketingChoice;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::PaymentStatus;
+use marquee_ledger::gift_cards::CardCredential;
+use marquee_ledger::orders::order::{Buyer, PaymentStatus};
 use marquee_ledger::orders::supplement::OrderExtension;
-use marquee_ledger::checkout::order_input::OrderPlacement;
-use marquee_ledger::checkout::order_input::OrderSeats;
+use marquee_ledger::reports::campaigns::Campaign;
 use marquee_ledger::{HoldId, OrderId, PerformanceId, RequestKey};
 
-use crate::tickets::attendee_use_cases::validate_names;
+use super::basket_use_cases::{BasketItem, book_basket};
 use super::held_checkout::{HeldCheckout, OrderedHolds};
-use super::basket_use_cases::BasketItem;
-use crate::sales::input::Contact;
-use crate::waiting_room::queue::admit_hold;
-use super::basket_use_cases::book_basket;
-use crate::holds::use_cases::hold_secret;
-use crate::holds::use_cases::place_hold;
-use crate::holds::use_cases::seat_problem;
 use crate::context::quotas::Quotas;
-use crate::sales::SalesError;
 use crate::gift_cards::enter_cards;
 use crate::holds::unpaid_limit::ClientNetwork;
+use crate::holds::use_cases::{hold_secret, place_hold, seat_problem};
+use crate::sales::SalesError;
+use crate::sales::input::Contact;
+use crate::tickets::attendee_use_cases::validate_names;
+use crate::waiting_room::queue::admit_hold;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Maximum length of a payment method token.

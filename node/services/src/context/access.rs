@@ -1,17 +1,11 @@
 //! Authorization of a signed-in caller against this node's catalog copy.
 
 use marquee_cluster::replica::Replica;
-use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_ledger::{EventId, OrganizationId, PerformanceId, VenueId};
 use marquee_state::accounts::roles::StaffRestriction;
 use marquee_state::accounts::{Claims, Role};
 use marquee_state::organizations;
-use marquee_state::organizations::Capability;
-use marquee_state::organizations::Denial;
-use marquee_state::organizations::Grant;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Principal;
-use marquee_state::organizations::Resource;
+use marquee_state::organizations::{Capability, Denial, Grant, Permission, Principal, Resource};
 
 use crate::holds::unpaid_limit::ClientNetwork;
 use crate::{Problem, kinds};

@@ -26,21 +26,17 @@ use marquee_texts::{Language, Locale, Texts};
 
 use crate::accounts::AccountService;
 use crate::accounts::second_factor::{self, ChangeRequest};
-use crate::catalog::images::ImageService;
-use crate::operations::HealthBoard;
 use crate::box_office::staff::MemberKey;
+use crate::catalog::images::ImageService;
+use crate::holds::unpaid_limit::ClientNetwork;
+use crate::operations::HealthBoard;
+use crate::orders::permissions::{CallerCredentials, OrderRole};
 use crate::organizations::OrganizationService;
 use crate::outbox::Outbox;
-use crate::search::SearchService;
 use crate::sales::SalesService;
-use crate::orders::permissions::CallerCredentials;
-use crate::orders::permissions::OrderRole;
-use crate::holds::unpaid_limit::ClientNetwork;
+use crate::search::SearchService;
 use crate::tickets::wallets::PassComposer;
-use crate::Problem;
-use crate::SellerHost;
-use crate::kinds;
-use crate::organizations;
+use crate::{Problem, SellerHost, kinds, organizations};
 
 /// The parts of a node that use cases need. Only the HTTP layer's `App` is meant to implement it.
 pub trait NodeServices: Send + Sync {

@@ -8,29 +8,23 @@
 
 use std::time::Duration;
 
-use crate::messaging::quotas;
 use marquee_config::VisitorQuotas;
-use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::checkout::guest_list::Guest;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::AccountId;
-use marquee_ledger::OrganizationId;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::RequestKey;
-use marquee_ledger::TicketId;
+use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::holds::person;
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer};
+use marquee_ledger::{AccountId, OrganizationId, PerformanceId, RequestKey, TicketId};
 use marquee_state::accounts::{Account, Claims, EmailAddress};
 use marquee_state::messages::MessageDraft;
 use marquee_state::messages::phone::PhoneNumber;
 use marquee_state::messages::quotas::{QuotaCharge, QuotaKind};
 use marquee_state::messages::sms_push::CODES_PER_DAY_MAX;
 
-use crate::NodeServices;
-use crate::kinds;
-use crate::problem::kinds::ProblemKind;
-use crate::problem::Problem;
 use crate::holds::unpaid_limit::ClientNetwork;
+use crate::messaging::quotas;
+use crate::problem::Problem;
+use crate::problem::kinds::ProblemKind;
+use crate::{NodeServices, kinds};
 
 /// The quota of an IPv6 /48 as a multiple of that of a /64.
 const IPV6_SITE_MULTIPLIER: u32 = 4;

@@ -2,23 +2,16 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use crate::customers::queries::audiences::Audience;
-use crate::customers::queries::audiences::PackageNamesQuery;
-use crate::customers::queries::audiences::SeasonTicket;
-use crate::customers::queries::withdrawals::WithdrawalCursor;
-use crate::customers::queries::withdrawals::WithdrawalPage;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, OrderId, PackageId};
 use marquee_state::organizations::Grant;
 use serde::Deserialize;
 
-use crate::orders::seller_list::parse_id;
-use crate::orders::seller_list::visible_venues;
 use crate::Problem;
-use crate::reports::params::invalid_param;
-use crate::reports::params::non_empty_param;
-use crate::reports::params::parse_date_param;
-use crate::reports::params::time_of_days;
+use crate::customers::queries::audiences::{Audience, PackageNamesQuery, SeasonTicket};
+use crate::customers::queries::withdrawals::{WithdrawalCursor, WithdrawalPage};
+use crate::orders::seller_list::{parse_id, visible_venues};
+use crate::reports::params::{invalid_param, non_empty_param, parse_date_param, time_of_days};
 use crate::sales::SalesService;
 
 /// The value of [`AudienceParams::package_id`] that selects the season tickets of all packages.
@@ -99,7 +92,13 @@ impl SalesService {
     ) -> Result<WithdrawalPage, Problem> {
         let start = (self.parse_since(grant, params)?, OrderId(0));
         let after = after.map_or(start, |after| after.max(start));
-        Ok(crate::customers::queries::withdrawals::withdrawals(&self.0.replica, &self.customer_selection(grant), after, limit).await)
+        Ok(crate::customers::queries::withdrawals::withdrawals(
+            &self.0.replica,
+            &self.customer_selection(grant),
+            after,
+            limit,
+        )
+        .await)
     }
 
     fn parse_since(&self, grant: &Grant, params: &WithdrawalParams) -> Result<u64, Problem> {

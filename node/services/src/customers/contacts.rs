@@ -2,29 +2,18 @@
 //!
 //! A customer is named by one of their orders or renewals, and any full node can load them.
 
-use crate::customers::queries::customer_lookup::find_person;
-use crate::customers::queries::contacts::person_records;
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
 use marquee_cluster::audit_notes;
-use crate::customers::queries::contacts::CustomerRecords;
-use crate::customers::queries::customer_lookup::FindPersonQuery;
-use crate::customers::queries::customer_lookup::FoundPerson;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use crate::customers::queries::people::PersonQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::Command;
-use marquee_ledger::customers::contact::ContactDetails;
-use marquee_ledger::customers::contact::ContactInput;
-use marquee_ledger::customers::contact::InvalidContact;
-use marquee_ledger::customers::contact::MAX_ADDRESS_CHARS;
-use marquee_ledger::customers::contact::MAX_NOTE_CHARS;
-use marquee_ledger::customers::contact::MAX_PHONE_CHARS;
-use marquee_ledger::customers::contact_records::ContactCorrection;
-use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::customers::contact_records::MAX_CORRECTED_RECORDS;
+use marquee_ledger::customers::contact::{
+    ContactDetails, ContactInput, InvalidContact, MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS,
+};
+use marquee_ledger::customers::contact_records::{ContactCorrection, CustomerRecord, MAX_CORRECTED_RECORDS};
 use marquee_ledger::customers::{Customer, CustomerAction, CustomerCommand, CustomerOutcome};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::PackageRefusal;
@@ -32,6 +21,9 @@ use marquee_state::organizations::{Grant, Permission, Resource};
 use marquee_state::sanitize::normalize_text;
 
 use super::actions::submit;
+use crate::customers::queries::contacts::{CustomerRecords, person_records};
+use crate::customers::queries::customer_lookup::{FindPersonQuery, FoundPerson, find_person};
+use crate::customers::queries::people::PersonQuery;
 use crate::packages::authorize_package;
 use crate::{Problem, RequestContext, kinds};
 

@@ -8,8 +8,8 @@ use std::time::Duration;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::pricing::promo_codes::code_key;
 
-use crate::sales::SalesService;
 use crate::pricing::code_guesses::Guesser;
+use crate::sales::SalesService;
 use crate::{Problem, kinds};
 
 /// The number of customers per clerk and window. Seeing the same details again does not count.

@@ -3,30 +3,24 @@
 //! A customer is an e-mail address that has bought tickets. The sales index derives their totals from their
 //! orders, so an erasure also removes the customer.
 
-use crate::customers::queries::customers::customer_orders;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use crate::customers::queries::customers::CustomerOrdersQuery;
-use crate::customers::queries::customers::Customer;
-use crate::customers::queries::customers::CustomerCursor;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use crate::customers::queries::customer_list::CustomerScan;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, Command, Order, OrganizationId, PerformanceId};
 use marquee_state::organizations::Grant;
 use tokio::time::timeout;
 
+use crate::customers::queries::customer_list::CustomerScan;
+use crate::customers::queries::customers::{Customer, CustomerCursor, CustomerOrdersQuery, customer_orders};
 use crate::orders::search::keywords::Keywords;
-use crate::orders::search::order_search::OrderSearchQuery;
-use crate::orders::search::order_search::START_CURSOR;
-use crate::reports::figures::MAX_PERFORMANCES_PER_QUERY;
-use crate::reports::figures::query_orders;
-use crate::reports::scope::OrganizerScope;
+use crate::orders::search::order_search::{OrderSearchQuery, START_CURSOR};
 use crate::orders::staff_search::with_timeout;
 use crate::payments::payouts::seller_of;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::reports::figures::{MAX_PERFORMANCES_PER_QUERY, query_orders};
+use crate::reports::scope::OrganizerScope;
+use crate::sales::{SalesError, SalesService};
 
 /// The number of orders to which a withdrawal is copied at once.
 const WITHDRAWAL_BATCH_SIZE: usize = 64;

@@ -1,7 +1,6 @@
 //! Sets how early and how late the tickets of many performances admit.
 
 use futures_util::future::try_join_all;
-use crate::door::queries::DoorRulesQuery;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::door::AdmissionRules;
 use marquee_ledger::{OfficeId, PerformanceId};
@@ -9,8 +8,9 @@ use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::partition::Partition;
 
 use super::scanning;
-use crate::box_office::staff;
 use crate::Problem;
+use crate::box_office::staff;
+use crate::door::queries::DoorRulesQuery;
 
 /// The longest time between the start and either end of a window, in minutes.
 pub const WINDOW_MINUTES_MAX: u32 = 24 * 60;

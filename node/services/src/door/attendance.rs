@@ -1,19 +1,14 @@
 //! The attendance and scan conflicts of performances.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::door::TicketAttendance;
-use marquee_ledger::door::Visitors;
+use marquee_ledger::door::{TicketAttendance, Visitors};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, OfficeId, PerformanceId, Refusal};
 
-use super::snapshot::has_door;
-use super::snapshot::take_turn;
+use super::snapshot::{has_door, take_turn};
 use super::tickets::DoorTicket;
-use crate::box_office::staff_access::StaffPermission;
-use crate::box_office::staff_access::authorize;
-use crate::box_office::Parsed;
-use crate::box_office::read_ledger;
-use crate::box_office::run_blocking;
+use crate::box_office::staff_access::{StaffPermission, authorize};
+use crate::box_office::{Parsed, read_ledger, run_blocking};
 use crate::{Problem, RequestContext};
 
 /// The attendance of a performance.

@@ -5,26 +5,16 @@ use std::collections::BTreeMap;
 use futures_util::future::try_join_all;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::command::Secret;
 use marquee_ledger::box_office::OfficeRefusal;
-use marquee_ledger::door::Denial;
-use marquee_ledger::door::GatePassage;
-use marquee_ledger::door::Scan;
-use marquee_ledger::door::ScanResult;
-use marquee_ledger::door::ScanUndo;
-use marquee_ledger::door::Visitors;
+use marquee_ledger::command::Secret;
+use marquee_ledger::door::{Denial, GatePassage, Scan, ScanResult, ScanUndo, Visitors};
 use marquee_ledger::packages::SeriesTicket;
 use marquee_ledger::{OfficeId, PerformanceId, Refusal, RequestKey, TicketId};
 
-use super::tickets::DoorTicket;
-use super::tickets::companion_claims;
-use crate::box_office::staff_access::AuthorizedStaff;
-use crate::box_office::staff_access::StaffPermission;
-use crate::box_office::staff_access::authorize;
-use super::scanning;
-use super::old_barcodes;
-use crate::box_office::read_ledger;
-use crate::box_office::staff;
+use super::tickets::{DoorTicket, companion_claims};
+use super::{old_barcodes, scanning};
+use crate::box_office::staff_access::{AuthorizedStaff, StaffPermission, authorize};
+use crate::box_office::{read_ledger, staff};
 use crate::sales::SalesError;
 use crate::tickets::codes::TicketClaims;
 use crate::{NodeServices, Problem, RequestContext};
@@ -204,7 +194,8 @@ async fn process_scan(
     {
         holder.remove_personal_data();
     }
-    if passed_at_ms.is_none() && !scanning::admits_performance(node.replica(), &request.performances, performance)
+    if passed_at_ms.is_none()
+        && !scanning::admits_performance(node.replica(), &request.performances, performance)
     {
         return Ok(request.refuse(Denial::OtherDate, shown));
     }

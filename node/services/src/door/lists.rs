@@ -5,20 +5,16 @@ use std::sync::Arc;
 
 use data_encoding::BASE64URL_NOPAD;
 use marquee_cluster::replica::Failure;
-use marquee_ledger::command::PricedSeat;
-use marquee_ledger::door::DenyCondition;
-use marquee_ledger::door::ScanProperty;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::command::PricedSeat;
+use marquee_ledger::door::{DenyCondition, ScanProperty};
 use marquee_ledger::{FatalError, TicketId};
 
+use super::old_barcodes::barcode_digest;
 use super::scanning::denial_name;
 use super::snapshot::Door;
-use super::summary::OrderSummary;
-use super::summary::Revocation;
-use super::summary::for_each_order;
-use super::summary::version_of;
+use super::summary::{OrderSummary, Revocation, for_each_order, version_of};
 use crate::box_office::office_level;
-use super::old_barcodes::barcode_digest;
 
 /// Number of days for which an offline scanner can apply a rule that counts entries per day.
 const MANIFEST_DAYS: usize = 32;

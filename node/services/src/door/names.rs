@@ -6,10 +6,9 @@ use marquee_ledger::{BookingNumber, OrderId, TicketId};
 use super::scanning::encrypt_for_ticket;
 use super::snapshot::Door;
 use super::summary::version_of;
-use super::tickets::DoorOrder;
-use super::tickets::TicketHolder;
-use crate::box_office::staff_orders::shown_number;
+use super::tickets::{DoorOrder, TicketHolder};
 use crate::Problem;
+use crate::box_office::staff_orders::shown_number;
 
 /// Consecutive orders of a performance.
 pub struct NameBatch {

@@ -2,15 +2,12 @@
 
 use data_encoding::BASE64URL_NOPAD;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::imports::MAX_TEXT_BYTES;
-use marquee_ledger::imports::OLD_BARCODE_SERIAL;
+use marquee_ledger::imports::{MAX_TEXT_BYTES, OLD_BARCODE_SERIAL};
 use marquee_ledger::{OfficeId, PerformanceId};
 use ring::digest::{SHA256, digest};
 
-use super::scanning::ADMISSION_WINDOW_MS;
-use super::scanning::admits_performance;
-use crate::box_office::read_ledger;
-use crate::box_office::staff;
+use super::scanning::{ADMISSION_WINDOW_MS, admits_performance};
+use crate::box_office::{read_ledger, staff};
 use crate::tickets::codes::TicketClaims;
 
 /// Returns the claims with which an old barcode is scanned at a door for the performances `named`, or for today's if

@@ -4,19 +4,16 @@
 //! leader, so they see the current records. Lists and wallet passes may be built on a node without such a replica,
 //! so they use [`remote_records`](crate::orders::remote_records).
 
-use crate::orders::queries::order_records::read_attendances;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
-use crate::reports::queries::revenue::for_each_order;
-use marquee_ledger::orders::answers::AnswerChange;
-use marquee_ledger::door::TicketAttendance;
-use marquee_ledger::door::Visitors;
 use marquee_ledger::box_office::till::DoorNote;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
-use marquee_ledger::orders::eligibility::Prohibition;
+use marquee_ledger::door::{TicketAttendance, Visitors};
+use marquee_ledger::orders::answers::AnswerChange;
+use marquee_ledger::orders::eligibility::{Action, Party, Prohibition};
 use marquee_ledger::{Order, PerformanceId, TicketId};
 use marquee_state::partition::Partition;
 
+use crate::orders::queries::order_records::read_attendances;
+use crate::reports::queries::revenue::for_each_order;
 use crate::sales::SalesService;
 
 /// The part of the door's records that the order's customers may know.

@@ -1,14 +1,11 @@
 //! The admission rules of performances, for a node that may have no replica of their venue.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::door::AdmissionRules;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Returns the rules in effect for each performance, in the same order.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -7,16 +7,13 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use marquee_cluster::audit_notes::note_change;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::door::ScanUndo;
-use marquee_ledger::door::TicketAttendance;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::door::{ScanUndo, TicketAttendance};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_state::organizations::{Permission, Resource};
 
-use super::scanning::ADMISSION_WINDOW_MS;
-use super::scanning::undo_scan;
-use crate::box_office::read_ledger;
-use crate::box_office::staff;
+use super::scanning::{ADMISSION_WINDOW_MS, undo_scan};
+use crate::box_office::{read_ledger, staff};
 use crate::sales::SalesError;
 use crate::{Problem, RequestContext};
 

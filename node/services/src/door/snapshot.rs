@@ -12,8 +12,7 @@ use tokio::sync::{Mutex, MutexGuard};
 use super::scanning;
 use super::summary::version_of;
 use crate::box_office::seating::Seating;
-use crate::box_office::staff_access::StaffPermission;
-use crate::box_office::staff_access::authorize;
+use crate::box_office::staff_access::{StaffPermission, authorize};
 use crate::{NodeServices, Problem, RequestContext};
 
 /// The ledger as of one moment, so that a response's versions match its content. It exists only for staff who may scan.
@@ -112,7 +111,11 @@ impl Door<'_> {
     /// Returns the starts of today and the following days at the venue, in Unix milliseconds.
     #[must_use]
     pub fn day_starts_ms(&self, count: usize) -> Vec<u64> {
-        scanning::day_starts_ms(&scanning::venue_time_zone(self.node.replica(), self.id()), self.now_ms, count)
+        scanning::day_starts_ms(
+            &scanning::venue_time_zone(self.node.replica(), self.id()),
+            self.now_ms,
+            count,
+        )
     }
 
     pub(crate) fn id(&self) -> PerformanceId {

@@ -8,11 +8,8 @@ use marquee_ledger::door::Denial;
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::store::record::encode_without_checksum;
-use marquee_ledger::FatalError;
+use marquee_ledger::{FatalError, Order, PerformanceId, TicketId};
 use marquee_schema::Level;
-use marquee_ledger::Order;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::TicketId;
 use parking_lot::Mutex;
 use serde::Serialize;
 

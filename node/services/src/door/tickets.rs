@@ -3,25 +3,22 @@
 use std::sync::Arc;
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::tickets::attendees::Attendees;
+use marquee_ledger::box_office::till::DoorNote;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::door::Denial;
-use marquee_ledger::box_office::till::DoorNote;
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{Ticket, TicketStatus};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::store::read::Reader;
+use marquee_ledger::tickets::attendees::Attendees;
 use marquee_ledger::{BookingNumber, FatalError, Order, PerformanceId, TicketId};
 use serde::Serialize;
 
 use crate::box_office::read_ledger;
 use crate::box_office::seating::Seating;
-use crate::box_office::staff_orders::add_ons;
-use crate::box_office::staff_orders::door_answers;
-use crate::box_office::staff_orders::shown_number;
+use crate::box_office::staff_orders::{add_ons, door_answers, shown_number};
+use crate::catalog::hall::HallMap;
 use crate::sales::PerformanceDetails;
 use crate::tickets::codes::TicketClaims;
-use crate::catalog::hall::HallMap;
 use crate::{NodeServices, Problem};
 
 /// A scanned ticket.

@@ -2,11 +2,9 @@
 
 use jiff::tz::TimeZone;
 use marquee_compile_once::compile_once;
+use marquee_formats::datetime;
 use marquee_ledger::RequestKey;
-use marquee_ledger::gift_cards::BalanceCorrection;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardPayout;
-use marquee_ledger::gift_cards::CardState;
+use marquee_ledger::gift_cards::{BalanceCorrection, CardAction, CardPayout, CardState};
 use marquee_ledger::ids::CardId;
 use marquee_state::organizations::{Capability, Permission};
 use marquee_texts::{Language, Texts};
@@ -16,9 +14,7 @@ use utoipa::ToSchema;
 use super::load_card;
 use super::management::venue_cards_of;
 use crate::holds::use_cases::random_secret;
-use crate::Problem;
-use crate::RequestContext;
-use marquee_formats::datetime;
+use crate::{Problem, RequestContext};
 
 /// A change to a card.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]

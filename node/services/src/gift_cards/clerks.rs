@@ -2,14 +2,12 @@
 
 use std::time::Duration;
 
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardState;
+use marquee_ledger::gift_cards::{CardCode, CardRefusal, CardState};
 use marquee_ledger::pricing::promo_codes::code_key;
 
 use crate::box_office::read_ledger;
-use crate::sales::SalesService;
 use crate::pricing::code_guesses::Guesser;
+use crate::sales::SalesService;
 use crate::{Problem, RequestContext, kinds};
 
 const WINDOW_MS: u64 = 10 * 60_000;

@@ -6,12 +6,9 @@
 
 use std::time::Duration;
 
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardCredential;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardSplit;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::MAX_CARDS_PER_PAYMENT;
+use marquee_ledger::gift_cards::{
+    CardCode, CardCredential, CardRefusal, CardSplit, CardState, MAX_CARDS_PER_PAYMENT,
+};
 use marquee_ledger::pricing::promo_codes::code_key;
 use marquee_ledger::{Currency, Hold, VenueId};
 use marquee_payments::minimum_charge_of;

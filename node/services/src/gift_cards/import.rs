@@ -1,14 +1,11 @@
 //! Importing the cards that another system sold, and correcting them with a later file.
 
 use marquee_cluster::audit_notes;
-use crate::gift_cards::queries::cards::CardSelection;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardComparison;
-use marquee_ledger::gift_cards::CardDifference;
-use marquee_ledger::gift_cards::ImportedCard;
-use marquee_ledger::gift_cards::MAX_CARDS_PER_IMPORT;
+use marquee_ledger::gift_cards::{
+    CardAction, CardComparison, CardDifference, ImportedCard, MAX_CARDS_PER_IMPORT,
+};
 use marquee_ledger::{Money, Outcome};
 use marquee_state::organizations::Permission;
 use marquee_texts::{Language, Texts};
@@ -16,6 +13,7 @@ use tokio::time::Instant;
 
 use super::management::format_sums;
 use super::{VenueCards, query_cards};
+use crate::gift_cards::queries::cards::CardSelection;
 use crate::{Problem, RequestContext};
 
 /// The state of an import after one request. An index refers to the imported rows.

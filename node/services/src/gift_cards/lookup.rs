@@ -1,14 +1,12 @@
 //! Reads the gift cards and passes of a purchase from the local ledger. The caller checks permissions.
 
 use marquee_cluster::queries::ReadQuery as _;
-use crate::gift_cards::queries::sales::CardSale;
-use crate::gift_cards::queries::sales::CardSalesQuery;
 use marquee_cluster::replica::Failure;
-use marquee_ledger::gift_cards::Card;
-use marquee_ledger::gift_cards::CardState;
+use marquee_ledger::gift_cards::{Card, CardState};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{Order, TicketId};
 
+use crate::gift_cards::queries::sales::{CardSale, CardSalesQuery};
 use crate::sales::SalesService;
 
 impl SalesService {

@@ -3,26 +3,19 @@
 use std::collections::BTreeMap;
 
 use marquee_cluster::audit_notes;
-use crate::gift_cards::queries::cards::CardFilter;
-use crate::gift_cards::queries::cards::CardSelection;
 use marquee_compile_once::compile_once;
 use marquee_ledger::gift_cards::products::VISITS_MAX;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardCommand;
-use marquee_ledger::gift_cards::CardEntry;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CardStatus;
-use marquee_ledger::gift_cards::CardTerms;
-use marquee_ledger::gift_cards::MAX_CARDS_PER_WRITE_OFF;
-use marquee_ledger::gift_cards::PassTerms;
+use marquee_ledger::gift_cards::{
+    CardAction, CardCode, CardCommand, CardEntry, CardRefusal, CardState, CardStatus, CardTerms,
+    MAX_CARDS_PER_WRITE_OFF, PassTerms,
+};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{Command, Money, OrganizationId, Outcome, Refusal, RequestKey, VenueId};
 use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_texts::{Language, Texts};
 
 use super::{CardChange, query_cards};
+use crate::gift_cards::queries::cards::{CardFilter, CardSelection};
 use crate::holds::use_cases::random_secret;
 use crate::sales::input::validate_required_reason;
 use crate::{Problem, RequestContext, kinds};

@@ -2,9 +2,6 @@
 //!
 //! A code is hashed as soon as it is parsed, and no problem repeats it, so it reaches no command or log.
 
-pub mod products;
-pub mod queries;
-pub mod sales;
 mod changes;
 mod clerks;
 mod entry;
@@ -12,17 +9,16 @@ mod import;
 mod lookup;
 mod management;
 pub mod own_cards;
+pub mod products;
+pub mod queries;
 mod refunds;
+pub mod sales;
 
-use queries::cards::CardSelection;
-use queries::cards::CardsPage;
-use queries::cards::CardsQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardStatus;
+use marquee_ledger::gift_cards::{CardCode, CardRefusal, CardStatus};
 use marquee_state::partition::Partition;
+use queries::cards::{CardSelection, CardsPage, CardsQuery};
 
 pub use self::changes::{CardChange, CardChangeValues, change_card, change_card_with};
 pub use self::clerks::count_searched_code;

@@ -3,10 +3,7 @@
 //! A reference, `:ORDER:CARD`, takes the place of `CODE:PIN`. It is no secret, because it works only for the order's account.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::gift_cards::CardCredential;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CardStatus;
+use marquee_ledger::gift_cards::{CardCredential, CardRefusal, CardState, CardStatus};
 use marquee_ledger::{AccountId, OrderId};
 
 use crate::box_office::read_ledger;

@@ -4,18 +4,15 @@ use std::sync::Arc;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
-use marquee_ledger::gift_cards::products::InvalidProduct;
-use marquee_ledger::gift_cards::products::NAME_CHARS_MAX;
-use marquee_ledger::gift_cards::products::SUGGESTED_AMOUNTS_MAX;
-use marquee_ledger::gift_cards::products::VISITS_MAX;
+use marquee_ledger::gift_cards::products::{
+    CardProduct, CardProductKind, InvalidProduct, NAME_CHARS_MAX, SUGGESTED_AMOUNTS_MAX, VISITS_MAX,
+};
 use marquee_ledger::{PerformanceId, RequestKey, VenueId};
 use marquee_state::catalog::{Action, Command, CreatedEntity, Outcome};
 use marquee_state::organizations::{Permission, Resource};
 
-use crate::catalog::CatalogWriter;
 use crate::box_office::read_ledger;
+use crate::catalog::CatalogWriter;
 use crate::sales::input::validate_line;
 use crate::{Problem, RequestContext, kinds};
 

@@ -2,19 +2,16 @@
 
 use marquee_cluster::audit_notes;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::gift_cards::CardOrigin;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CreditSource;
+use marquee_ledger::gift_cards::{CardOrigin, CardState, CreditSource};
 use marquee_ledger::{Command, OrderId, RequestKey};
 use marquee_state::organizations::{Capability, Resource, Restriction};
 use marquee_texts::{Language, Texts};
 
-use crate::context::access::require_capability_for;
-use crate::kinds;
-use crate::problem::kinds::ProblemKind;
 use crate::box_office::read_ledger;
+use crate::context::access::require_capability_for;
 use crate::holds::use_cases::random_secret;
-use crate::{Problem, RequestContext};
+use crate::problem::kinds::ProblemKind;
+use crate::{Problem, RequestContext, kinds};
 
 /// The ledger refuses a used card like a used ticket, and clients rely on that code.
 const CARD_USED: &ProblemKind = &ProblemKind {

@@ -1,15 +1,13 @@
 //! Holding gift cards and passes. The hold is then ordered like one for seats.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::gift_cards::products::CARDS_PER_ORDER_MAX;
-use marquee_ledger::gift_cards::products::CardHoldRequest;
-use marquee_ledger::gift_cards::products::MESSAGE_CHARS_MAX;
 use marquee_ledger::command::PlacedHold;
+use marquee_ledger::gift_cards::products::{CARDS_PER_ORDER_MAX, CardHoldRequest, MESSAGE_CHARS_MAX};
 use marquee_ledger::{Command, Outcome, Refusal, RequestKey};
 
-use crate::sales::input::validate_line;
 use crate::gift_cards::products::find_product;
 use crate::organizations::suspension::refuse_unless_retry;
+use crate::sales::input::validate_line;
 use crate::{Problem, RequestContext, kinds};
 
 /// Holds cards of one product and value. Line breaks in the message become spaces.

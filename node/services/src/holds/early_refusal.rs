@@ -16,8 +16,7 @@ use marquee_ledger::{Command, HoldPreview, Outcome, PerformanceId, Refusal, Requ
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::sales::{SalesError, SalesService};
 
 /// The maximum number of expired holds that a request releases before it is decided.
 const EXPIRY_BATCH_SIZE: u32 = 1_000;

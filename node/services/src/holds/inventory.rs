@@ -1,21 +1,20 @@
 //! Comps and kills: the seats that an organizer takes out of the public sale.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::command::{Secret, Selection};
-use marquee_ledger::checkout::comps::CompRequest;
 use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::checkout::comps::CompRequest;
+use marquee_ledger::command::{Secret, Selection};
 use marquee_ledger::store::read::KilledSeats;
 use marquee_ledger::{Command, OrderId, PerformanceId, Request, RequestKey};
 use marquee_state::organizations::Permission;
 
-use crate::sales::input::Contact;
-use crate::orders::access::authorize_performance;
 use super::use_cases::seat_problem;
-use crate::sales::input::validate_required_reason;
-use crate::catalog::REASON_CHARS_MAX;
 use crate::box_office::read_ledger;
-use crate::context::quotas::Quotas;
+use crate::catalog::REASON_CHARS_MAX;
 use crate::catalog::hall::SeatIdPrefix;
+use crate::context::quotas::Quotas;
+use crate::orders::access::authorize_performance;
+use crate::sales::input::{Contact, validate_required_reason};
 use crate::{NodeServices, Problem, RequestContext};
 
 /// Books complimentary tickets and e-mails them in the caller's language. `secret` becomes the order's token.

@@ -1,15 +1,12 @@
 //! The query for seats that are off sale.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
-use marquee_ledger::change::SeatStatus;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::change::SeatStatus;
 use marquee_ledger::{AllotmentId, PerformanceId};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Finds out which of a performance's seats are killed, and which can be.
 #[derive(Debug, Clone, Serialize, Deserialize)]

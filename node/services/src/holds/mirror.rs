@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_cluster::context::NodeContext;
-use marquee_cluster::rpc::leader_client::RpcResponse;
 use marquee_cluster::replica::Failure;
+use marquee_cluster::rpc::leader_client::RpcResponse;
 use marquee_cluster::rpc::{self, Reply, RpcRequest, SeatUpdate};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::change::{SeatChange, SeatStatus};
@@ -344,9 +344,7 @@ mod tests {
 
     #[test]
     fn new_snapshot_is_forwarded_as_a_difference() {
-        use crate::holds::mirror::SeatStatus::Booked;
-use crate::holds::mirror::SeatStatus::Free;
-use crate::holds::mirror::SeatStatus::Held;
+        use crate::holds::mirror::SeatStatus::{Booked, Free, Held};
         let relay = SeatRelay { performance: PerformanceId(1), known: watch::Sender::default() };
         assert_eq!(relay.apply_snapshot(seats(7, &[Free, Free, Held], &[9])), UpdateEffect::NoNews);
         let changed = change(9, &[(0, Held)], &[]);
@@ -367,8 +365,7 @@ use crate::holds::mirror::SeatStatus::Held;
 
     #[test]
     fn change_after_gap_or_for_unknown_seats_is_rejected() {
-        use crate::holds::mirror::SeatStatus::Free;
-use crate::holds::mirror::SeatStatus::Held;
+        use crate::holds::mirror::SeatStatus::{Free, Held};
         let relay = SeatRelay { performance: PerformanceId(1), known: watch::Sender::default() };
         assert_eq!(relay.apply_change(1, change(1, &[], &[])), UpdateEffect::Gap, "nothing is known yet");
         relay.apply_snapshot(seats(7, &[Free, Free], &[]));

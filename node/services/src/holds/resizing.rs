@@ -8,8 +8,7 @@ use marquee_state::catalog::entity::Performance;
 use tokio::sync::{RwLock, RwLockReadGuard};
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::sales::{SalesError, SalesService};
 
 /// The number of locks that all holds share. A prime spreads the ids evenly.
 pub(crate) const SIZE_LOCKS: usize = 61;

@@ -11,10 +11,8 @@ use marquee_ledger::{
 use marquee_state::organizations::Resource;
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
-use crate::sales::SalesError;
-use crate::sales::SalesService;
-use crate::sales::unexpected_outcome;
 use crate::organizations::suspension;
+use crate::sales::{SalesError, SalesService, unexpected_outcome};
 
 /// The result of [`SalesService::trace_hold`].
 pub enum HoldTrace {

@@ -2,20 +2,17 @@
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::{HoldRequest, Holder, PlacedHold, Secret, Selection};
-use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::exchanges::ExchangeRequest;
+use marquee_ledger::exchanges::{ExchangeRefusal, ExchangeRequest};
 use marquee_ledger::{AccountId, Hold, HoldId, OrderId, PerformanceId, Refusal, RequestKey, TicketId};
 use marquee_state::keys::random_bytes;
 use marquee_state::organizations::Permission;
 
-use crate::orders::access::ActingAs;
-use crate::waiting_room::queue::admit_hold;
-use crate::orders::access::authorize_order;
-use crate::sales::input::selected_tickets;
-use crate::exchanges::exchange_holder;
 use crate::catalog::hall::SeatIdPrefix;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::exchanges::exchange_holder;
+use crate::orders::access::{ActingAs, authorize_order};
+use crate::sales::input::selected_tickets;
+use crate::sales::{SalesError, SalesService};
+use crate::waiting_room::queue::admit_hold;
 use crate::{Problem, RequestContext, kinds};
 
 /// Holds seats, subject to the waiting room and the unpaid-seat limit.

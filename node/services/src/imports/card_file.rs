@@ -4,41 +4,24 @@ use std::collections::BTreeMap;
 
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use marquee_ledger::Currency;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardTerms;
-use marquee_ledger::gift_cards::ImportedCard;
-use marquee_ledger::gift_cards::MAX_VISITS;
-use marquee_ledger::gift_cards::PassTerms;
-use marquee_search::fold::fold;
-
-use marquee_formats::amount::format_decimal;
-use marquee_formats::amount::parse_minor_units;
+use marquee_formats::amount::{format_decimal, parse_minor_units};
 use marquee_formats::csv_table::header::split_currency;
 use marquee_formats::datetime;
-use marquee_formats::datetime::ConventionDetector;
-use marquee_formats::datetime::DayMonthOrder;
-use marquee_formats::forms::amount::currency_from_word;
-use marquee_formats::forms::amount::normalize_currency_code;
+use marquee_formats::datetime::{ConventionDetector, DayMonthOrder};
+use marquee_formats::forms::amount::{currency_from_word, normalize_currency_code};
 use marquee_formats::numbers::parse_integer;
-use crate::imports::order_file::columns::SheetField;
-use crate::imports::order_file::columns::fields;
-use crate::imports::order_file::mapping::Decision;
-use crate::imports::order_file::mapping::IMPORT;
-use crate::imports::order_file::mapping::LEAVE_OUT;
-use crate::imports::order_file::mapping::NO_CHOICES;
-use crate::imports::order_file::mapping::Omission;
-use crate::imports::order_file::mapping::ValueList;
-use crate::imports::order_file::mapping::labeled;
-use crate::imports::order_file::mapping::require;
-use crate::imports::order_file::preview::without_digit_grouping;
-use crate::imports::order_file::preview::without_zero_decimals;
-use crate::imports::order_file::table::Row;
-use crate::imports::order_file::table::Table;
+use marquee_ledger::Currency;
+use marquee_ledger::gift_cards::{CardCode, CardTerms, ImportedCard, MAX_VISITS, PassTerms};
+use marquee_search::fold::fold;
+
+use crate::imports::order_file::columns::{SheetField, fields};
+use crate::imports::order_file::mapping::{
+    Decision, IMPORT, LEAVE_OUT, NO_CHOICES, Omission, ValueList, labeled, require,
+};
+use crate::imports::order_file::preview::{without_digit_grouping, without_zero_decimals};
+use crate::imports::order_file::table::{Row, Table};
 use crate::imports::order_file::values::is_ambiguous_date;
-use crate::imports::order_file::ImportValueKind;
-use crate::imports::order_file::OrderFile;
-use crate::imports::order_file::ReadOptions;
+use crate::imports::order_file::{ImportValueKind, OrderFile, ReadOptions};
 
 const VALID_STATUSES: &str = ",active,valid,enabled,open,aktiv,gultig,offen,activa,activo,valida,valido";
 const VOID_STATUSES: &str = "blocked,disabled,inactive,canceled,cancelled,void,expired,redeemed,used,gesperrt,storniert,\

@@ -1,14 +1,13 @@
 //! Finds a buyer's imported orders. An import need not send e-mail, so the e-mail records may lack them.
 
 use marquee_cluster::queries::indexed::Gaps;
-use crate::orders::queries::order_list::OrderFilter;
-use crate::orders::queries::order_list::OrderListQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrderId;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::has_email;
 
+use crate::orders::queries::order_list::{OrderFilter, OrderListQuery};
 use crate::reports::scope::OrganizerScope;
 
 /// The number of orders per query.

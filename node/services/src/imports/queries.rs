@@ -1,25 +1,17 @@
 //! Queries for imports of orders that another system sold.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeMap;
 
+use marquee_cluster::queries::{ReadQuery, distinct_venues};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::customers::contact::ContactDetails;
-use marquee_ledger::imports::EarlierOrder;
 use marquee_ledger::ids::ImportId;
-use marquee_ledger::imports::ImportKey;
-use marquee_ledger::imports::ImportRecord;
-use marquee_ledger::imports::ImportedOrder;
-use marquee_ledger::imports::RowVerdict;
+use marquee_ledger::imports::{EarlierOrder, ImportKey, ImportRecord, ImportedOrder, RowVerdict};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::Subscriber;
 use marquee_ledger::{CustomerId, OrderId, OrganizationId, PackageId, PerformanceId};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::distinct_venues;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// The number of orders that a [`TouchedOrdersQuery`] returns as examples.
 const TOUCHED_EXAMPLES: usize = 10;

@@ -9,9 +9,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use marquee_cluster::replica::{Failure, Replica};
-use crate::orders::search::keywords::Keywords;
-use crate::orders::search::order_search::OrderSearchQuery;
-use crate::orders::search::order_search::START_CURSOR;
 use marquee_cluster::workers::Worker;
 use marquee_ledger::{AccountId, Order, PerformanceId};
 use marquee_retry::Backoff;
@@ -23,6 +20,8 @@ use marquee_state::organizations::{Capability, Resource};
 
 use crate::messaging::email_delivery::MessageSignal;
 use crate::messaging::queueing::{MessageFanout, submit_message_command};
+use crate::orders::search::keywords::Keywords;
+use crate::orders::search::order_search::{OrderSearchQuery, START_CURSOR};
 
 /// The batch size for reading pending announcements.
 const ANNOUNCEMENT_BATCH_SIZE: usize = 1_000;

@@ -13,9 +13,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, stream};
 use marquee_cluster::load::WorkClass;
-use marquee_cluster::load::pacing::Lane;
-use marquee_cluster::load::pacing::SLICE_COST;
-use crate::messaging::queries::OrderMessagesQuery;
+use marquee_cluster::load::pacing::{Lane, SLICE_COST};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::trace::{self, BOOKING_TARGET};
 use marquee_cluster::workers::Worker;
@@ -34,9 +32,10 @@ use marquee_state::partition::Partition;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
-use crate::messaging::email_preferences;
-use crate::messaging::queueing::{queue_messages, submit_message_command};
 use crate::box_office::member_notices;
+use crate::messaging::email_preferences;
+use crate::messaging::queries::OrderMessagesQuery;
+use crate::messaging::queueing::{queue_messages, submit_message_command};
 use crate::waitlist::notifications::is_office_offline;
 
 /// The maximum number of e-mails that a group renders and sends concurrently.

@@ -9,7 +9,6 @@
 
 use data_encoding::BASE64URL_NOPAD;
 use marquee_cluster::queries::accounts::AccountById;
-use crate::messaging::queries::OptOutsQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
@@ -19,6 +18,7 @@ use marquee_state::messages::{Command, MailboxId, MessageDraft, OptOutScope, Opt
 use marquee_state::partition::Partition;
 use subtle::ConstantTimeEq;
 
+use crate::messaging::queries::OptOutsQuery;
 use crate::messaging::queueing::submit_message_command;
 use crate::organizations::payouts::payment_blocks::seller_id;
 

@@ -26,11 +26,10 @@ use marquee_state::messages::{
 };
 use tokio::time::Instant;
 
-use crate::outbox::Outbox;
-use crate::outbox::RetryBackoff;
+use crate::accounting::documents::may_need_invoice;
 use crate::messaging::notice_scope::{concerned_performance, is_paid_with_later_refund};
 use crate::messaging::queueing::{MessageFanout, UnresponsiveShards};
-use crate::accounting::documents::may_need_invoice;
+use crate::outbox::{Outbox, RetryBackoff};
 
 /// The maximum number of notifications queued in memory. Further ones stay in the task table.
 pub(crate) const QUEUE_CAPACITY: usize = 4_096;

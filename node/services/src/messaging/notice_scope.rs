@@ -3,11 +3,10 @@
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
-use marquee_ledger::orders::history::OrderAction;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::orders::history::OrderAction;
+use marquee_ledger::orders::order::{Refund, RefundId};
+use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
 use marquee_ledger::{Order, OrderId, PerformanceId};
 
 use crate::orders::history::sum;

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::plural::counted;
+use marquee_formats::datetime;
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::{AccountId, EventId, PerformanceId};
+use marquee_ledger::plural::counted;
+use marquee_ledger::{AccountId, EventId, OrganizationId, PerformanceId};
 use marquee_state::accounts::{Claims, EmailAddress};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::PriceCategory;
@@ -16,22 +17,15 @@ use marquee_state::messages::{
     Announcement, AnnouncementContent, MessageAudience, MessageId, Refusal, ScheduledMessage,
     ScheduledMessageSpec,
 };
-use marquee_state::organizations::Capability;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Resource;
+use marquee_state::organizations::{Capability, Permission, Resource};
 use marquee_state::sanitize::normalize_text;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::accounts::use_cases::own_account;
-use crate::messaging::{announcements, scheduled};
-use crate::NodeServices;
-use crate::Problem;
-use crate::RequestContext;
 use crate::context::access;
-use marquee_formats::datetime;
-use crate::kinds;
+use crate::messaging::{announcements, scheduled};
+use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// An announcement to send to ticket holders.
 #[derive(Debug, Clone, Default, Deserialize, ToSchema)]

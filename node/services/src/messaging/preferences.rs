@@ -12,9 +12,9 @@ use marquee_state::messages::{Command, MailboxId, OptOutScope, OptOuts, Outcome,
 use marquee_state::sanitize::normalize_one_time_code;
 
 use crate::accounts::use_cases::own_account;
-use crate::messaging::email_preferences;
 use crate::context::quotas::Quotas;
 use crate::holds::unpaid_limit::ClientNetwork;
+use crate::messaging::email_preferences;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Returns the channels that the operator has enabled.

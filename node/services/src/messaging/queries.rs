@@ -1,17 +1,13 @@
 //! Message queries, answered by the leader of the recipient's shard.
 
-use marquee_cluster::queries::ConfinedAccess;
+use marquee_cluster::queries::{ConfinedAccess, ReadQuery};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::{AccountId, OrderId, PerformanceId};
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::preferences::ReminderLeadTime;
 use marquee_state::messages::{MailboxId, Message, OptOuts, Topic};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Lists the messages sent to an e-mail address about an order.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -27,7 +23,8 @@ remote_query!(MessagesAbout(OrderMessagesQuery) -> Messages);
 impl ReadQuery for OrderMessagesQuery {
     type Answer = Vec<Message>;
 
-    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.covers_partition(query.order.partition()));
+    const CONFINED_ACCESS: ConfinedAccess<Self> =
+        Some(|query, sender| sender.covers_partition(query.order.partition()));
 
     fn shards(&self) -> Vec<u32> {
         vec![shard_of(&self.to)]

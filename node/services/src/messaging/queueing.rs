@@ -14,7 +14,6 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use marquee_cluster::load::pacing::Lane;
-use crate::messaging::queries::RecipientLanguageQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::{AccountId, FatalError};
@@ -24,6 +23,7 @@ use marquee_state::messages::{Command, MessageDraft, MessageSubject, NewNotifica
 use marquee_state::partition::Partition;
 use marquee_texts::Locale;
 
+use crate::messaging::queries::RecipientLanguageQuery;
 use crate::organizations::organization_outlives;
 
 /// The timeout for a request to a shard, used when other work is waiting behind the request.

@@ -16,7 +16,6 @@ use jiff::civil::{Date, Time, time};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp, ZonedDateTime};
 use marquee_cluster::queries::ReadQuery;
-use crate::messaging::queries::ReminderOptInQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, Order, PerformanceId};
@@ -26,6 +25,7 @@ use marquee_state::messages::preferences::ReminderLeadTime;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject, reminder_recipients};
 use marquee_state::partition::Partition;
 
+use crate::messaging::queries::ReminderOptInQuery;
 use crate::messaging::queueing::{MessageFanout, SHARD_TIMEOUT, UnresponsiveShards};
 
 /// The interval between checks for due reminders.

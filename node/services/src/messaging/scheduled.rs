@@ -11,12 +11,10 @@ use std::time::Duration;
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
-use marquee_cluster::load::pacing::Lane;
-use marquee_cluster::load::pacing::SLICE_COST;
-use crate::messaging::queries::ScheduledMessageIdsQuery;
+use marquee_cluster::load::pacing::{Lane, SLICE_COST};
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
-use marquee_ledger::orders::order::Ticket;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::orders::order::Ticket;
 use marquee_ledger::{AccountId, Order, PerformanceId};
 use marquee_state::accounts::Role;
 use marquee_state::catalog::Performance;
@@ -29,6 +27,7 @@ use marquee_state::organizations::{Capability, Resource};
 use marquee_state::partition::Partition;
 
 use crate::messaging::announcements::OrderPager;
+use crate::messaging::queries::ScheduledMessageIdsQuery;
 use crate::messaging::queueing::{MessageFanout, submit_message_command};
 
 /// The interval between checks for due messages.

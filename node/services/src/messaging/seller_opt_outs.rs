@@ -7,7 +7,6 @@
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
-use crate::messaging::queries::OrdersByEmailQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{OrganizationId, PerformanceId};
@@ -16,6 +15,7 @@ use marquee_state::messages::{MailboxId, Topic};
 
 use super::email_preferences::{SELLER_TOPICS, UnsubscribeLink, fetch_opt_outs, seller_mailbox};
 use crate::accounts::use_cases::own_account;
+use crate::messaging::queries::OrdersByEmailQuery;
 use crate::organizations::branding::Branding;
 use crate::{Problem, RequestContext};
 

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use marquee_cluster::context::NodeContext;
+use marquee_formats::timestamps::format_timestamp;
 
 use super::health_checks::new_finding;
 use super::status_types::{ClusterStatusBody, HealthFinding};
 use crate::problem::{Problem, kinds};
-use marquee_formats::timestamps::format_timestamp;
 
 const NO_BACKUP: &str = "backup-none";
 pub(super) const OLD_BACKUP: &str = "backup-old";

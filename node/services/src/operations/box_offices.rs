@@ -1,15 +1,13 @@
 //! The findings about the box offices that venues are assigned to.
 
-use marquee_cluster::box_office::assignments::Assignments;
-use marquee_cluster::box_office::assignments::BoxOfficeState;
-use marquee_cluster::box_office::assignments::suggested_staff_url;
+use marquee_cluster::box_office::assignments::{Assignments, BoxOfficeState, suggested_staff_url};
+use marquee_formats::timestamps::format_timestamp;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::DirectoryView;
 
 use super::health_checks::new_finding;
 use super::status_types::{ClusterStatusBody, HealthFinding};
 use crate::NodeServices;
-use marquee_formats::timestamps::format_timestamp;
 
 /// An open box office is offline, so its venue does not sell online.
 pub(super) const OFFLINE: &str = "box-office-offline";

@@ -5,13 +5,13 @@
 //! section in the runbook. The text may use `$id` and `$name` (the node), `$amount`, `$until` (the amount as a time),
 //! `$group`, `$order` and `$subject`.
 
+use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::OrderId;
 use marquee_replication::GroupId;
 use serde::{Deserialize, Serialize};
 
 use super::health_checks::new_finding;
 use super::status_types::{HealthFinding, NodeStatusBody};
-use marquee_formats::timestamps::format_timestamp;
 
 /// Maximum number of characters of a subject that a finding shows: the length of a host name.
 const SUBJECT_CHARS_MAX: usize = 253;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use marquee_cluster::placement::check::PlacementProblem;
-use marquee_cluster::placement::rules::RuleViolation;
-use marquee_cluster::placement::rules::find_violation;
 use marquee_cluster::placement::planning::rebalance::is_rebalance_advisable;
+use marquee_cluster::placement::rules::{RuleViolation, find_violation};
 use marquee_cluster::rpc::COMMIT_STALL_MS_MAX;
 use marquee_cluster::workers::WorkerId;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_replication::{GroupId, VoterCount};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::directory::{DirectoryView, NodeStatus};
@@ -17,7 +17,6 @@ use super::status_types::{
     ClusterStatusBody, GroupStatusBody, HealthFinding, NodeStatusBody, TakeoverBody, TranslatableMessage,
 };
 use crate::organizations::payouts::payment_blocks::blocked_sellers;
-use marquee_formats::timestamps::format_timestamp;
 
 /// A group's change feed counts as stale if its leader has sent nothing for longer than this.
 const FEED_SILENCE_MS_MAX: u64 = 5_000;
@@ -552,10 +551,7 @@ pub(super) mod tests {
         }
     }
 
-    pub(crate) fn count_voters(
-        cluster: &ClusterStatusBody,
-        group: &GroupStatusBody,
-    ) -> VoterCount {
+    pub(crate) fn count_voters(cluster: &ClusterStatusBody, group: &GroupStatusBody) -> VoterCount {
         let voters = group.replicas.iter().filter(|replica| replica.role != "learner");
         let voters = voters.map(|replica| NodeId(replica.node[1..].parse().unwrap())).collect();
         Quorum::new([voters].into()).count(&|voter| {

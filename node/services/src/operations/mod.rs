@@ -1,16 +1,16 @@
 //! The cluster's status and health, for operators.
 
-pub mod consistency_check;
-pub mod forecast;
-pub mod queries;
 mod alerts;
 mod backups;
 mod box_offices;
 mod causes;
 mod condition_kinds;
 mod conditions;
+pub mod consistency_check;
+pub mod forecast;
 mod health_checks;
 mod ledger_counts;
+pub mod queries;
 mod quorums;
 mod removal_loss;
 mod self_repair;

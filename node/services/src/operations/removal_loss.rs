@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_cluster::context::NodeContext;
-use crate::box_office::queries::allotments::AllottingVenuesQuery;
 use marquee_compile_once::compile_once;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::DirectoryView;
 use marquee_state::partition::Partition;
+
+use crate::box_office::queries::allotments::AllottingVenuesQuery;
 
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 

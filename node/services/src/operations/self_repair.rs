@@ -6,12 +6,12 @@ use marquee_cluster::audit_notes;
 use marquee_cluster::placement::self_repair;
 use marquee_cluster::placement::self_repair::RepairMessage;
 use marquee_compile_once::compile_once;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_state::accounts::Role;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_formats::timestamps::format_timestamp;
 use crate::{Problem, RequestContext, kinds};
 
 /// The state of self-repair.

@@ -5,17 +5,18 @@ use std::time::{Duration, SystemTime};
 
 use futures_util::{FutureExt, StreamExt, stream};
 use marquee_cluster::context::NodeContext;
-use marquee_cluster::recovery::divergence_repair;
+use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::migration::pending_cancellations;
 use marquee_cluster::migration::progress::MovePhase;
-use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::placement::check;
 use marquee_cluster::placement::check::PlacementProblem;
 use marquee_cluster::queries::venues::MoveProgressQuery;
+use marquee_cluster::recovery::divergence_repair;
 use marquee_cluster::rpc::{COMMIT_STALL_MS_MAX, GroupStatus};
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_cluster::workers::{self, WorkerId};
 use marquee_compile_once::compile_once;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_replication::membership::Liveness;
 use marquee_replication::{GroupId, GroupNetwork, NodeId};
 use marquee_state::accounts::Role;
@@ -30,7 +31,6 @@ use super::status_types::{
     ReplicaStatusBody, TakeoverBody, VenuePlacementBody,
 };
 use super::{CLOCK_OFFSET_GOSSIP_KEY, box_offices, health_checks};
-use marquee_formats::timestamps::format_timestamp;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// The status is never healthy once a group has been unable to commit for this long. A stalled disk or state machine

@@ -5,9 +5,7 @@ use marquee_state::organizations::{Capability, Permission, Resource};
 
 use crate::catalog::hall::SeatIdPrefix;
 use crate::orders::lifecycle::OrderWithReceipt;
-use crate::orders::permissions::CallerCredentials;
-use crate::orders::permissions::OrderRole;
-use crate::orders::permissions::TicketRole;
+use crate::orders::permissions::{CallerCredentials, OrderRole, TicketRole};
 use crate::{NodeServices, Problem, RequestContext};
 
 /// The side of an order for which the caller wants to act.

@@ -11,8 +11,8 @@ use marquee_replication::GroupId;
 use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
 
-use crate::sales::SalesService;
 use super::lifecycle::OrderWithReceipt;
+use crate::sales::SalesService;
 use crate::transfers::offers::tickets_transferred_to;
 
 /// How long a list waits for a group before it reports the group's orders as unavailable. It outlasts an

@@ -2,19 +2,16 @@
 
 use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
-use marquee_ledger::orders::answers::AnswerCorrection;
 use marquee_ledger::command::{BuyerChange, Cancellation, Secret};
+use marquee_ledger::orders::answers::AnswerCorrection;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{Command, Order, OrderId, RequestKey};
 use marquee_state::organizations::Permission;
 
-use super::access::ActingAs;
-use super::access::authorize_order;
-use crate::sales::input::validate_contact;
-use crate::sales::input::validate_reason;
-use crate::sales::input::validate_required_reason;
-use crate::messaging::email_delivery;
+use super::access::{ActingAs, authorize_order};
 use crate::context::quotas::Quotas;
+use crate::messaging::email_delivery;
+use crate::sales::input::{validate_contact, validate_reason, validate_required_reason};
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Withdraws an order that awaits a bank transfer. Does nothing if it has since been paid or has expired.

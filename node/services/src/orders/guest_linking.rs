@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use marquee_cluster::queries::accounts::AccountOrdersQuery;
-use crate::messaging::queries::GuestOrdersQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, Command, OrderId, Request};
@@ -17,12 +16,13 @@ use marquee_state::messages::has_email;
 use marquee_state::partition::Partition;
 use moka::sync::Cache;
 
-use crate::sales::SalesService;
-use crate::imports::imported_buyers::find_imported_orders;
 use super::account_lists::GROUP_TIMEOUT;
+use crate::imports::imported_buyers::find_imported_orders;
+use crate::messaging::queries::GuestOrdersQuery;
 use crate::packages::SubscriberData;
-use crate::privacy::platform_erasure::ErasureRequest;
 use crate::privacy::pending_erasures::store_pending_erasure;
+use crate::privacy::platform_erasure::ErasureRequest;
+use crate::sales::SalesService;
 
 /// The number of bookings that are read and linked at a time, newest first.
 const ORDER_BATCH_SIZE: usize = 200;

@@ -1,16 +1,10 @@
 //! The history of an order, as the API and the pages show it.
 
-use marquee_ledger::orders::answers::AnswerChange;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::orders::history::AuditRemark;
-use marquee_ledger::orders::history::OrderAction;
+use marquee_ledger::door::{GatePassage, TicketAttendance};
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::door::GatePassage;
-use marquee_ledger::door::TicketAttendance;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::Order;
-use marquee_ledger::orders::order::Posting;
-use marquee_ledger::orders::order::Refund;
+use marquee_ledger::orders::answers::AnswerChange;
+use marquee_ledger::orders::history::{Actor, AuditRemark, OrderAction};
+use marquee_ledger::orders::order::{GatewayRefundState, Order, Posting, Refund};
 
 use super::view::OrderView;
 

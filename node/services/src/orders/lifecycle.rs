@@ -2,21 +2,17 @@
 
 use std::time::Duration;
 
-use crate::orders::queries::orders::OrderByNumberQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty};
+use marquee_ledger::orders::order::{Buyer, OrderStatus, PaymentStatus};
 use marquee_ledger::payments::gateway_calls::GatewayCall;
 use marquee_ledger::store::command_log::ChainLink;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::PaymentStatus;
 use marquee_ledger::{AccountId, BookingNumber, Command, Order, OrderId, Outcome, RequestKey, TicketId};
 use tokio::time::Instant;
 
-use crate::sales::SalesError;
-use crate::sales::SalesService;
-use crate::sales::unexpected_outcome;
+use crate::orders::queries::orders::OrderByNumberQuery;
+use crate::sales::{SalesError, SalesService, unexpected_outcome};
 
 /// An order with its receipt: the journal's hash chain link that proves the order's current state.
 #[derive(Debug, Clone)]

@@ -5,8 +5,8 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, Order};
 use marquee_state::organizations::{Permission, Resource};
 
-use crate::sales::SalesService;
 use crate::organizations::record_or_implicit;
+use crate::sales::SalesService;
 
 impl SalesService {
     /// Returns the token of the booking link for a member, or `None` if the account may not edit the order as a member.

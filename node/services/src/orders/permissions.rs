@@ -1,12 +1,9 @@
 //! Authorization for viewing and changing orders and tickets.
 
 use marquee_ledger::command::{CancellingParty, Secret};
+use marquee_ledger::orders::eligibility::{Action, Party};
 use marquee_ledger::orders::history::OrderAction;
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::orders::order::TicketTransfer;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
+use marquee_ledger::orders::order::{Ticket, TicketStatus, TicketTransfer};
 use marquee_ledger::{AccountId, Order};
 use marquee_state::accounts::{Claims, Role, Roles};
 use marquee_state::organizations::{Permission, Principal, Resource, authorize};

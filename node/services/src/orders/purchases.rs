@@ -3,15 +3,15 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use crate::orders::queries::order_records::has_purchase_record;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, Order, OrderId};
 
-use crate::sales::SalesService;
 use super::account_lists::OrderPage;
-use super::view::OrderView;
 use super::remote_records::RemoteRecords;
+use super::view::OrderView;
+use crate::orders::queries::order_records::has_purchase_record;
+use crate::sales::SalesService;
 
 /// Returns the order that had the tickets of `order` before any seat moves, or `None` if `find` lacks an order in between.
 /// A move is free, so a payment that is reversed later falls due on that order's [payer](Order::payer_id).

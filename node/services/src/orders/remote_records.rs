@@ -3,24 +3,22 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
-use crate::orders::queries::order_records::OrderRecords;
-use crate::orders::queries::order_records::OrderRecordsQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::orders::answers::AnswerChange;
-use marquee_ledger::tickets::attendees::Attendees;
-use marquee_ledger::money::PurchaseView;
 use marquee_ledger::door::TicketAttendance;
+use marquee_ledger::money::PurchaseView;
+use marquee_ledger::orders::answers::AnswerChange;
+use marquee_ledger::orders::purchase::PurchaseRecord;
 use marquee_ledger::orders::supplement::OrderExtension;
 use marquee_ledger::packages::PackageSale;
-use marquee_ledger::orders::purchase::PurchaseRecord;
+use marquee_ledger::tickets::attendees::Attendees;
 use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_state::partition::Partition;
 
-use crate::sales::SalesService;
+use super::account_lists::{GROUP_TIMEOUT, OrderPage};
 use crate::door::order_status::DoorStatus;
-use super::account_lists::GROUP_TIMEOUT;
-use super::account_lists::OrderPage;
+use crate::orders::queries::order_records::{OrderRecords, OrderRecordsQuery};
+use crate::sales::SalesService;
 
 /// The records of orders whose venues have no replica on this node. Those of other orders are read locally.
 #[derive(Debug)]

@@ -1,33 +1,25 @@
 //! A seller's filtered orders, for the Orders tab, its exports and the API.
 
-use crate::orders::queries::lookup::look_up;
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
 use futures_util::future::join_all;
-use crate::reports::queries::extras::ExtrasQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use crate::orders::queries::lookup::Lookup;
-use crate::orders::queries::lookup::LookupQuery;
-use crate::orders::queries::order_list::OrderFilter;
-use crate::orders::queries::order_list::OrderListCursor;
-use crate::orders::queries::order_list::OrderListPage;
-use crate::orders::queries::order_list::OrderListQuery;
-use crate::box_office::queries::reservations::ReservationMatch;
 use marquee_compile_once::compile_once;
-use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::orders::eligibility::Channel;
+use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_state::accounts::Role;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::organizations::{Grant, Permission, Resource};
 use serde::Deserialize;
 
-use crate::reports::params::invalid_param;
-use crate::reports::params::non_empty_param;
-use crate::reports::params::parse_date_param;
-use crate::reports::params::time_of_days;
+use crate::box_office::queries::reservations::ReservationMatch;
+use crate::orders::queries::lookup::{Lookup, LookupQuery, look_up};
+use crate::orders::queries::order_list::{OrderFilter, OrderListCursor, OrderListPage, OrderListQuery};
 use crate::orders::view::order_status_name;
+use crate::reports::params::{invalid_param, non_empty_param, parse_date_param, time_of_days};
+use crate::reports::queries::extras::ExtrasQuery;
 use crate::{Problem, RequestContext, kinds};
 
 /// The maximum length of a search text.

@@ -5,16 +5,8 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_cluster::queries::indexed::Selection;
-use crate::messaging::queries::OrdersByEmailQuery;
-use crate::orders::queries::order_list::OrderFilter;
-use crate::orders::queries::order_list::OrderListCursor;
-use crate::orders::queries::order_list::OrderListPage;
-use crate::orders::queries::order_list::OrderListQuery;
 use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
-use crate::box_office::queries::reservations::ReservationMatch;
-use crate::box_office::queries::reservations::ReservationQuery;
 use marquee_cluster::replica::Failure;
-use crate::orders::search::keywords::Keywords;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_replication::GroupId;
@@ -22,6 +14,10 @@ use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::has_email;
 use marquee_state::partition::Partition;
 
+use crate::box_office::queries::reservations::{ReservationMatch, ReservationQuery};
+use crate::messaging::queries::OrdersByEmailQuery;
+use crate::orders::queries::order_list::{OrderFilter, OrderListCursor, OrderListPage, OrderListQuery};
+use crate::orders::search::keywords::Keywords;
 use crate::reports::scope::OrganizerScope;
 use crate::sales::SalesService;
 

@@ -2,18 +2,15 @@
 
 use marquee_ledger::checkout::input::AnsweredQuestion;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::orders::eligibility::PaymentState;
+use marquee_ledger::orders::order::{
+    Buyer, GatewayRefundState, OrderStatus, PaymentStatus, RefundStatus, TicketStatus,
+};
 use marquee_ledger::{Order, OrderId};
 use marquee_state::catalog::entity::Performance;
 
-use crate::door::order_status::DoorStatus;
 use crate::catalog::hall::HallMap;
+use crate::door::order_status::DoorStatus;
 
 /// The values that are derived from an order. Amounts are in minor units of the order's currency.
 pub struct OrderView<'o> {

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
-use crate::organizations::audit_queries::AuditQuery;
 use marquee_compile_once::compile_once;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::AccountId;
 use marquee_state::accounts::Role;
 use marquee_state::audit::{AuditCursor, AuditEntry, Capacity, PLATFORM_LOG};
@@ -14,7 +14,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::organizations::api_keys::format_id;
-use marquee_formats::timestamps::format_timestamp;
+use crate::organizations::audit_queries::AuditQuery;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// A privileged action.

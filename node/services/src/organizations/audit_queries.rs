@@ -1,14 +1,11 @@
 //! Audit log queries, answered by the leader of the log's account shard.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::OrganizationId;
 use marquee_state::audit::{AuditCursor, AuditFilter, AuditPage};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Searches one audit log.
 #[derive(Debug, Clone, Serialize, Deserialize)]

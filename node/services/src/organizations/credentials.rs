@@ -4,9 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
-use crate::box_office::queries::branches::OfficeMembersQuery;
-use crate::box_office::queries::branches::VenueBranchesQuery;
-use crate::webhooks::queries::EndpointCreatorsQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::box_office::member::OfficeRole;
@@ -20,7 +17,9 @@ use utoipa::ToSchema;
 
 use super::{api_keys, use_cases};
 use crate::box_office::members::role_name;
+use crate::box_office::queries::branches::{OfficeMembersQuery, VenueBranchesQuery};
 use crate::box_office::staff::is_revoked;
+use crate::webhooks::queries::EndpointCreatorsQuery;
 use crate::{Problem, RequestContext};
 
 /// How long a list waits for a group, which may be offline.

@@ -18,8 +18,7 @@ use super::host_names::{platform_hosts, seller_of_host};
 use super::owner_notices::{OwnerNotice, notify_owners};
 use super::{Error, await_outcome};
 use crate::NodeServices;
-use crate::context::dns_resolver::DnsResolver;
-use crate::context::dns_resolver::LookupError;
+use crate::context::dns_resolver::{DnsResolver, LookupError};
 
 /// The TXT record needs its own name, because a name with a CNAME record can have no other.
 pub(super) const TXT_PREFIX: &str = "_marquee.";

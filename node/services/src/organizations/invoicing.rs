@@ -1,9 +1,7 @@
 //! A seller's settings for invoices: the content check, bank details and tax descriptions.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::accounting::documents::BankDetails;
-use marquee_ledger::accounting::documents::InvoiceSettings;
-use marquee_ledger::accounting::documents::TaxDescription;
+use marquee_ledger::accounting::documents::{BankDetails, InvoiceSettings, TaxDescription};
 use marquee_ledger::payments::iban::Iban;
 use marquee_ledger::pricing::Percent;
 use marquee_ledger::{OrganizationId, RequestKey};

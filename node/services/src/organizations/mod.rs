@@ -3,14 +3,13 @@
 //! Any full node can make a change. It returns once this node's catalog copy has the result. The state machine checks
 //! the caller's role, and this module checks the input against the catalog, which spans several groups.
 
-pub mod audit_log;
-pub mod audit_queries;
-pub mod branding;
-pub mod seller_branding;
 pub mod account_mapping;
 pub mod api_keys;
 pub mod applications;
 mod audit_detail;
+pub mod audit_log;
+pub mod audit_queries;
+pub mod branding;
 pub mod credentials;
 mod decisions;
 pub mod host_checks;
@@ -21,6 +20,7 @@ pub mod invoicing;
 pub mod moderation;
 pub mod owner_notices;
 pub mod payouts;
+pub mod seller_branding;
 pub mod shares;
 pub mod storefront_settings;
 pub mod storefronts;

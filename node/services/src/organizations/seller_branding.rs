@@ -8,11 +8,9 @@ use marquee_ledger::OrganizationId;
 use marquee_state::catalog::presentation::{CatalogImage, ImageHash};
 use marquee_state::organizations::{Capability, Organization, OrganizationProfile};
 
+use crate::organizations::branding::{Color, Palette};
+use crate::payments::payouts::{merchant_name, ready_account};
 use crate::sales::SalesService;
-use crate::payments::payouts::merchant_name;
-use crate::payments::payouts::ready_account;
-use crate::organizations::branding::Color;
-use crate::organizations::branding::Palette;
 
 /// The largest width and height at which a logo is displayed, in CSS pixels.
 const LOGO_BOX: (u32, u32) = (160, 48);

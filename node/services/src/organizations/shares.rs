@@ -1,12 +1,10 @@
 //! Sets and enforces the terms of shared venues. The checks read this node's catalog copy, so they work offline.
 
-use marquee_formats::forms::share_terms::OVERLAP_FAULT;
-use marquee_formats::forms::share_terms::check_start;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
+use marquee_formats::forms::share_terms::{OVERLAP_FAULT, check_start};
 use marquee_ledger::box_office::member::ClerkPermission;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::Tender;
+use marquee_ledger::box_office::till::{Operation, Tender};
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{OfficeId, Order, OrderId, OrganizationId, PerformanceId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
@@ -20,8 +18,6 @@ use marquee_state::organizations::{
 use super::use_cases::load;
 use crate::box_office::read_ledger;
 use crate::{Problem, RequestContext};
-
-
 
 /// Lists the shares in which an organization is the host or the guest. A guest also sees ended shares at whose venues
 /// it has performances.
@@ -132,8 +128,6 @@ fn terms_of_performance(replica: &Replica, id: PerformanceId) -> Option<ShareTer
     let guest = Resource::Performance(id).organization(&catalog)?;
     Some(share_terms(&catalog, VenueShare { venue, guest }))
 }
-
-
 
 /// Applies the host's terms to an action of `guest` whose hall occupancy is already set.
 pub(crate) fn check_schedule(

@@ -5,9 +5,7 @@
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::allotment::BranchCommand;
-use marquee_ledger::box_office::till::DeskCommand;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::TillCommand;
+use marquee_ledger::box_office::till::{DeskCommand, Operation, TillCommand};
 use marquee_ledger::{Order, OrderId, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::organizations::{Capability, Resource};

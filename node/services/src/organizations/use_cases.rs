@@ -14,8 +14,8 @@ use super::api_keys::NewApiKey;
 use super::invitations::NewInvitation;
 use super::owner_notices::OwnerNotice;
 use super::team;
-use crate::organizations::branding::single_seller;
 use crate::context::quotas::Quotas;
+use crate::organizations::branding::single_seller;
 use crate::{Problem, RequestContext};
 
 /// Returns an organization for which the caller has `permission`. No API key manages the team or the payouts.

@@ -42,45 +42,36 @@ pub(crate) mod task_channel;
 #[cfg(test)]
 mod tests;
 
-use crate::payments::gateway_metadata;
-use crate::payments::polling;
-use crate::refunds::slots;
-use crate::messaging::forwarding;
-use crate::payments::charges;
-use crate::refunds::gateway_refunds;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use crate::payments::in_flight::InFlightCalls;
-use crate::payments::in_flight::SettledPayments;
-use crate::recovery::lost_payments::LostPayment;
-use crate::recovery::lost_payments::RecoveryOutcome;
+use marquee_cluster::load::pacing::{COMMAND_COST, Lane, SLICE_COST};
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
 use marquee_cluster::opaque_arc::OpaqueArc;
-use marquee_cluster::load::pacing::COMMAND_COST;
-use marquee_cluster::load::pacing::Lane;
-use marquee_cluster::load::pacing::SLICE_COST;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::trace::{self, TraceContext};
 use marquee_cluster::workers::Worker;
 use marquee_ledger::change::{OrderNotice, OutboxTask, TicketNotice};
-use marquee_ledger::operations::migration::GatewayResult;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationStep;
+use marquee_ledger::operations::migration::{GatewayResult, MigrationAction, MigrationStep};
 use marquee_ledger::{Command, Money, OrderId, Outcome, PerformanceId, Refusal, Request};
 use marquee_payments::{PaymentForm, PaymentGateway, TraceHeaders};
 use marquee_retry::{Backoff, Delays, jitter};
-use crate::messaging::forwarding::NotificationTask;
-use crate::payments::reconciliation::DiscrepancyKind;
 pub use task_channel::TaskChannel;
 use tokio::sync::{Notify, Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::ProviderClients;
+use crate::messaging::forwarding;
+use crate::messaging::forwarding::NotificationTask;
+use crate::payments::in_flight::{InFlightCalls, SettledPayments};
+use crate::payments::reconciliation::DiscrepancyKind;
+use crate::payments::{charges, gateway_metadata, polling};
+use crate::recovery::lost_payments::{LostPayment, RecoveryOutcome};
+use crate::refunds::{gateway_refunds, slots};
 use crate::sales::SalesService;
 
 /// The maximum number of concurrent tasks; the rest wait in the table. Most are payments waiting for their
@@ -418,7 +409,12 @@ impl Outbox {
 
     /// Executes a task, and retries it after a panic. The interrupted attempt may have reached the gateway,
     /// so the retry resumes the task as a new leader would.
-    pub(crate) async fn execute_catching_panics(&self, number: u64, task: &OutboxTask, mut asked: PriorAttempt) {
+    pub(crate) async fn execute_catching_panics(
+        &self,
+        number: u64,
+        task: &OutboxTask,
+        mut asked: PriorAttempt,
+    ) {
         let mut pause = RetryBackoff::new();
         while self.0.worker.catch_panic(self.execute_task(number, task, asked)).await.is_err() {
             asked = PriorAttempt::Perhaps;
@@ -538,7 +534,11 @@ impl Outbox {
 
     /// Reports a payment, refund or dispute result to the ledger of the group that owns the venue. If the
     /// venue was taken over and only this group has the order, reports it to this group's ledger.
-    pub(crate) async fn report_gateway_result(&self, order: OrderId, news: GatewayResult) -> Result<Outcome, Refusal> {
+    pub(crate) async fn report_gateway_result(
+        &self,
+        order: OrderId,
+        news: GatewayResult,
+    ) -> Result<Outcome, Refusal> {
         let mut pause = RetryBackoff::new();
         loop {
             let command = match (ledger_for_order(&self.0.replica, order), &news) {

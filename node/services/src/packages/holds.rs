@@ -7,10 +7,10 @@ use marquee_ledger::packages::{MAX_SERIES_DATES, PackageAction, PackageHoldReque
 use marquee_ledger::{Outcome, PackageId, PerformanceId, RenewalId, RequestKey};
 
 use super::{command, public_package};
-use crate::sales::SalesError;
 use crate::holds::unpaid_limit::CountedRequest;
-use crate::waiting_room::queue::admit_hold;
 use crate::holds::use_cases::seat_problem;
+use crate::sales::SalesError;
+use crate::waiting_room::queue::admit_hold;
 use crate::{Problem, RequestContext};
 
 /// A buyer's choices for a package.

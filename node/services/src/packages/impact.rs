@@ -5,19 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use crate::packages::queries::PackagesQuery;
 use marquee_compile_once::compile_once;
 use marquee_ledger::PerformanceId;
+use marquee_ledger::catalog::terms::{PerformanceStatus, Price, Terms};
 use marquee_ledger::packages::{OfferPrice, Package};
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_state::catalog::command::{Action, OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{Performance, PriceCategory, Schedule};
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
 use crate::catalog::CatalogWriter;
+use crate::packages::queries::PackagesQuery;
 
 /// How long an edit waits for the packages of a venue that has no replica on this node.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);

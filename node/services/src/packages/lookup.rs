@@ -1,13 +1,13 @@
 //! Reads packages, subscriptions and renewals from the local ledger. The caller checks permissions.
 
 use marquee_cluster::queries::ReadQuery as _;
-use crate::packages::queries::SeriesBarcodesQuery;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{MovableSeries, Package, PackageDefinition, PackageOffer, Renewal};
 use marquee_ledger::{Hold, HoldId, OfficeId, Order, OrderId, PackageId};
 
 use crate::box_office::office_level;
+use crate::packages::queries::SeriesBarcodesQuery;
 use crate::sales::SalesService;
 
 impl SalesService {

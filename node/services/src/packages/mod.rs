@@ -1,20 +1,19 @@
 //! The use cases of [season tickets](marquee_ledger::packages). Each also fails if the venue's group does not respond.
 
-mod impact;
-pub mod queries;
-pub mod renewal_notices;
-pub mod seat_moves;
 mod holds;
+mod impact;
 mod lookup;
 mod personal_data;
+pub mod queries;
+pub mod renewal_notices;
 mod renewals;
+pub mod seat_moves;
 mod subscribers;
 
 use std::time::Duration;
 
 pub use holds::{PackageHoldInput, hold_package};
 use marquee_cluster::audit_notes;
-use queries::PackagesQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::packages::{
@@ -27,6 +26,7 @@ use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resour
 use marquee_state::partition::Partition;
 use moka::sync::Cache;
 pub(crate) use personal_data::SubscriberData;
+use queries::PackagesQuery;
 pub(crate) use renewals::advance_renewals;
 pub use renewals::{
     erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal, release_renewal,
@@ -36,12 +36,9 @@ pub use subscribers::{
     find_other_tickets, give_added_date, list_subscriptions, release_added_date, take_added_date,
 };
 
-use crate::sales::SalesService;
-use crate::NodeServices;
-use crate::Problem;
-use crate::RequestContext;
 use crate::context::access;
-use crate::kinds;
+use crate::sales::SalesService;
+use crate::{NodeServices, Problem, RequestContext, kinds};
 
 const LIST_TIMEOUT: Duration = Duration::from_millis(500);
 /// An unknown performance with an older id does not exist, so no request waits for it.

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use marquee_cluster::queries::indexed::Selection;
-use crate::packages::queries::SubscriberQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::packages::{Package, PackageAction, Renewal};
 use marquee_state::accounts::EmailAddress;
+
+use crate::packages::queries::SubscriberQuery;
 
 /// The renewals of one e-mail address.
 #[derive(Default)]

@@ -1,8 +1,11 @@
 //! Reads season ticket packages and their renewals.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::packages::{Package, PackageOffer, Renewal};
 use marquee_ledger::{Currency, EventId, OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_state::accounts::EmailAddress;
@@ -11,12 +14,6 @@ use marquee_state::sales_index::views::campaigns::CampaignSubject;
 use marquee_state::sales_index::{SalesIndex, View};
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 use crate::reports::queries::sales_statistics::DayRange;
 
 /// Fetches packages with their current prices, whether or not they are public.

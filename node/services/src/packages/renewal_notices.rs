@@ -14,11 +14,11 @@ use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{self, DirectEmail, DirectSubject};
 use marquee_state::organizations::{Capability, Permission};
 
-use crate::holds::use_cases::random_secret;
-use crate::sales::SalesService;
 use super as packages;
 use crate::box_office::read_ledger;
 use crate::context::quotas::Quotas;
+use crate::holds::use_cases::random_secret;
+use crate::sales::SalesService;
 use crate::{Problem, RequestContext, kinds};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);

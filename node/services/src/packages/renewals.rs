@@ -1,7 +1,6 @@
 //! Listing, importing and ending renewals.
 
 use marquee_cluster::audit_notes;
-use crate::packages::queries::RenewalsQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
@@ -14,6 +13,7 @@ use marquee_state::partition::Partition;
 
 use super::{authorize_package, published, submit};
 use crate::holds::use_cases::random_secret;
+use crate::packages::queries::RenewalsQuery;
 use crate::{Problem, RequestContext};
 
 /// Returns all renewals of a package to its seller's staff.

@@ -6,9 +6,8 @@ use marquee_ledger::orders::history::Actor;
 use marquee_ledger::packages::{SeatMoveRefusal, SeatMoveRequest};
 use marquee_ledger::{Command, OrderId, Refusal, RequestKey};
 
-use crate::orders::access::ActingAs;
 use crate::holds::use_cases::EXCHANGE_PERMISSIONS;
-use crate::orders::access::authorize_order;
+use crate::orders::access::{ActingAs, authorize_order};
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Like `move_subscriber_as`, for a member of the seller or for support.

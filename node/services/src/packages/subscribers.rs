@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use marquee_cluster::replica::Failure;
-use crate::reports::queries::revenue::try_for_each_order;
 use marquee_compile_once::compile_once;
 use marquee_ledger::packages::{
     ActiveSubscription, AddedDateRequest, AddedDateStatus, PackageAction, RENEWALS_PER_STEP,
@@ -14,6 +13,7 @@ use marquee_state::organizations::{Capability, Permission};
 use super::{authorize_package, submit};
 use crate::box_office::read_ledger;
 use crate::holds::use_cases::random_secret;
+use crate::reports::queries::revenue::try_for_each_order;
 use crate::{Problem, RequestContext};
 
 /// Maximum number of subscribers to whom one request gives tickets.

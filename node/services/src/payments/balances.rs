@@ -4,23 +4,17 @@ use std::collections::BTreeSet;
 
 use jiff::civil::Date;
 use marquee_cluster::replica::Failure;
-use crate::reports::queries::revenue::try_for_each_order;
 use marquee_compile_once::compile_once;
+use marquee_ledger::money::{OrderAccount, PaymentReversal, RefundsPayment};
 use marquee_ledger::payments::bank_transfer::BankPayment;
-use marquee_ledger::money::OrderAccount;
-use marquee_ledger::money::PaymentReversal;
-use marquee_ledger::money::RefundsPayment;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::{Command, Order, OrderId, PerformanceId, Refusal, RequestKey, VenueId};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{Permission, Resource};
 
-use crate::orders::access::ActingAs;
-use crate::orders::access::authorize_order;
-use crate::orders::access::authorize_performance;
-use crate::sales::input::validate_reason;
-use crate::sales::input::validate_required_reason;
+use crate::orders::access::{ActingAs, authorize_order, authorize_performance};
+use crate::reports::queries::revenue::try_for_each_order;
+use crate::sales::input::{validate_reason, validate_required_reason};
 use crate::{Problem, RequestContext, kinds};
 
 /// Retries, records or writes off an owed refund or an invoice.

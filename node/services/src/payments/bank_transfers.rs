@@ -1,19 +1,15 @@
 //! Orders that are paid by bank transfer.
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::payments::bank_transfer::BankTransferRefusal;
-use marquee_ledger::payments::bank_transfer::TransferDeadlines;
-use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::accounting::documents::BankDetails;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::command::PaymentChoice;
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer};
+use marquee_ledger::payments::bank_transfer::{BankTransferRefusal, TransferDeadlines};
 use marquee_ledger::{OrganizationId, PerformanceId, Refusal};
 use marquee_state::messages::has_email;
 
 use crate::reports::sales_totals::utc_offset_table;
-use crate::sales::PerformanceDetails;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::sales::{PerformanceDetails, SalesError, SalesService};
 
 impl SalesService {
     /// Returns the due date of an order that is placed now, or `None` if it cannot be paid by bank transfer.

@@ -8,13 +8,12 @@
 use std::time::Duration;
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::payments::gateway_calls::GatewayCall;
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::payments::gateway_calls::GatewayCall;
 use marquee_ledger::{Command, OrderId, Request};
 use marquee_payments::{EventId, IntentStatus, RefundStatus};
 
-use crate::outbox::Outbox;
-use crate::outbox::RetryBackoff;
+use crate::outbox::{Outbox, RetryBackoff};
 
 /// The number of gateway calls before an unfinished payment or refund is first written to the order's call
 /// log, reached after about 13 seconds.

@@ -29,10 +29,7 @@ use tokio::time::Instant;
 use super::call_log::{CallAttempts, format_intent_status};
 use super::in_flight::{InFlightGuard, SkippedWebhook};
 use super::polling::PollListener;
-use crate::outbox::FinalPaymentStatus;
-use crate::outbox::Outbox;
-use crate::outbox::PriorAttempt;
-use crate::outbox::RetryBackoff;
+use crate::outbox::{FinalPaymentStatus, Outbox, PriorAttempt, RetryBackoff};
 
 /// How long a gateway is assumed to keep an idempotency key. Stripe guarantees 24 hours:
 /// <https://docs.stripe.com/api/idempotent_requests>.

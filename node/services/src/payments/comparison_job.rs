@@ -12,14 +12,12 @@ use serde::{Deserialize, Serialize};
 
 use super::comparison_tally::{DAY_MS, Tally};
 use super::gateway_jobs::{Checkpoint, Job, Pace};
-use super::settlement::{Scope, Window};
-use super::settlement::ComparisonError;
-use super::settlement::GatewayComparison;
-use crate::outbox::Outbox;
+use super::settlement::{ComparisonError, GatewayComparison, Scope, Window};
 use crate::NodeServices;
 use crate::accounting::books::Books;
-use crate::reports::params::time_of_days;
 use crate::accounting::settlement::local_date;
+use crate::outbox::Outbox;
+use crate::reports::params::time_of_days;
 
 /// The number of comparisons that are stored for each seller.
 const SLOTS: u8 = 3;

@@ -3,16 +3,13 @@
 use std::collections::BTreeSet;
 
 use marquee_cluster::replica::{Failure, Snapshot};
-use crate::reports::queries::revenue::try_for_each_order;
 use marquee_compile_once::compile_once;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
 use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, RequestKey, VenueId};
 
-use crate::sales::SalesError;
-use crate::sales::SalesService;
-use crate::sales::unexpected_outcome;
+use crate::reports::queries::revenue::try_for_each_order;
+use crate::sales::{SalesError, SalesService, unexpected_outcome};
 
 impl SalesService {
     /// Retries, pays or writes off a debt, or records the payment of an invoice. The reason of a retry becomes

@@ -7,15 +7,13 @@ use std::sync::atomic::Ordering;
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::{AccountId, Order, OrderId};
+use marquee_ledger::{AccountId, Order, OrderId, OrganizationId};
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::is_notified_about;
+use marquee_state::organizations::{Permission, is_notified_about};
 
-use crate::outbox::Outbox;
 use crate::messaging::queueing::{account_contact, queue_messages};
 use crate::organizations::recipients;
+use crate::outbox::Outbox;
 
 impl Outbox {
     /// Queues a dispute e-mail to the order's organizer. Returns `false` if this must be retried.

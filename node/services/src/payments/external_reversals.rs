@@ -6,8 +6,7 @@
 use futures_util::future::BoxFuture;
 use marquee_ledger::OrderId;
 use marquee_ledger::operations::migration::GatewayResult;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundStatus as BookedStatus;
+use marquee_ledger::orders::order::{GatewayRefundState, RefundStatus as BookedStatus};
 use marquee_payments::{
     DisputeId, DisputeStatus, EventId, GatewayError, IntentId, IntentStatus, Money, PaymentGateway,
     PaymentRecord, Refund, RefundId, RefundStatus,
@@ -15,12 +14,12 @@ use marquee_payments::{
 
 use super::call_log::format_refund_status;
 use super::charges::to_payment_result;
-use crate::recovery::lost_payments::RecoveryError;
 use super::merchants::{Merchant, is_unknown_to_gateway};
 use super::reconciliation::LookupError;
-use crate::refunds::matching::find_by_key;
 use crate::outbox::Outbox;
+use crate::recovery::lost_payments::RecoveryError;
 use crate::refunds::gateway_refunds;
+use crate::refunds::matching::find_by_key;
 
 impl Outbox {
     /// Records a refund's current state in the ledger. Returns `false` if this must be retried.

@@ -21,8 +21,7 @@ use tokio::time::Instant;
 
 use super::settlement::ComparisonError;
 use crate::NodeServices;
-use crate::operations::Condition;
-use crate::operations::ConditionKind;
+use crate::operations::{Condition, ConditionKind};
 
 const QUEUE_RECORD: &str = "gateway-jobs";
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);

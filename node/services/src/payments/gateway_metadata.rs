@@ -5,10 +5,9 @@
 //! able to read the purchases of a confined box office, which has a key of its own.
 
 use data_encoding::BASE64URL_NOPAD;
-use marquee_ledger::command::Secret;
-use marquee_ledger::recovery::lost_payments::Purchase;
-use marquee_ledger::recovery::lost_payments::PurchaseHistory;
 use marquee_ledger::OrderId;
+use marquee_ledger::command::Secret;
+use marquee_ledger::recovery::lost_payments::{Purchase, PurchaseHistory};
 use marquee_ledger::store::record;
 
 /// Maximum length of an encoded purchase. Stripe stores 20,000 characters, including the cluster's tag.

@@ -15,20 +15,16 @@ use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::orders::order::PaymentStatus;
 use marquee_ledger::{Order, OrderId, OrganizationId};
-use marquee_payments::EventKind;
-use marquee_payments::GatewayEvent;
-use marquee_payments::IntentId;
-use marquee_payments::IntentStatus;
 use marquee_outbound::WebhookError;
+use marquee_payments::{EventKind, GatewayEvent, IntentId, IntentStatus};
 use marquee_retry::Backoff;
 use marquee_state::organizations::PayoutAccount;
 use marquee_state::partition::Partition;
 
 use super::call_log::format_intent_status;
-use super::merchants::Merchant;
-use crate::outbox::FinalPaymentStatus;
-use crate::outbox::Outbox;
 use super::charges;
+use super::merchants::Merchant;
+use crate::outbox::{FinalPaymentStatus, Outbox};
 
 /// The number of events from one webhook request that are processed concurrently, so that they share log
 /// entries.

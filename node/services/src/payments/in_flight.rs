@@ -120,8 +120,7 @@ mod tests {
 
     #[test]
     fn webhook_is_skipped_only_while_call_is_in_flight() {
-        use crate::payments::in_flight::FinalPaymentStatus::Captured;
-use crate::payments::in_flight::FinalPaymentStatus::Declined;
+        use crate::payments::in_flight::FinalPaymentStatus::{Captured, Declined};
         let asking = InFlightCalls::default();
         let intent = IntentId::new("pi_0");
         let one = OrderId(1 << 8);

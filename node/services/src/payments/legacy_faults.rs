@@ -4,17 +4,16 @@
 
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
-use crate::payments::queries::debts::LegacyFaultsQuery;
-use crate::payments::queries::debts::LegacyOrder;
 use marquee_ledger::OrderId;
-use marquee_ledger::payments::debts::LegacyFault;
 use marquee_ledger::orders::order::Refund;
+use marquee_ledger::payments::debts::LegacyFault;
 use marquee_payments::{DisputeId, EventId};
 
-use crate::outbox::Outbox;
 use super::merchants::Merchant;
 use super::paid_order_check::{MAX_CONCURRENT_CHECKS, unless_refused};
 use super::reconciliation::{Discrepancy, DiscrepancyKind, LegacyFinding, LookupError, ReconciliationPage};
+use crate::outbox::Outbox;
+use crate::payments::queries::debts::{LegacyFaultsQuery, LegacyOrder};
 
 /// The maximum number of faulty orders per page.
 const PAGE_SIZE: usize = 20;

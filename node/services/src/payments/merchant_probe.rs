@@ -5,10 +5,9 @@ use marquee_payments::stripe::amount_step;
 use marquee_payments::{GatewayError, IntentId, Money};
 use marquee_state::organizations::{PaymentBlock, PaymentBlockReason};
 
-use crate::outbox::Outbox;
 use super::merchants::Merchant;
-use crate::organizations::payouts::payment_blocks::TopPrices;
-use crate::organizations::payouts::payment_blocks::seller_id;
+use crate::organizations::payouts::payment_blocks::{TopPrices, seller_id};
+use crate::outbox::Outbox;
 
 /// The id of a payment that does not exist.
 const UNKNOWN_INTENT: &str = "pi_marquee_probe";

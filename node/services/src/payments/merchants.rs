@@ -16,8 +16,8 @@ use marquee_payments::{
 };
 use marquee_state::organizations::{Organization, PayoutAccount};
 
-use crate::outbox::Outbox;
 use crate::organizations::payouts::payment_blocks;
+use crate::outbox::Outbox;
 use crate::payments::payouts;
 
 /// The error code for a gateway that this node has no client for.

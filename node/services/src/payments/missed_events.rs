@@ -19,14 +19,13 @@ use marquee_state::directory::DIRECTORY_GROUP;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::outbox::Outbox;
 use super::external_reversals::{changes_debts, to_dispute_state};
 use super::gateway_jobs::{CALL_INTERVAL, Checkpoint};
 use super::merchants::Merchant;
 use super::reconciliation::is_event_recorded;
 use crate::NodeServices;
-use crate::operations::Condition;
-use crate::operations::ConditionKind;
+use crate::operations::{Condition, ConditionKind};
+use crate::outbox::Outbox;
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 /// Further accounts wait for the next round, and the most overdue go first.

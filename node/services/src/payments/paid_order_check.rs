@@ -6,22 +6,19 @@
 
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
-use crate::payments::queries::payments::PaidOrdersQuery;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::order::{GatewayRefundState, Refund, RefundId, RefundStatus};
 use marquee_ledger::{Order, OrderId};
 use marquee_payments::{
     self as payments, DisputeId, EventId, GatewayError, IntentId, IntentStatus, PaymentGateway,
 };
 
 use super::external_reversals::{to_dispute_state, to_refund_state};
+use super::legacy_faults;
 use super::merchants::{Merchant, is_unknown_to_gateway};
 use super::reconciliation::{Discrepancy, DiscrepancyKind, LookupError, ReconciliationPage};
 use crate::outbox::Outbox;
-use super::legacy_faults;
+use crate::payments::queries::payments::PaidOrdersQuery;
 use crate::refunds::gateway_refunds;
 
 /// The number of orders per page.

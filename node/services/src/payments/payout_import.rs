@@ -8,14 +8,12 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use jiff::tz::TimeZone;
-use crate::accounting::queries::statements::HasStatementQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
+use marquee_ledger::accounting::statement::{
+    StatementCommand, StatementItem, StatementItemKind, StatementRefusal,
+};
 use marquee_ledger::money::Initiator;
-use marquee_ledger::accounting::statement::StatementCommand;
-use marquee_ledger::accounting::statement::StatementItem;
-use marquee_ledger::accounting::statement::StatementItemKind;
-use marquee_ledger::accounting::statement::StatementRefusal;
 use marquee_ledger::{Command, Currency, Money, OrganizationId, Refusal, VenueId};
 use marquee_payments::{BalanceKind, BalanceTransaction, GatewayError, PaymentGateway};
 use marquee_state::partition::Partition;
@@ -25,12 +23,11 @@ use super::comparison_tally::DAY_MS;
 use super::gateway_jobs::{Checkpoint, Job, Pace, to_timestamps};
 use super::merchants::Merchant;
 use super::settlement::ComparisonError;
-use crate::outbox::Outbox;
-use crate::accounting::books::Books;
-use crate::accounting::books::QUERY_TIMEOUT;
-use crate::accounting::books::VenueBooks;
-use crate::reports::params::time_of_days;
+use crate::accounting::books::{Books, QUERY_TIMEOUT, VenueBooks};
+use crate::accounting::queries::statements::HasStatementQuery;
 use crate::accounting::settlement::local_date;
+use crate::outbox::Outbox;
+use crate::reports::params::time_of_days;
 
 const STEP_MS: u64 = 7 * DAY_MS;
 /// How long a replaced account is still read, for its last payouts, refunds and disputes.

@@ -5,20 +5,18 @@ use std::sync::Arc;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_config::SignUpMode;
 use marquee_ledger::command::PaymentChoice;
-use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
+use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::{HoldId, OrganizationId, PerformanceId, Refusal};
 use marquee_payments::stripe::amount_step;
 use marquee_state::organizations::Organization;
 
-use crate::sales::SalesError;
-use crate::sales::SalesService;
-use crate::organizations::payouts::payment_blocks::has_payment_blocks;
-use crate::organizations::payouts::payment_blocks::is_payment_blocked;
-use crate::organizations::payouts::payment_blocks::is_sale_blocked;
-use crate::organizations::payouts::payment_blocks::seller_id;
+use crate::organizations::payouts::payment_blocks::{
+    has_payment_blocks, is_payment_blocked, is_sale_blocked, seller_id,
+};
 use crate::organizations::{fee_for, suspension};
+use crate::sales::{SalesError, SalesService};
 
 impl SalesService {
     /// Returns the connected account on which a new order for the performance is charged, and the name of its

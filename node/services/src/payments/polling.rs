@@ -13,8 +13,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use crate::outbox::Outbox;
-use crate::outbox::RetryBackoff;
+use crate::outbox::{Outbox, RetryBackoff};
 
 /// The minimum interval between requested polls of one order, so that reloading a page cannot exhaust the
 /// gateway's rate limit.

@@ -14,10 +14,8 @@ use jiff::Timestamp;
 use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_ledger::orders::order::{GatewayRefundState, PaymentStatus, RefundStatus};
 use marquee_ledger::payments::debts::LegacyFault;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::RefundStatus;
 use marquee_ledger::{Order, OrderId, OrganizationId};
 use marquee_payments::{
     DisputeStatus, EventId, EventKind, GatewayError, GatewayEvent, IntentId, IntentStatus, PaymentRecord,
@@ -25,14 +23,12 @@ use marquee_payments::{
 };
 use marquee_state::partition::Partition;
 
-use crate::recovery::lost_payments::RefundRecovery;
+use super::legacy_faults;
 use super::merchants::{Merchant, is_unknown_to_gateway};
 use super::paid_order_check::unless_refused;
-use crate::recovery::lost_payments::LostPayment;
 use crate::outbox::Outbox;
-use super::legacy_faults;
-use crate::refunds::matching;
-use crate::refunds::gateway_refunds;
+use crate::recovery::lost_payments::{LostPayment, RefundRecovery};
+use crate::refunds::{gateway_refunds, matching};
 
 /// The number of events compared concurrently.
 const MAX_CONCURRENT_CHECKS: usize = 16;
@@ -273,7 +269,8 @@ impl Outbox {
         let Some(known) = self.client(merchant) else { return Ok(None) };
         let own_refund = match &event.kind {
             EventKind::Refund(refund) => {
-                let key = refund.key.as_deref().filter(|key| gateway_refunds::parse_idempotency_key(key).is_some());
+                let key =
+                    refund.key.as_deref().filter(|key| gateway_refunds::parse_idempotency_key(key).is_some());
                 key.map(|key| (key, refund.id.as_str()))
             }
             EventKind::Intent(_) | EventKind::Dispute(_) => None,

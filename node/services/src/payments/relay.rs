@@ -19,9 +19,9 @@ use marquee_state::directory::DIRECTORY_GROUP;
 use serde::de::IgnoredAny;
 use tokio::time::Instant;
 
-use crate::outbox::Outbox;
 use super::charges::to_gateway_money;
 use super::merchants::Merchant;
+use crate::outbox::Outbox;
 
 /// The timeout of a relayed call, which may take several calls to the gateway.
 const RELAY_TIMEOUT: Duration = Duration::from_secs(60);

@@ -4,10 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use crate::accounting::queries::journal::JournalFilter;
-use crate::accounting::queries::journal::JournalQuery;
-use crate::accounting::queries::journal::PAGE_SIZE_MAX;
-use crate::accounting::queries::books::BooksReport;
 use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
@@ -16,12 +12,13 @@ use marquee_ledger::{Currency, OrderId, OrganizationId};
 use marquee_payments::{EventId, GatewayError, IntentId};
 use serde::{Deserialize, Serialize};
 
-use crate::outbox::Outbox;
 use super::comparison_tally::{DAY_MS, MARGIN_MS, Movement, ObjectState, OrderMovements, Tally, with_margin};
 use super::gateway_jobs::{Pace, to_timestamps};
 use super::merchants::{Merchant, is_unknown_to_gateway};
-use crate::accounting::books::Books;
-use crate::accounting::books::VenueBooks;
+use crate::accounting::books::{Books, VenueBooks};
+use crate::accounting::queries::books::BooksReport;
+use crate::accounting::queries::journal::{JournalFilter, JournalQuery, PAGE_SIZE_MAX};
+use crate::outbox::Outbox;
 
 /// How far before the selected time the events begin, so that a refund's earlier status is known when it changes.
 const LOOKBACK_MS: u64 = 7 * DAY_MS;

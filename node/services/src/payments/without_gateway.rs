@@ -7,8 +7,8 @@ use marquee_ledger::checkout::basket::BasketOrder;
 use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
 use marquee_state::partition::Partition;
 
-use crate::sales::SalesService;
 use crate::gift_cards::products::has_cards;
+use crate::sales::SalesService;
 use crate::{Problem, kinds};
 
 /// The ways to book a performance online while there is no gateway.

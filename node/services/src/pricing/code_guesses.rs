@@ -9,20 +9,15 @@
 use std::collections::HashMap;
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::Repricing;
+use marquee_ledger::checkout::input::{HoldOptions, Repricing};
 use marquee_ledger::command::Holder;
-use marquee_ledger::pricing::promo_codes::CodeAccess;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::PromoRefusal;
-use marquee_ledger::pricing::promo_codes::code_key;
+use marquee_ledger::pricing::promo_codes::{CodeAccess, PromoCode, PromoRefusal, code_key};
 use marquee_ledger::{AccountId, HoldId, PerformanceId, Refusal};
 use marquee_state::sanitize::parse_promo_code;
 use parking_lot::Mutex;
 
 use crate::holds::unpaid_limit::ClientNetwork;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::sales::{SalesError, SalesService};
 
 /// The time for which a client's first wrong code, and those that follow it, count.
 const WINDOW_MS: u64 = 10 * 60_000;

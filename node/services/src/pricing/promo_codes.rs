@@ -8,28 +8,19 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_cluster::queries::indexed::Selection;
-use crate::pricing::queries::CodePageQuery;
-use crate::pricing::queries::MAX_CODES_PER_PAGE;
-use crate::pricing::queries::PromoCodesQuery;
-use crate::pricing::queries::StoredCodes;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::workers::Worker;
 use marquee_compile_once::compile_once;
-use marquee_ledger::pricing::promo_codes::CodeChange;
-use marquee_ledger::pricing::promo_codes::CodeUsage;
-use marquee_ledger::pricing::promo_codes::MAX_LIMITED_CODES;
-use marquee_ledger::pricing::promo_codes::PromoAction;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::PromoCommand;
-use marquee_ledger::pricing::promo_codes::PromoRefusal;
-use marquee_ledger::pricing::promo_codes::UnlimitedCodes;
-use marquee_ledger::pricing::promo_codes::code_key;
+use marquee_ledger::pricing::promo_codes::{
+    CodeChange, CodeUsage, MAX_LIMITED_CODES, PromoAction, PromoCode, PromoCommand, PromoRefusal,
+    UnlimitedCodes, code_key,
+};
 use marquee_ledger::{Command, EventId, Refusal, Request, RequestKey, VenueId};
 use marquee_state::partition::Partition;
 use tokio::time::timeout;
 
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::pricing::queries::{CodePageQuery, MAX_CODES_PER_PAGE, PromoCodesQuery, StoredCodes};
+use crate::sales::{SalesError, SalesService};
 
 /// The partition that stores events.
 const EVENT_PARTITION: u32 = 0;

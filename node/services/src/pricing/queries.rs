@@ -1,20 +1,13 @@
 //! The queries for an event's promo codes.
 
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
 use marquee_cluster::remote_query;
-use marquee_ledger::pricing::promo_codes::CodeUsage;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::UnlimitedCodes;
-use marquee_ledger::pricing::promo_codes::code_key;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
+use marquee_ledger::pricing::promo_codes::{CodeUsage, PromoCode, UnlimitedCodes, code_key};
 use marquee_ledger::{EventId, FatalError};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Maximum number of limited codes in one response.
 pub const MAX_CODES_PER_PAGE: usize = 2_000;

@@ -8,9 +8,7 @@ use marquee_ledger::command::{HoldRequest, PaymentChoice, PlacedHold};
 use marquee_ledger::pricing::{Percent, PricingRefusal, SaleKind};
 use marquee_ledger::{Command, Hold, Outcome, PerformanceId, Refusal, RequestKey};
 
-use crate::sales::SalesError;
-use crate::sales::SalesService;
-use crate::sales::unexpected_outcome;
+use crate::sales::{SalesError, SalesService, unexpected_outcome};
 
 impl SalesService {
     /// Changes a hold's ticket types and options. The hold keeps its seats and its expiry time, so it counts toward the

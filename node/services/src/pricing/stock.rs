@@ -3,16 +3,16 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use crate::reports::queries::sales::StockQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::pricing::QuantityLimits;
-use marquee_ledger::store::read::AreaCounts;
 use marquee_ledger::pricing::stock::Stock;
+use marquee_ledger::store::read::AreaCounts;
 use marquee_ledger::{Hold, HoldId, PerformanceId};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::partition::Partition;
 
+use crate::reports::queries::sales::StockQuery;
 use crate::sales::SalesService;
 
 impl SalesService {

@@ -5,17 +5,10 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_cluster::queries::indexed::Gaps;
-use crate::messaging::queries::GuestOrdersQuery;
-use crate::orders::queries::order_list::OrderFilter;
 use marquee_cluster::replica::Failure;
-use crate::orders::search::keywords::Keywords;
-use crate::orders::search::order_search::OrderSearchQuery;
-use crate::orders::search::order_search::START_CURSOR;
 use marquee_compile_once::compile_once;
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureObstacle;
-use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::privacy::erasure::{Erasure, ErasureObstacle, ErasureScope};
 use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, Refusal, VenueId};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{EmailAddress, shard_of};
@@ -23,11 +16,14 @@ use marquee_state::messages::{self, has_email};
 use marquee_state::partition::Partition;
 use marquee_state::support;
 
-use crate::packages::SubscriberData;
 use super::platform_erasure::ErasureRequest;
+use crate::messaging::queries::GuestOrdersQuery;
+use crate::orders::queries::order_list::OrderFilter;
+use crate::orders::search::keywords::Keywords;
+use crate::orders::search::order_search::{OrderSearchQuery, START_CURSOR};
+use crate::packages::SubscriberData;
 use crate::reports::scope::OrganizerScope;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::sales::{SalesError, SalesService};
 
 /// The number of erased orders after which a request stops. Deferred orders do not count, so a repeat gets past them.
 const ERASED_ORDERS_MAX: usize = 1_000;

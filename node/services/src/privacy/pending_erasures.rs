@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use marquee_cluster::queries::indexed::Selection;
-use crate::orders::queries::order_list::OrderFilter;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::orders::history::OrderAction;
@@ -18,14 +17,14 @@ use marquee_state::messages::has_email;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::outbox::Outbox;
-use crate::payments::gateway_jobs::Checkpoint;
-use crate::payments::gateway_jobs::decode;
 use crate::accounts::pending_email_changes::retry_email_changes;
-use crate::sales::SalesService;
-use crate::privacy::erasure::GuestErasure;
+use crate::orders::queries::order_list::OrderFilter;
+use crate::outbox::Outbox;
 use crate::packages::SubscriberData;
+use crate::payments::gateway_jobs::{Checkpoint, decode};
+use crate::privacy::erasure::GuestErasure;
 use crate::privacy::platform_erasure::ErasureRequest;
+use crate::sales::SalesService;
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
 /// Every change rewrites the record, so its size is limited. Further deletions fail until a venue returns.

@@ -2,20 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use crate::customers::queries::email_records::EmailCustomer;
-use crate::customers::queries::email_records::EmailCustomersQuery;
 use marquee_cluster::queries::indexed::Selection;
 use marquee_compile_once::compile_once;
 use marquee_ledger::AccountId;
-use marquee_ledger::customers::contact::ContactField;
-use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::customers::contact::{ContactField, ContactInput};
 use marquee_ledger::customers::{CustomerAction, CustomerCommand, CustomerRef, is_same_text};
 use marquee_state::accounts::EmailAddress;
 
-use crate::sales::SalesService;
-use crate::customers::contacts::submit_commands;
 use super::erasure::GuestErasure;
 use crate::Problem;
+use crate::customers::contacts::submit_commands;
+use crate::customers::queries::email_records::{EmailCustomer, EmailCustomersQuery};
+use crate::sales::SalesService;
 
 /// The origin of an erasure.
 #[derive(Clone, Copy)]

@@ -1,14 +1,11 @@
 //! The query for the data that an account's deletion leaves in its orders.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::privacy::erasure::RetainedData;
 use marquee_ledger::{AccountId, Order, OrderId};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Returns the data that stays if an account is erased from orders of one group.
 #[derive(Debug, Clone, Serialize, Deserialize)]

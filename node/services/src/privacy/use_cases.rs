@@ -2,29 +2,20 @@
 
 use std::time::Duration;
 
-use crate::privacy::queries::RetainedDataQuery;
-use crate::privacy::queries::retained_in;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::privacy::erasure::ErasureObstacle;
-use marquee_ledger::privacy::erasure::ErasureScope;
-use marquee_ledger::privacy::erasure::RetainedData;
+use marquee_ledger::privacy::erasure::{ErasureObstacle, ErasureScope, RetainedData};
 use marquee_ledger::{AccountId, Order, OrderId, TicketId};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::Capability;
 use marquee_state::partition::Partition;
 
-use crate::orders::access::restrict_member_link;
+use crate::orders::access::{load_authorized_order, load_authorized_ticket, restrict_member_link};
+use crate::orders::permissions::{CallerCredentials, OrderRole, TicketRole};
+use crate::privacy::erasure::{GuestErasure, GuestErasureReport};
+use crate::privacy::queries::{RetainedDataQuery, retained_in};
+use crate::sales::input::{NAME_CHARS_MAX, validate_line};
 use crate::waitlist::use_cases::parse_guest_email;
-use crate::sales::input::NAME_CHARS_MAX;
-use crate::orders::access::load_authorized_order;
-use crate::orders::access::load_authorized_ticket;
-use crate::sales::input::validate_line;
-use crate::privacy::erasure::GuestErasure;
-use crate::privacy::erasure::GuestErasureReport;
-use crate::orders::permissions::CallerCredentials;
-use crate::orders::permissions::OrderRole;
-use crate::orders::permissions::TicketRole;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// The longest time that an account's deletion waits to learn which data remains.

@@ -4,27 +4,24 @@
 
 use std::time::Duration;
 
-use crate::accounts as service;
-use crate::catalog::{DecodedWriteError, WriteError};
-use marquee_cluster::recovery::divergence_resolution::ReconcileError;
 use marquee_cluster::placement::planning::PlanError;
+use marquee_cluster::recovery::divergence_resolution::ReconcileError;
 use marquee_cluster::replica::Failure;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::Refusal;
-use marquee_ledger::tickets::attendees::NamingRefusal;
-use marquee_ledger::payments::bank_transfer::BankTransferRefusal;
 use marquee_ledger::box_office::OfficeRefusal;
-use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::orders::eligibility::Prohibition;
+use marquee_ledger::payments::bank_transfer::BankTransferRefusal;
+use marquee_ledger::pricing::PricingRefusal;
+use marquee_ledger::tickets::attendees::NamingRefusal;
 use marquee_ledger::waitlist::WaitlistRefusal;
-use marquee_state::accounts;
 use marquee_state::accounts::passwords::PasswordError;
-use marquee_state::catalog;
-use marquee_state::directory;
+use marquee_state::{accounts, catalog, directory};
 
 use super::hashed_text;
-use crate::kinds;
+use crate::catalog::{DecodedWriteError, WriteError};
 use crate::problem::{CommandDisposition, Problem};
-use marquee_formats::timestamps::format_timestamp;
+use crate::{accounts as service, kinds};
 
 /// `Retry-After` for overload and other transient failures.
 const TRANSIENT_RETRY_AFTER: Duration = Duration::from_secs(1);

@@ -1,12 +1,11 @@
 //! Maps the rejections of baskets, customers and statements to problems.
 
-use marquee_ledger::checkout::basket::BasketRefusal;
 use marquee_ledger::accounting::statement::StatementRefusal;
+use marquee_ledger::checkout::basket::BasketRefusal;
 use marquee_ledger::customers::CustomerRefusal;
 
 use super::{Problem, kinds};
-use crate::checkout::baskets::about_hold;
-use crate::checkout::baskets::basket_limit;
+use crate::checkout::baskets::{about_hold, basket_limit};
 
 /// The extension `hold_id` names the hold that caused the rejection.
 impl From<BasketRefusal> for Problem {

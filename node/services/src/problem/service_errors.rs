@@ -3,20 +3,18 @@
 use std::time::Duration;
 
 use marquee_cluster::images::ReplicateError;
-use marquee_cluster::waiting_room::queue::QueueError;
-use marquee_cluster::waiting_room::queue::SaleState;
 use marquee_cluster::settings::SettingsError;
+use marquee_cluster::waiting_room::queue::{QueueError, SaleState};
+use marquee_images::InvalidImage;
 use marquee_ledger::exchanges::ExchangeRefusal;
 use marquee_ledger::pricing::promo_codes::PromoRefusal;
-use marquee_payments::GatewayError;
 use marquee_outbound::WebhookError;
+use marquee_payments::GatewayError;
 use marquee_state::accounts::tokens::TokenError;
 use marquee_state::organizations::{Denial, Restriction};
 
-use crate::catalog::images;
 use crate::catalog::images::AddImageError;
-use marquee_images::InvalidImage;
-use crate::catalog::reviews;
+use crate::catalog::{images, reviews};
 use crate::payments::gateway_webhooks::GatewayWebhookError;
 use crate::sales::SalesError;
 use crate::{Problem, kinds, organizations, support, webhooks};
@@ -54,6 +52,7 @@ impl From<Restriction> for Problem {
 impl From<organizations::Error> for Problem {
     fn from(error: organizations::Error) -> Self {
         use marquee_state::organizations::Refusal;
+
         use crate::organizations::Error;
         let detail = error.to_string();
         let refusal = match error {
@@ -135,6 +134,7 @@ impl From<AddImageError> for Problem {
 impl From<reviews::Error> for Problem {
     fn from(error: reviews::Error) -> Self {
         use marquee_state::reviews::Refusal;
+
         use crate::catalog::reviews::Error as Of;
         match error {
             Of::UnknownEvent => Self::new(kinds::UNKNOWN_EVENT),
@@ -150,6 +150,7 @@ impl From<reviews::Error> for Problem {
 impl From<support::Error> for Problem {
     fn from(error: support::Error) -> Self {
         use marquee_state::support::command::Refusal;
+
         use crate::support::Error as Of;
         let detail = error.to_string();
         match error {
@@ -268,6 +269,7 @@ impl From<GatewayWebhookError> for Problem {
 impl From<webhooks::Error> for Problem {
     fn from(error: webhooks::Error) -> Self {
         use marquee_state::webhooks::Refusal;
+
         use crate::webhooks::Error;
         match error {
             Error::Refused(refusal @ (Refusal::UnknownEndpoint | Refusal::UnknownDelivery)) => {

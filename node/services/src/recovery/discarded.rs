@@ -1,15 +1,11 @@
 //! Lists, adopts and dismisses the [changes that a restore discarded](marquee_ledger::recovery::discarded).
 
 use futures_util::future::join_all;
-use crate::recovery::queries::DiscardedChangesQuery;
-use crate::recovery::queries::HasDiscardedOrdersQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::recovery::discarded::ChangeId;
-use marquee_ledger::recovery::discarded::ChangeSummary;
-use marquee_ledger::recovery::discarded::DISMISSAL_NOTICE;
-use marquee_ledger::recovery::discarded::Difference;
-use marquee_ledger::recovery::discarded::DiscardedCommand;
+use marquee_ledger::recovery::discarded::{
+    ChangeId, ChangeSummary, DISMISSAL_NOTICE, Difference, DiscardedCommand,
+};
 use marquee_ledger::{AccountId, Command, Request};
 use marquee_replication::GroupId;
 use marquee_state::accounts::EmailAddress;
@@ -20,6 +16,7 @@ use marquee_state::partition::Partition;
 use crate::catalog::{CatalogWriter, WriteError};
 use crate::messaging::queueing::queue_messages;
 use crate::problem::Problem;
+use crate::recovery::queries::{DiscardedChangesQuery, HasDiscardedOrdersQuery};
 
 /// The first changes of all groups.
 #[derive(Debug, Default)]

@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::{Order, OrderId};
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::rollback::erasure_record_name;
 use tokio::time::{Instant, timeout_at};
 
-use crate::outbox::Outbox;
 use super::lost_payments::LostPayment;
 use crate::messaging::queueing::SHARD_TIMEOUT;
+use crate::outbox::Outbox;
 
 impl Outbox {
     /// Anonymizes the purchase of a lost payment if its buyer was erased.

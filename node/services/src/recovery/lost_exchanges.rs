@@ -3,19 +3,17 @@
 use marquee_cluster::recovery::paused_sales::has_pause;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::recovery::lost_payments::ExchangeHistory;
-use marquee_ledger::recovery::lost_payments::PaymentRecovery;
-use marquee_ledger::recovery::lost_payments::PurchaseHistory;
-use marquee_ledger::recovery::lost_payments::RecoveryCommand;
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::recovery::lost_payments::{
+    ExchangeHistory, PaymentRecovery, PurchaseHistory, RecoveryCommand,
+};
 use marquee_ledger::{Command, Money, OrderId, Refusal};
 use marquee_payments::IntentId;
 
 use super::lost_payments::{LostPayment, RecoveryError};
-use crate::payments::merchants::Merchant;
-use crate::outbox::Outbox;
-use crate::outbox::RetryBackoff;
+use crate::outbox::{Outbox, RetryBackoff};
 use crate::payments::gateway_metadata;
+use crate::payments::merchants::Merchant;
 
 /// The rejection of an exchange whose payment or seller does not match its history.
 const UNVERIFIED: Refusal = Refusal::Exchange(ExchangeRefusal::NotImportable);

@@ -8,17 +8,13 @@
 //! and the unpaid refund becomes a debt.
 
 use marquee_cluster::recovery::paused_sales::has_pause;
-use crate::recovery::queries::IsDiscardedOrderQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::payments::connected_charge::ConnectedCharge;
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::recovery::lost_payments::PaymentRecovery;
-use marquee_ledger::recovery::lost_payments::Purchase;
-use marquee_ledger::recovery::lost_payments::PurchaseHistory;
-use marquee_ledger::recovery::lost_payments::RecoveryCommand;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::recovery::lost_payments::{
+    GatewayRefund, PaymentRecovery, Purchase, PurchaseHistory, RecoveryCommand,
+};
 use marquee_ledger::{Command, Money, Order, OrderId, Outcome, PerformanceId, Refusal, Request};
 use marquee_payments::{
     self as payments, DisputeId, GatewayError, IntentId, IntentStatus, PaymentGateway, PaymentRecord,
@@ -28,12 +24,12 @@ use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{self, DirectEmail, DirectSubject};
 use marquee_state::partition::Partition;
 
-use crate::payments::merchants::Merchant;
-use crate::payments::merchants::is_unknown_to_gateway;
-use crate::payments::paid_order_check::unless_refused;
-use crate::payments::reconciliation::LookupError;
 use crate::outbox::Outbox;
 use crate::payments::gateway_metadata;
+use crate::payments::merchants::{Merchant, is_unknown_to_gateway};
+use crate::payments::paid_order_check::unless_refused;
+use crate::payments::reconciliation::LookupError;
+use crate::recovery::queries::IsDiscardedOrderQuery;
 use crate::refunds::gateway_refunds;
 
 /// A captured payment whose order the ledger does not have, and that is not fully refunded. Also a payment with a lost

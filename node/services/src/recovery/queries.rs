@@ -1,15 +1,11 @@
 //! Queries about the [changes that a restore discarded](marquee_ledger::recovery::discarded).
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
-use marquee_ledger::recovery::discarded::ChangeId;
-use marquee_ledger::recovery::discarded::ChangeSummary;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
+use marquee_ledger::recovery::discarded::{ChangeId, ChangeSummary};
 use marquee_ledger::{OrderId, PerformanceId};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Lists a group's discarded changes in order of id.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -12,26 +12,23 @@
 //! If the ledger rejects a lost refund, the new one waits for the operator, and becomes a debt if sales reopen first.
 
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
-use crate::orders::queries::order_records::OrderRecordsQuery;
-use crate::payments::queries::payments::GatewayCallsQuery;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::money::Purchase;
 use marquee_ledger::orders::history::OrderAction;
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::orders::order::{OrderStatus, RefundId};
 use marquee_ledger::orders::purchase::MAX_BASKET_ORDERS;
+use marquee_ledger::recovery::lost_payments::GatewayRefund;
 use marquee_ledger::recovery::rollback::Rollback;
 use marquee_ledger::{Command, Order, OrderId, Request};
 use marquee_payments::{GatewayError, IntentId, PaymentRecord, RefundStatus};
 use marquee_state::partition::Partition;
 
-use crate::outbox::Outbox;
 use super::lost_payments::RefundRecovery;
-use crate::payments::merchants::Merchant;
-use crate::payments::merchants::is_unknown_to_gateway;
-use crate::refunds::gateway_refunds::RefundTask;
-use crate::refunds::gateway_refunds::parse_number_and_epoch;
+use crate::orders::queries::order_records::OrderRecordsQuery;
+use crate::outbox::Outbox;
+use crate::payments::merchants::{Merchant, is_unknown_to_gateway};
+use crate::payments::queries::payments::GatewayCallsQuery;
+use crate::refunds::gateway_refunds::{RefundTask, parse_number_and_epoch};
 
 /// The call log's entry for a refund that staff must review. Reconciliation searches stored entries for this text.
 const TICKETS_UNKNOWN_MESSAGE: &str = "Booked a lost refund whose tickets are unknown.";

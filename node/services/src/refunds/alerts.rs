@@ -13,10 +13,9 @@ use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject, RefundAlert};
 
-use crate::outbox::Outbox;
-use crate::messaging::forwarding::NotificationContent;
-use crate::messaging::forwarding::NotificationTask;
+use crate::messaging::forwarding::{NotificationContent, NotificationTask};
 use crate::messaging::queueing::{MessageFanout, SHARD_TIMEOUT, UnresponsiveShards, account_contact};
+use crate::outbox::Outbox;
 
 /// An alert that is not queued yet.
 #[derive(Clone, Copy)]

@@ -15,30 +15,24 @@ use std::time::Duration;
 use marquee_cluster::replica::Failure;
 use marquee_cluster::trace::BOOKING_TARGET;
 use marquee_cluster::workers::BusyGuard;
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::operations::migration::GatewayResult;
+use marquee_ledger::orders::eligibility::DisputeState;
+use marquee_ledger::orders::history::OrderAction;
+use marquee_ledger::orders::order::{GatewayRefundState, RefundId};
 use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
-use marquee_ledger::orders::history::OrderAction;
-use marquee_ledger::operations::migration::GatewayResult;
-use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::eligibility::DisputeState;
 use marquee_ledger::{Money, Order, OrderId};
 use marquee_payments::{
     FailureOutcome, GatewayError, IntentId, PaymentGateway, PollSubject, Refund, RefundRequest, RefundStatus,
 };
 use tokio::time::Instant;
 
-use crate::payments::call_log::CallAttempts;
-use crate::payments::call_log::format_refund_status;
-use crate::payments::charges::is_key_reused;
-use crate::payments::charges::to_gateway_money;
-use crate::payments::merchants::Merchant;
-use crate::payments::merchants::unknown_gateway;
 use super::rejections::Rejections;
-use crate::outbox::Outbox;
-use crate::outbox::PriorAttempt;
-use crate::outbox::RetryBackoff;
+use crate::outbox::{Outbox, PriorAttempt, RetryBackoff};
+use crate::payments::call_log::{CallAttempts, format_refund_status};
+use crate::payments::charges::{is_key_reused, to_gateway_money};
+use crate::payments::merchants::{Merchant, unknown_gateway};
 
 /// The separator between the order id and the refund number in an idempotency key.
 const IDEMPOTENCY_KEY_INFIX: &str = "-refund-";

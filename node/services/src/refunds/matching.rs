@@ -8,9 +8,9 @@ use marquee_cluster::replica::Failure;
 use marquee_ledger::orders::order::Refund;
 use marquee_ledger::{Order, OrderId};
 
-use crate::payments::reconciliation::LookupError;
-use crate::outbox::Outbox;
 use super::gateway_refunds;
+use crate::outbox::Outbox;
+use crate::payments::reconciliation::LookupError;
 
 /// Returns the order's refund that has this idempotency key. If Marquee created the key and there is none, a rollback
 /// has lost the refund.

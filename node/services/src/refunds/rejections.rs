@@ -9,8 +9,8 @@
 //! won, or a covering dashboard refund fails, the covered part becomes such a debt too, and is not sent again.
 
 use marquee_ledger::OrderId;
-use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
 use marquee_payments::{FailureOutcome, GatewayError};
 
 use crate::payments::merchants::GATEWAY_UNKNOWN;

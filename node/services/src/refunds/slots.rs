@@ -5,10 +5,7 @@ use std::collections::VecDeque;
 
 use parking_lot::Mutex;
 
-use crate::outbox::MAX_CONCURRENT_TASKS;
-use crate::outbox::Outbox;
-use crate::outbox::PriorAttempt;
-use crate::outbox::RetryBackoff;
+use crate::outbox::{MAX_CONCURRENT_TASKS, Outbox, PriorAttempt, RetryBackoff};
 
 pub(crate) const MAX_CONCURRENT_REFUNDS: usize = MAX_CONCURRENT_TASKS / 2;
 

@@ -3,19 +3,15 @@
 use marquee_cluster::replica::Failure;
 use marquee_ledger::gift_cards::CreditSource;
 use marquee_ledger::money::PurchaseView;
+use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::refunds::remaining_dates::RemainingRefund;
-use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::Command;
-use marquee_ledger::FatalError;
+use marquee_ledger::{Command, FatalError, Order, RequestKey};
 use marquee_schema::Level;
-use marquee_ledger::Order;
-use marquee_ledger::RequestKey;
 
-use crate::sales::SalesError;
-use crate::sales::SalesService;
 use crate::box_office::office_level;
+use crate::sales::{SalesError, SalesService};
 
 impl SalesService {
     /// Returns the order within its purchase. Away from the order's replicas, use

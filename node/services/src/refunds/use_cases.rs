@@ -2,19 +2,16 @@
 
 use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
-use marquee_ledger::gift_cards::CreditSource;
 use marquee_ledger::command::Cancellation;
+use marquee_ledger::gift_cards::CreditSource;
 use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::{Order, OrderId, RequestKey, TicketId};
 use marquee_state::organizations::Permission;
 
-use crate::orders::access::ActingAs;
-use crate::orders::access::authorize_order;
-use crate::sales::input::selected_tickets;
-use crate::sales::input::validate_reason;
-use crate::gift_cards::explain_used_card;
-use crate::gift_cards::refund_to_credit;
+use crate::gift_cards::{explain_used_card, refund_to_credit};
+use crate::orders::access::{ActingAs, authorize_order};
 use crate::orders::permissions::OrderRole;
+use crate::sales::input::{selected_tickets, validate_reason};
 use crate::{Problem, RequestContext, kinds};
 
 /// The default reason for a buyer's cancellation, as stored in the ledger.

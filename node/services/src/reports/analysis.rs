@@ -11,24 +11,18 @@ use futures_util::future::join_all;
 use jiff::Span;
 use jiff::civil::Date;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use crate::reports::queries::sales::SalesQuery;
-use crate::reports::queries::sales::SeatSalesQuery;
-use crate::reports::queries::totals::EventRevenueQuery;
-use crate::reports::queries::totals::SalesReportQuery;
 use marquee_cluster::replica::Failure;
-use crate::reports::queries::revenue::RevenueTotals;
-use crate::reports::queries::sales_statistics::DayRange;
-use crate::reports::queries::sales_statistics::SalesSummary;
-use crate::reports::queries::sales_statistics::SeatSalesCounts;
 use marquee_compile_once::compile_once;
-use marquee_ledger::reports::sales_totals::Day;
-use marquee_ledger::reports::sales_totals::DaySales;
-use marquee_ledger::reports::sales_totals::TicketTypeSales;
+use marquee_ledger::reports::sales_totals::{Day, DaySales, TicketTypeSales};
 use marquee_ledger::{Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::GroupId;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::partition::Partition;
 
+use crate::reports::queries::revenue::RevenueTotals;
+use crate::reports::queries::sales::{SalesQuery, SeatSalesQuery};
+use crate::reports::queries::sales_statistics::{DayRange, SalesSummary, SeatSalesCounts};
+use crate::reports::queries::totals::{EventRevenueQuery, SalesReportQuery};
 use crate::sales::SalesService;
 
 /// The maximum number of performances per query to a group.

@@ -6,19 +6,19 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use crate::reports::queries::attendance::AttendanceQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::replica::Replica;
-use crate::reports::queries::sales_statistics::DayRange;
 use marquee_compile_once::compile_once;
-use marquee_ledger::reports::sales_totals::Day;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::reports::sales_totals::Day;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::program_day;
 use marquee_state::sales_index::views::campaigns::CampaignSubject;
 
 use super::analysis::date_to_day;
+use crate::reports::queries::attendance::AttendanceQuery;
+use crate::reports::queries::sales_statistics::DayRange;
 
 /// Maximum number of performances in a report.
 pub const PERFORMANCES_MAX: usize = 20_000;

@@ -1,10 +1,9 @@
 //! The sales of each campaign.
 
-use crate::reports::queries::campaigns::CampaignReport;
-use crate::reports::queries::campaigns::CampaignReportQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_compile_once::compile_once;
 
+use crate::reports::queries::campaigns::{CampaignReport, CampaignReportQuery};
 use crate::sales::SalesService;
 
 impl SalesService {

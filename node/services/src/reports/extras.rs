@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::reports::queries::extras::ExtrasQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use crate::orders::queries::order_list::OrderFilter;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::VenueId;
 
 use super::scope::RevenueScope;
+use crate::orders::queries::order_list::OrderFilter;
+use crate::reports::queries::extras::ExtrasQuery;
 use crate::sales::SalesService;
 use crate::{Problem, kinds};
 

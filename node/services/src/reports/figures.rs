@@ -5,29 +5,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use crate::orders::queries::orders::PerformanceRefundsQuery;
-use crate::orders::queries::orders::RevenueQuery;
-use crate::reports::queries::sales::InventoryQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::store::tables::AreaCount;
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::Currency;
-use marquee_ledger::EventId;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::store::read;
+use marquee_ledger::store::tables::AreaCount;
+use marquee_ledger::{Currency, EventId, PerformanceId};
 use marquee_replication::GroupId;
 use marquee_state::partition::Partition;
 
-use crate::orders::search::keywords::Keywords;
-use crate::orders::search::order_search::OrderCursor;
-use crate::orders::search::order_search::OrderSearchPage;
-use crate::orders::search::order_search::OrderSearchQuery;
-use crate::orders::search::order_search::START_CURSOR;
 use super::queries::revenue::RevenueTotals;
 use super::scope::RevenueScope;
-use crate::sales::SalesService;
+use crate::orders::queries::orders::{PerformanceRefundsQuery, RevenueQuery};
 use crate::orders::remote_records::by_remote_venue;
+use crate::orders::search::keywords::Keywords;
+use crate::orders::search::order_search::{OrderCursor, OrderSearchPage, OrderSearchQuery, START_CURSOR};
+use crate::reports::queries::sales::InventoryQuery;
+use crate::sales::SalesService;
 
 /// The maximum number of performances per query to a group.
 pub(crate) const MAX_PERFORMANCES_PER_QUERY: usize = 500;

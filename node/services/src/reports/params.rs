@@ -5,10 +5,10 @@ use std::ops::Range;
 use jiff::ToSpan;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use serde::Deserialize;
-
 use marquee_formats::datetime;
 use marquee_formats::datetime::ParseDateTimeError;
+use serde::Deserialize;
+
 use crate::accounting::settlement::local_date;
 use crate::{Problem, kinds};
 

@@ -3,14 +3,10 @@
 use std::sync::Arc;
 
 use marquee_cluster::queries::indexed::Selection;
-use marquee_ledger::{AccountId, EventId, PerformanceId};
+use marquee_ledger::{AccountId, EventId, OrganizationId, PerformanceId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
-use marquee_state::organizations::Authority;
-use marquee_state::organizations::Grant;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Resource;
+use marquee_state::organizations::{Authority, Grant, Permission, Resource};
 
 use crate::{Problem, RequestContext, kinds};
 

@@ -7,17 +7,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::accounting::queries::journal_items::DonationEntry;
-use crate::customers::queries::people::PersonQuery;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
-use marquee_ledger::gift_cards::Card;
-use marquee_ledger::gift_cards::CardState;
+use marquee_ledger::accounting::documents::{Document, DocumentDetails, DocumentNumber};
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{Customer, fold_text};
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentDetails;
-use marquee_ledger::accounting::documents::DocumentNumber;
+use marquee_ledger::gift_cards::{Card, CardState};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{ActiveSubscription, Package, PackageOffer, Renewal, RenewalStatus};
@@ -28,6 +23,9 @@ use marquee_ledger::{
 use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
 use marquee_state::sales_index::views::customers::is_purchase;
+
+use crate::accounting::queries::journal_items::DonationEntry;
+use crate::customers::queries::people::PersonQuery;
 
 /// The number of records in memory at a time.
 pub const BATCH_SIZE: usize = 128;

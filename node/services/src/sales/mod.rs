@@ -16,34 +16,21 @@ pub mod input;
 mod replay;
 pub(crate) mod sellers;
 
-use crate::pricing::code_guesses;
-use crate::checkout::decline_limit;
-use crate::holds::early_refusal;
-use crate::orders::guest_linking;
-use crate::packages;
-use crate::holds::resizing;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
-use crate::tickets::codes::TicketKeys;
-use crate::catalog::hall::HallMap;
-use crate::catalog::hall::HallMapCache;
 use jiff::tz::TimeZone;
-use crate::holds::live::LiveUpdates;
-use crate::holds::live::SeatSnapshot;
-use crate::holds::live::SeatWatch;
 use marquee_cluster::availability::PublicAvailability;
 use marquee_cluster::opaque_arc::OpaqueArc;
 use marquee_cluster::public_cache::SeatAvailability;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_cluster::trace::BOOKING_TARGET;
 use marquee_config::{GatewayKind, NO_GATEWAY};
-use marquee_ledger::store::tables::AreaCount;
-use marquee_ledger::store::read;
 use marquee_ledger::store::read::Availability;
-use marquee_ledger::store::rows_read;
+use marquee_ledger::store::tables::AreaCount;
+use marquee_ledger::store::{read, rows_read};
 use marquee_ledger::{
     Command, EventId, HallId, Order, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey,
 };
@@ -52,8 +39,16 @@ use marquee_state::catalog::entity::{Event, Hall, Performance, Venue};
 use marquee_state::organizations::{Capability, Resource};
 use marquee_state::partition::Partition;
 pub use sellers::LegalSeller;
-use crate::holds::unpaid_limit::UnpaidLimitExceeded;
-use crate::holds::unpaid_limit::UnpaidSeatLimiter;
+
+use crate::catalog::hall::{HallMap, HallMapCache};
+use crate::checkout::decline_limit;
+use crate::holds::live::{LiveUpdates, SeatSnapshot, SeatWatch};
+use crate::holds::unpaid_limit::{UnpaidLimitExceeded, UnpaidSeatLimiter};
+use crate::holds::{early_refusal, resizing};
+use crate::orders::guest_linking;
+use crate::packages;
+use crate::pricing::code_guesses;
+use crate::tickets::codes::TicketKeys;
 
 /// The sales service. Cheap to clone.
 #[derive(Clone)]
@@ -428,7 +423,11 @@ impl SalesService {
     }
 
     /// Submits a command to the ledger and returns its outcome.
-    pub(crate) async fn submit(&self, key: Option<RequestKey>, command: Command) -> Result<Outcome, SalesError> {
+    pub(crate) async fn submit(
+        &self,
+        key: Option<RequestKey>,
+        command: Command,
+    ) -> Result<Outcome, SalesError> {
         if let Command::Reprice(request) = &command {
             self.check_reprice_guess(request)?;
         }

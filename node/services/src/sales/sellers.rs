@@ -7,10 +7,9 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::{Command, EventId, Order, OrganizationId, PerformanceId};
 use marquee_state::organizations::Resource;
 
-use crate::payments::payouts::merchant_name;
-use crate::payments::payouts::ready_account;
 use super::{PerformanceDetails, SalesService};
 use crate::organizations::record_or_implicit;
+use crate::payments::payouts::{merchant_name, ready_account};
 
 const SITE_TERMS_PATH: &str = "/terms";
 

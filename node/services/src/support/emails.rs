@@ -9,13 +9,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::{AccountId, ConversationId};
+use marquee_ledger::{AccountId, ConversationId, OrganizationId};
 use marquee_state::accounts::{Account, EmailAddress};
 use marquee_state::machine::CommitListener;
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::is_notified_about;
+use marquee_state::organizations::{Permission, is_notified_about};
 use marquee_state::support::{Author, Command, Conversation};
 use tokio::sync::Notify;
 

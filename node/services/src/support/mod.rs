@@ -4,11 +4,11 @@
 //! link. Support staff can handle all conversations, and organizers those about orders for their own events.
 //! Conversations are sharded, so listing the queue queries every group and reports how many did not respond.
 
-pub mod queries;
 pub mod booking_reference;
 pub mod emails;
 pub mod identity;
 pub mod open_count;
+pub mod queries;
 pub mod use_cases;
 
 use std::cmp::Reverse;
@@ -17,24 +17,21 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
-use queries::AccountConversationsQuery;
-use queries::ConversationById;
-use queries::ConversationSearchPage;
-use queries::ConversationSearchQuery;
-use queries::ConversationThread;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, ConversationId, OrderId, RequestKey};
+use marquee_ledger::{AccountId, ConversationId, OrderId, OrganizationId, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::accounts::{Claims, EmailAddress, Role};
 use marquee_state::directory::SHARD_COUNT;
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::Permission;
-use marquee_state::organizations::Resource;
+use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::support::command::{Command, OpenConversation, Outcome, Refusal};
 use marquee_state::support::{
     Author, Conversation, ConversationStatus, QueueCursor, Requester, SupportMessage,
+};
+use queries::{
+    AccountConversationsQuery, ConversationById, ConversationSearchPage, ConversationSearchQuery,
+    ConversationThread,
 };
 
 use crate::context::access;

@@ -3,9 +3,7 @@
 
 use std::time::Duration;
 
-use crate::support::queries::ConversationSearchQuery;
 use marquee_cluster::replica::Replica;
-use crate::orders::search::keywords::Keywords;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::Claims;
@@ -13,6 +11,8 @@ use marquee_state::support::ConversationStatus;
 use moka::future::Cache;
 
 use super::{AgentScope, Error, list_for_agent};
+use crate::orders::search::keywords::Keywords;
+use crate::support::queries::ConversationSearchQuery;
 
 /// The cap on the count.
 pub(crate) const MAX_COUNT: usize = 100;

@@ -1,15 +1,13 @@
 //! Support conversation queries, answered by the leaders of the shards that store them.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::{AccountId, BookingNumber, ConversationId};
 use marquee_search::fold::fold;
 use marquee_state::support::{Conversation, ConversationStatus, QueueCursor, SupportMessage};
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 use crate::orders::search::keywords::Keywords;
 
 /// Maximum number of conversations that one request scans. Open ones have no limit, because alerts count them.

@@ -1,6 +1,5 @@
 //! Opening, reading, answering and closing a conversation.
 
-use crate::support::queries::ConversationThread;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, BookingNumber, ConversationId, OrderId, RequestKey};
@@ -11,8 +10,8 @@ use marquee_state::support::entity::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
 use marquee_state::support::{Author, ConversationStatus, Requester};
 
 use crate::context::quotas::Quotas;
-use crate::sales::input::Contact;
-use crate::sales::input::validate_line;
+use crate::sales::input::{Contact, validate_line};
+use crate::support::queries::ConversationThread;
 use crate::support::{AgentScope, NewSupportMessage};
 use crate::{Problem, RequestContext};
 

@@ -4,20 +4,16 @@
 
 use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
-use marquee_ledger::tickets::attendees::Attendees;
-use marquee_ledger::tickets::attendees::NameChange;
-use marquee_ledger::tickets::attendees::NamingRefusal;
 use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::tickets::attendees::{Attendees, NameChange, NamingRefusal};
 use marquee_ledger::{Command, Order, OrderId, Refusal, RequestKey, TicketId};
 use marquee_state::organizations::Permission;
 
-use crate::orders::access::ActingAs;
-use crate::sales::input::NAME_CHARS_MAX;
-use crate::orders::access::authorize_order;
-use crate::sales::input::validate_line;
 use crate::box_office::read_ledger;
-use crate::sales::SalesService;
+use crate::orders::access::{ActingAs, authorize_order};
 use crate::orders::remote_records::RemoteRecords;
+use crate::sales::SalesService;
+use crate::sales::input::{NAME_CHARS_MAX, validate_line};
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// A ticket whose name the buyer or staff can change now.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::orders::queries::order_list::OrderFilter;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::tickets::attendees::NameChange;
@@ -10,11 +9,12 @@ use marquee_ledger::{Command, EventId, Order, OrderId, TicketId};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::terms::TicketPolicy;
 
-use crate::sales::SalesService;
-use crate::privacy::erasure::GuestErasure;
-use crate::orders::remote_records::RemoteRecords;
-use crate::reports::scope::OrganizerScope;
 use crate::Problem;
+use crate::orders::queries::order_list::OrderFilter;
+use crate::orders::remote_records::RemoteRecords;
+use crate::privacy::erasure::GuestErasure;
+use crate::reports::scope::OrganizerScope;
+use crate::sales::SalesService;
 
 /// The number of orders per query of an erasure.
 const READ_BATCH_SIZE: usize = 200;

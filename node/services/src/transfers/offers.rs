@@ -6,11 +6,9 @@ use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, Command, Order, Outcome, RequestKey, TicketId};
 use marquee_state::catalog::entity::Performance;
 
-use crate::tickets::codes::TicketClaims;
 use crate::orders::permissions::CallerCredentials;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
-use crate::sales::unexpected_outcome;
+use crate::sales::{SalesError, SalesService, unexpected_outcome};
+use crate::tickets::codes::TicketClaims;
 
 impl SalesService {
     /// Returns a ticket's code if the ticket is valid and the caller may use it. Unlike `TicketKeys::code`,

@@ -10,18 +10,12 @@ use marquee_ledger::{Command, OrderId, RequestKey, TicketId};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{Capability, Permission, Resource};
 
-use crate::orders::access::restrict_member_link;
-use crate::orders::access::ActingAs;
-use crate::sales::input::Contact;
-use crate::orders::access::authorize_order;
-use crate::orders::access::load_authorized_ticket;
-use crate::sales::input::selected_tickets;
 use crate::context::access::require_capability_for;
 use crate::context::quotas::Quotas;
-use crate::orders::permissions::CallerCredentials;
-use crate::orders::permissions::TicketRole;
-use crate::orders::permissions::transfer_token;
 use crate::holds::unpaid_limit::ClientNetwork;
+use crate::orders::access::{ActingAs, authorize_order, load_authorized_ticket, restrict_member_link};
+use crate::orders::permissions::{CallerCredentials, TicketRole, transfer_token};
+use crate::sales::input::{Contact, selected_tickets};
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Starts a transfer. The ticket's code stops working.

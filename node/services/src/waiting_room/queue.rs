@@ -5,10 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_cluster::load::WorkClass;
-use marquee_cluster::waiting_room::queue::QueueAnswer;
-use marquee_cluster::waiting_room::queue::QueueKey;
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::RoomStatus;
+use marquee_cluster::waiting_room::queue::{QueueAnswer, QueueKey, RoomMode, RoomStatus};
 use marquee_cluster::waiting_room::{self, GateRequest, Verdict};
 use marquee_compile_once::compile_once;
 use marquee_ledger::holds::hold::CustomerKey;

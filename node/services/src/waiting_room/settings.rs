@@ -1,8 +1,8 @@
 //! Scheduling, pausing and deleting a waiting room.
 
-use marquee_cluster::waiting_room::queue::RoomStatus;
 use marquee_cluster::replica::Failure;
 use marquee_cluster::waiting_room::publish_status;
+use marquee_cluster::waiting_room::queue::RoomStatus;
 use marquee_compile_once::compile_once;
 use marquee_ledger::waiting_room::{
     ADMISSIONS_PER_MINUTE_RANGE, MESSAGE_CHARS_MAX, RoomCommand, RoomSettings, SHARING_PERFORMANCES_MAX,

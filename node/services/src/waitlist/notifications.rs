@@ -10,15 +10,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
-use marquee_cluster::load::pacing::Lane;
-use marquee_cluster::load::pacing::SLICE_COST;
-use crate::messaging::queries::StillWaitlistedQuery;
+use marquee_cluster::load::pacing::{Lane, SLICE_COST};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::AccountId;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::holds::person;
+use marquee_ledger::{AccountId, PerformanceId};
 use marquee_replication::NodeId;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::command::MESSAGE_BATCH_MAX;
@@ -30,6 +27,7 @@ use marquee_state::messages::{
 use marquee_state::partition::Partition;
 
 use crate::messaging::email_preferences;
+use crate::messaging::queries::StillWaitlistedQuery;
 use crate::messaging::queueing::{MessageFanout, submit_message_command};
 use crate::organizations::payouts::payment_blocks::seller_id;
 

@@ -6,14 +6,12 @@
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
-use crate::waitlist::queries::WaitlistEntryQuery;
-use crate::waitlist::queries::WaitlistMessagesQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::command::Secret;
 use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::waitlist::{
     CLOSED_PARTIES_MAX, EntryStatus, EntryToken, ListedParty, OpenOffer, Party, PartyCursor, PartyEntry,
     Waitlist, WaitlistCommand, WaitlistRefusal, offers_end_ms,
@@ -24,14 +22,13 @@ use marquee_state::messages::waitlist_notice::WaitlistNotice;
 use marquee_state::messages::{Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
 use marquee_state::partition::Partition;
 
-use crate::holds::unpaid_limit::ClientNetwork;
-use crate::holds::unpaid_limit::SeatRequest;
-use crate::payments::without_gateway::accepts_offers;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::holds::unpaid_limit::{ClientNetwork, SeatRequest};
 use crate::messaging::queueing::{SHARD_TIMEOUT, queue_messages};
 use crate::organizations::payouts::payment_blocks;
 use crate::organizations::suspension;
+use crate::payments::without_gateway::accepts_offers;
+use crate::sales::{SalesError, SalesService};
+use crate::waitlist::queries::{WaitlistEntryQuery, WaitlistMessagesQuery};
 
 /// How long a confirmation link is valid, in milliseconds.
 const CONFIRMATION_LIFETIME_MS: u64 = 24 * 3_600_000;

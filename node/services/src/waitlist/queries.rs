@@ -1,17 +1,13 @@
 //! Queries about parties on waitlists.
 
-use marquee_cluster::queries::ConfinedAccess;
+use marquee_cluster::queries::{ConfinedAccess, ReadQuery};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::waitlist::{EntryStatus, EntryToken};
 use marquee_state::messages::waitlist::waitlist_shard;
 use marquee_state::messages::{Message, MessageId, WaitlistEntry};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Fetches an entry with its offer, unless the entry has ended.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -82,7 +78,8 @@ remote_query!(WaitlistMessages(WaitlistMessagesQuery) -> Messages);
 impl ReadQuery for WaitlistMessagesQuery {
     type Answer = Vec<Message>;
 
-    const CONFINED_ACCESS: ConfinedAccess<Self> = Some(|query, sender| sender.covers_performance(query.performance));
+    const CONFINED_ACCESS: ConfinedAccess<Self> =
+        Some(|query, sender| sender.covers_performance(query.performance));
 
     fn shards(&self) -> Vec<u32> {
         vec![self.shard]

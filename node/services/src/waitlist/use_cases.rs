@@ -1,11 +1,10 @@
 //! Waiting for seats: as a party that is offered them, or for a notification.
 
-use marquee_cluster::waiting_room::queue::RoomMode;
-use marquee_cluster::waiting_room::queue::SaleState;
+use marquee_cluster::waiting_room::queue::{RoomMode, SaleState};
 use marquee_compile_once::compile_once;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::command::Secret;
 use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::waitlist::{EntryStatus, EntryToken, PARTY_SIZE_MAX, Party, WaitlistRefusal};
 use marquee_ledger::{PerformanceId, Refusal};
 use marquee_state::accounts::EmailAddress;
@@ -14,12 +13,11 @@ use marquee_state::messages::WaitlistMember;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use crate::waiting_room::queue::room_status;
 use crate::messaging::organizer_messages::require_email_enabled;
-use crate::waitlist::offers;
-use crate::waitlist::offers::ConfirmationToken;
 use crate::sales::SalesError;
-use crate::waitlist::notifications;
+use crate::waiting_room::queue::room_status;
+use crate::waitlist::offers::ConfirmationToken;
+use crate::waitlist::{notifications, offers};
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// A party's request to be offered seats.

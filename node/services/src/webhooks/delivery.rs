@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 
 use http::StatusCode;
 use jiff::Timestamp;
-use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::placement::shard_moves::DeliveryGuard;
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::trace::{self, BOOKING_TARGET};
 use marquee_cluster::workers::{PanicError, Worker};
 use marquee_ledger::BookingNumber;

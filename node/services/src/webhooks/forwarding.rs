@@ -8,23 +8,20 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
 use marquee_cluster::queries::ReadQuery as _;
-use crate::webhooks::queries::SubscribedEventsQuery;
 use marquee_cluster::replica::Failure;
-use marquee_ledger::payments::bank_transfer::PaymentEvent;
-use marquee_ledger::payments::bank_transfer::PaymentEventKind;
 use marquee_ledger::change::{OrderNotice, SellerEvent};
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::orders::order::{PaymentStatus, RefundId};
+use marquee_ledger::payments::bank_transfer::{PaymentEvent, PaymentEventKind};
 use marquee_ledger::{AccountId, EventId, Money, Order, OrderId, PerformanceId};
 use marquee_state::catalog::CatalogCache;
 use marquee_state::partition::Partition;
 use marquee_state::webhooks::command::DELIVERY_BATCH_MAX;
 use marquee_state::webhooks::{Command, DeliveryId, WebhookEvent, WebhookEventType, WebhookEventTypes};
 
-use crate::outbox::Outbox;
-use crate::messaging::forwarding::NotificationContent;
-use crate::messaging::forwarding::NotificationTask;
+use crate::messaging::forwarding::{NotificationContent, NotificationTask};
 use crate::messaging::queueing::{SHARD_TIMEOUT, UnresponsiveShards};
+use crate::outbox::Outbox;
+use crate::webhooks::queries::SubscribedEventsQuery;
 
 type EventWithId = (DeliveryId, WebhookEvent);
 

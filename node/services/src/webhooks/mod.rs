@@ -3,15 +3,13 @@
 //! Webhook events originate in the [outbox](crate::outbox) of each venue's group. [`delivery`] sends them
 //! from the leader of the group that owns the organizer's account.
 
-mod forwarding;
-pub mod queries;
 pub mod delivery;
+mod forwarding;
 mod prices;
+pub mod queries;
 pub mod use_cases;
 
-use marquee_cluster::load::pacing::Lane;
-use marquee_cluster::load::pacing::SLICE_COST;
-use queries::EndpointCreatorsQuery;
+use marquee_cluster::load::pacing::{Lane, SLICE_COST};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, FatalError};
@@ -22,6 +20,7 @@ use marquee_state::webhooks::{
     Command, Delivery, DeliveryCursor, DeliveryId, Endpoint, EndpointId, Outcome, Refusal, ReplayProgress,
     Secret, WebhookEvent, WebhookEventType, WebhookEventTypes,
 };
+use queries::EndpointCreatorsQuery;
 
 /// The reason a webhook operation failed.
 #[derive(Debug, thiserror::Error)]

@@ -1,15 +1,11 @@
 //! Webhook queries, answered by the leader of the account's shard.
 
-use marquee_cluster::queries::ConfinedAccess;
+use marquee_cluster::queries::{ConfinedAccess, ReadQuery};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::AccountId;
 use marquee_state::webhooks::{Endpoint, EndpointExtension, WebhookEventTypes};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Fetches the event types that any of an account's webhook endpoints subscribes to.
 #[derive(Debug, Clone, Serialize, Deserialize)]

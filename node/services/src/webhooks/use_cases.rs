@@ -1,7 +1,6 @@
 //! The use cases for an organization's webhook endpoints. They must run in the group that stores its shard.
 
 use marquee_cluster::queries::ReadQuery as _;
-use crate::webhooks::queries::EndpointCreatorsQuery;
 use marquee_compile_once::compile_once;
 use marquee_config::AllowedEndpoints;
 use marquee_ledger::OrganizationId;
@@ -17,6 +16,7 @@ use marquee_webhooks::DestinationPolicy;
 
 use super::{Error, WebhookEndpoints, extract_endpoint};
 use crate::organizations::credentials::{Creators, CredentialCreator, creator_for};
+use crate::webhooks::queries::EndpointCreatorsQuery;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// An endpoint with its creator, if that is known.

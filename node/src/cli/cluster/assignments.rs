@@ -2,8 +2,7 @@
 
 use std::process::ExitCode;
 
-use marquee_api::box_office::assignments::AssignmentBody;
-use marquee_api::box_office::assignments::AssignmentsBody;
+use marquee_api::box_office::assignments::{AssignmentBody, AssignmentsBody};
 use serde_json::{Value, json};
 
 use super::show::{ClusterStatus, CommandOutput};

@@ -5,18 +5,17 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use marquee_cluster::membership::identity::ClusterMembership;
-use marquee_cluster::membership::join_protocol;
 use marquee_cluster::membership::join_protocol::JoinError;
-use marquee_cluster::membership::net;
+use marquee_cluster::membership::{join_protocol, net};
 use marquee_config::{FailoverMode, NodeNetwork, Settings};
 use marquee_replication::trust::JoinToken;
+use marquee_server::node::describe_node;
 use marquee_state::directory::NodeDescription;
 use marquee_state::secret_files::SecretFiles;
 use serde::Serialize;
 
 use super::reenrollment;
 use crate::cli::{CliError, build_runtime, load_settings, output};
-use marquee_server::node::describe_node;
 
 /// JSON output of both commands.
 #[derive(Serialize)]

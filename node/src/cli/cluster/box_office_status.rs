@@ -4,15 +4,14 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+use marquee_server::control;
+use marquee_server::diagnostics::{BoxOfficeStatus, Diagnostics};
 use serde_json::json;
 
 use super::client::RESPONSE_TIMEOUT;
 use super::show::{CommandOutput, format_finding};
 use crate::cli::deadline::Deadline;
 use crate::cli::{CliError, build_runtime};
-use marquee_server::control;
-use marquee_server::diagnostics::BoxOfficeStatus;
-use marquee_server::diagnostics::Diagnostics;
 
 /// A node checks its clock and conditions within seconds of its start, even if it is offline.
 const FIRST_CHECKS_TIMEOUT: Duration = Duration::from_secs(20);

@@ -2,8 +2,7 @@
 
 use std::process::ExitCode;
 
-use marquee_api::operations::status_types::ChangePlanBody;
-use marquee_api::operations::status_types::JoinTokenBody;
+use marquee_api::operations::status_types::{ChangePlanBody, JoinTokenBody};
 use serde_json::{Value, json};
 
 use super::client::OperatorClient;

@@ -16,9 +16,9 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use marquee_cluster::geo::public_url;
 use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_outbound::connector;
+use marquee_server::control;
 use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_outbound::connector;
-use marquee_outbound::connector;
 use marquee_state::accounts::tokens::AccessTokens;
 use marquee_state::keys::{KeyError, KeyFolder};
 use marquee_state::secret_files::SecretFiles;
@@ -31,7 +31,6 @@ use super::ConnectionArgs;
 use super::printed_commands::ConnectionOptions;
 use crate::cli::deadline::Deadline;
 use crate::cli::{CliError, account, format_error_chain, load_file_settings};
-use marquee_server::control;
 
 /// The node to call if the options name none.
 pub(super) const DEFAULT_NODE_URL: &str = "http://127.0.0.1:8080";

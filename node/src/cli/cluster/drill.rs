@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use marquee_services::operations::status_types::ClusterStatusBody;
 use marquee_api::operations::status_types::TakeoverDrillBody;
+use marquee_services::operations::status_types::ClusterStatusBody;
 use serde::Serialize;
 
 use super::client::OperatorClient;

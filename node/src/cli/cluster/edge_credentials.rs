@@ -3,9 +3,9 @@
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use marquee_api::operations::edge_credentials::EdgeCredentialsBody;
-use marquee_api::operations::edge_credentials::EdgeRevocationBody;
-use marquee_api::operations::edge_credentials::NewEdgeCredentialBody;
+use marquee_api::operations::edge_credentials::{
+    EdgeCredentialsBody, EdgeRevocationBody, NewEdgeCredentialBody,
+};
 use serde_json::json;
 
 use super::table::Table;

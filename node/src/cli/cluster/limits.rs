@@ -67,7 +67,7 @@ fn format_limits(told: &LimitsChangeBody) -> String {
 #[cfg(test)]
 mod tests {
     use marquee_api::operations::status_types::GroupLimitsBody;
-use marquee_services::operations::status_types::HoldLimitsBody;
+    use marquee_services::operations::status_types::HoldLimitsBody;
 
     use super::*;
 

@@ -11,12 +11,12 @@ use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::plural::counted;
 use marquee_ledger::store::read::Reader;
 use marquee_replication::{GroupId, applied_index, inspect_log, inspect_state};
+use marquee_server::node::store_options;
 use serde::{Deserialize, Serialize};
 
 use super::client::OperatorClient;
 use crate::cli::ledger::list_groups;
 use crate::cli::{CliError, load_settings, output};
-use marquee_server::node::store_options;
 
 /// Number of consecutive orders found in the cluster that ends the scan, which runs from newest to oldest.
 /// Older orders are very likely in the cluster too, because the node's log and the cluster's are identical up

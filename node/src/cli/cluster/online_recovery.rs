@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use axum::http::{Request, header};
 use http_body_util::{BodyExt, Full};
+use marquee_server::control;
+use marquee_server::recovery::{RecoveryPlan, RecoveryRequest};
 use serde_json::json;
 
 use super::ConnectionArgs;
@@ -14,9 +16,6 @@ use super::printed_commands::ConnectionOptions;
 use super::recovery::{AFTER_RECOVERY, to_strings};
 use super::rollback_report::RollbackReport;
 use crate::cli::{CliError, build_runtime, load_settings, output};
-use marquee_server::control;
-use marquee_server::recovery::RecoveryPlan;
-use marquee_server::recovery::RecoveryRequest;
 
 /// Timeout for the whole recovery. Each of its steps has a shorter one.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(300);

@@ -4,8 +4,8 @@
 
 use std::process::ExitCode;
 
-use marquee_api::recovery::paused_sales::SalesPausesBody;
 use marquee_api::operations::status_types::SalesReopeningBody;
+use marquee_api::recovery::paused_sales::SalesPausesBody;
 
 use super::client::OperatorClient;
 use super::encode_path_segment;

@@ -5,11 +5,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use marquee_api::operations::placement_rules::PlacementRulesBody;
-use marquee_api::operations::rebalance::RebalanceMoveBody;
-use marquee_api::operations::rebalance::RebalancePlanBody;
-use marquee_api::operations::status_types::ChangePlanBody;
-use marquee_api::operations::status_types::PlanStepBody;
-use marquee_api::operations::status_types::VenueMoveBody;
+use marquee_api::operations::rebalance::{RebalanceMoveBody, RebalancePlanBody};
+use marquee_api::operations::status_types::{ChangePlanBody, PlanStepBody, VenueMoveBody};
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::sleep;

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 use marquee_cluster::membership::identity::ClusterMembership;
 use marquee_config::Settings;
 use marquee_replication::{GroupId, NodeId, StrandedGroup, SurvivingNode, inspect_state};
+use marquee_server::node::store_options;
 use marquee_state::directory::{Change, DIRECTORY_GROUP, Snapshot as Directory};
 use marquee_state::rollback;
 use marquee_state::secret_files::SecretFiles;
@@ -17,7 +18,6 @@ use super::ConnectionArgs;
 use super::printed_commands::{ConnectionOptions, shell_quote};
 use super::recovery_steps::FIRST_STEP;
 use crate::cli::{CliError, load_settings, output};
-use marquee_server::node::store_options;
 
 /// The advice that follows the steps for paused sales.
 pub(super) const AFTER_RECOVERY: &str = "Afterward, run `marquee cluster token` for each replacement node. \

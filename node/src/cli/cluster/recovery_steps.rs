@@ -8,9 +8,8 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use marquee_api::recovery::paused_sales::SalesPausesBody;
-use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_services::operations::status_types::GroupStatusBody;
 use marquee_ledger::VenueId;
+use marquee_services::operations::status_types::{ClusterStatusBody, GroupStatusBody};
 
 use super::client::OperatorClient;
 use super::show::ALL_VENUES_LIMIT;

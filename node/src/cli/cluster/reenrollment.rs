@@ -11,19 +11,19 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use bytes::Bytes;
+use marquee_cluster::box_office::reenrollment::{
+    EXPORT_COMMAND, FormerBranches, ReenrolledVenues, Reenrollment, ReenrollmentRequest,
+};
 use marquee_cluster::membership::identity::ClusterMembership;
 use marquee_cluster::membership::join_key::JoinKey;
-use marquee_cluster::box_office::reenrollment::EXPORT_COMMAND;
-use marquee_cluster::box_office::reenrollment::FormerBranches;
-use marquee_cluster::box_office::reenrollment::ReenrolledVenues;
-use marquee_cluster::box_office::reenrollment::Reenrollment;
-use marquee_cluster::box_office::reenrollment::ReenrollmentRequest;
 use marquee_config::Settings;
 use marquee_replication::trust::JoinToken;
 use marquee_replication::{
     BackupReader, Group, GroupId, GroupNetwork, GroupOptions, MachineError, NodeId, Restoration, Store,
     StoreOptions,
 };
+use marquee_server::backup::restore::new_machine;
+use marquee_server::node::store_options;
 use marquee_state::directory::ConfinedOffice;
 use marquee_state::keys::KeyFolder;
 use marquee_state::machine::{Answer, GroupStateMachine};
@@ -32,9 +32,7 @@ use redb::ReadTransaction;
 use serde::{Deserialize, Serialize};
 
 use super::bootstrap::try_members;
-use marquee_server::backup::restore::new_machine;
 use crate::cli::{CliError, build_runtime, output};
-use marquee_server::node::store_options;
 
 const STAGING_DIR: &str = "reenrolling";
 const REPORT_FILE: &str = "report.json";

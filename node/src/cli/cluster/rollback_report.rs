@@ -7,9 +7,9 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use marquee_api::recovery::paused_sales::SalesPausesBody;
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::replica::Replica;
-use marquee_api::recovery::paused_sales::SalesPausesBody;
 use marquee_services::operations::status_types::ClusterStatusBody;
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use marquee_config::{InvalidSetting, SharedSettings};
 use marquee_api::operations::settings::ClusterSettingsBody;
+use marquee_config::{InvalidSetting, SharedSettings};
 use serde_json::{Value, json};
 
 use super::table::Table;

@@ -3,14 +3,11 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_services::operations::status_types::GroupStatusBody;
-use marquee_services::operations::status_types::HealthFinding;
-use marquee_services::operations::status_types::NodeStatusBody;
-use marquee_services::operations::status_types::ReplicaStatusBody;
-use marquee_services::operations::status_types::VenuePlacementBody;
 use marquee_ledger::VenueId;
 use marquee_ledger::plural::counted;
+use marquee_services::operations::status_types::{
+    ClusterStatusBody, GroupStatusBody, HealthFinding, NodeStatusBody, ReplicaStatusBody, VenuePlacementBody,
+};
 use serde_json::{Value, json};
 
 use super::table::Table;

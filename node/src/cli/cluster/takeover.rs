@@ -4,13 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use marquee_api::operations::status_types::{CatalogChange, ChangePlanBody, ConflictBody, ConflictsBody};
 use marquee_formats::amount::format_decimal;
-use marquee_api::operations::status_types::CatalogChange;
-use marquee_api::operations::status_types::ChangePlanBody;
-use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_api::operations::status_types::ConflictBody;
-use marquee_api::operations::status_types::ConflictsBody;
-use marquee_services::operations::status_types::TakeoverBody;
+use marquee_services::operations::status_types::{ClusterStatusBody, TakeoverBody};
 use serde_json::{Value, json};
 
 use super::changes::format_change;
@@ -392,7 +388,7 @@ fn format_resolution(conflict: &ConflictBody) -> String {
 #[cfg(test)]
 mod tests {
     use marquee_api::operations::status_types::ConflictSeat;
-use marquee_services::operations::status_types::NodeStatusBody;
+    use marquee_services::operations::status_types::NodeStatusBody;
 
     use super::*;
 

@@ -3,8 +3,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use marquee_api::operations::status_types::ChangePlanBody;
-use marquee_api::operations::status_types::VenueMoveBody;
+use marquee_api::operations::status_types::{ChangePlanBody, VenueMoveBody};
 use marquee_ledger::plural::counted;
 use serde_json::json;
 

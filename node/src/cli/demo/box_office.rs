@@ -8,14 +8,13 @@ use marquee_cluster::box_office::assignments;
 use marquee_cluster::box_office::assignments::BoxOfficeState;
 use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_launcher::ReservedPort;
-use marquee_pages::operations::demo::CINEMA_KEY;
-use marquee_pages::operations::demo::venue_by_key;
+use marquee_pages::operations::demo::{CINEMA_KEY, venue_by_key};
 use marquee_replication::{GroupId, NodeId};
+use marquee_server::node::Node;
 use marquee_state::directory;
 
 use super::three_nodes::POLL_INTERVAL;
 use crate::cli::CliError;
-use marquee_server::node::Node;
 
 pub(super) const NAME: &str = "box-office";
 
@@ -39,7 +38,9 @@ pub(super) fn choose_http_address(cluster: SocketAddr) -> Result<SocketAddr, Cli
 
 /// Puts this node behind a simulated router, whose link `/demo` can cut. Does nothing unless this process is the box office of a demo.
 pub(in crate::cli) fn simulate_router(net: &ClusterNetwork) {
-    let Some(file) = marquee_pages::operations::demo::outage_file().filter(|_file| net.belonging.is_confined()) else {
+    let Some(file) =
+        marquee_pages::operations::demo::outage_file().filter(|_file| net.belonging.is_confined())
+    else {
         return;
     };
     let transport = Arc::clone(&net.quic);

@@ -3,6 +3,7 @@
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, Request, RequestKey};
+use marquee_server::node::Node;
 use marquee_services::support::{list_for_requester, open_conversation};
 use marquee_state::support::Requester;
 use marquee_state::support::command::OpenConversation;
@@ -11,7 +12,6 @@ use super::history::{SELLER, best_seats, random_secret};
 use super::staff::claims_for;
 use super::{CUSTOMER_EMAIL, CUSTOMER_NAME};
 use crate::cli::CliError;
-use marquee_server::node::Node;
 
 /// A film that is refundable until two hours before it starts.
 const EVENT_KEY: &str = "last-orchard";

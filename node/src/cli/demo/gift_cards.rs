@@ -1,13 +1,7 @@
 //! The cinema's gift card and pass, on sale and with one known code each. Repeating the setup adds nothing.
 
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardCommand;
-use marquee_ledger::gift_cards::CardTerms;
-use marquee_ledger::gift_cards::ImportedCard;
-use marquee_ledger::gift_cards::PassTerms;
+use marquee_ledger::gift_cards::products::{CardProduct, CardProductKind};
+use marquee_ledger::gift_cards::{CardAction, CardCode, CardCommand, CardTerms, ImportedCard, PassTerms};
 use marquee_ledger::{Command, OrganizationId};
 use marquee_pages::operations::demo::GIFT_CARD_CODE;
 use marquee_services::RequestContext;

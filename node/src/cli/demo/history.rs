@@ -13,27 +13,21 @@ use std::time::SystemTime;
 
 use futures_util::future::try_join_all;
 use marquee_cluster::replica::{Clock, Replica};
-use marquee_services::reports::queries::revenue::for_each_order;
 use marquee_config::Settings;
 use marquee_formats::import::SourceFile;
+use marquee_ledger::box_office::member::ClerkPermissions;
+use marquee_ledger::box_office::till::{Operation, RequestedSeats, Return, Sale, Tender, TillTransaction};
 use marquee_ledger::command::{
     BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
 use marquee_ledger::door::Scan;
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::orders::eligibility::Channel;
+use marquee_ledger::orders::order::{Buyer, TicketStatus};
 use marquee_ledger::{Command, Order, OrderId, OrganizationId, Outcome, PerformanceId, Request, TillId};
+use marquee_server::node::{Node, store_options};
+use marquee_services::box_office::tills::{Clerk, submit_operation};
 use marquee_services::door::scanning::submit_scan;
-use marquee_services::box_office::tills::Clerk;
-use marquee_services::box_office::tills::submit_operation;
+use marquee_services::reports::queries::revenue::for_each_order;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::keys::random_bytes;
 use marquee_state::organizations::{Edit, ProfileField};
@@ -41,8 +35,6 @@ use marquee_state::partition::Partition;
 
 use super::{CLERK_NAME, ORGANIZER_EMAIL, create_demo_accounts};
 use crate::cli::{CliError, import, output};
-use marquee_server::node::Node;
-use marquee_server::node::store_options;
 
 const CATALOG: &str = include_str!("../../../../config/demo-history.json");
 pub(super) const SELLER: &str = "Lantern Row Productions";

@@ -22,18 +22,12 @@ use std::process::ExitCode;
 
 use marquee_config::Settings;
 use marquee_mail::MailCatcher;
-use marquee_pages::operations::demo::CLERK_EMAIL;
-use marquee_pages::operations::demo::CLERK_NAME;
-use marquee_pages::operations::demo::CLUB_EMAIL;
-use marquee_pages::operations::demo::CUSTOMER_EMAIL;
-use marquee_pages::operations::demo::GIFT_CARD_CODE;
-use marquee_pages::operations::demo::MUSEUM_EMAIL;
-use marquee_pages::operations::demo::OPERATOR_EMAIL;
-use marquee_pages::operations::demo::ORGANIZER_EMAIL;
-use marquee_pages::operations::demo::PASSWORD;
-use marquee_pages::operations::demo::PROMO_CODE;
-use marquee_services::accounts::NewAccount;
-use marquee_services::accounts::{Error, create_account};
+use marquee_pages::operations::demo::{
+    CLERK_EMAIL, CLERK_NAME, CLUB_EMAIL, CUSTOMER_EMAIL, GIFT_CARD_CODE, MUSEUM_EMAIL, OPERATOR_EMAIL,
+    ORGANIZER_EMAIL, PASSWORD, PROMO_CODE,
+};
+use marquee_server::node::Node;
+use marquee_services::accounts::{Error, NewAccount, create_account};
 use marquee_state::accounts::{self, Password, Role};
 use serde::Serialize;
 use tokio::net::TcpListener;
@@ -44,7 +38,6 @@ pub(super) use self::setup::SetupStep;
 pub(super) use self::three_nodes::enable_tour;
 use super::cluster::printed_commands::shell_quote;
 use super::{CliError, DemoArguments, import, output};
-use marquee_server::node::Node;
 
 const SETTINGS_TOML: &str = include_str!("../../../../config/demo.toml");
 /// Sender of the demo's e-mails.

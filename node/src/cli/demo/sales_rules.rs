@@ -8,29 +8,23 @@ use std::sync::Arc;
 use futures_util::future::try_join_all;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::PartialTermsForm;
-use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_ledger::pricing::promo_codes::PromoCode;
+use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_ledger::{OrganizationId, PriceListId, VenueId};
-use marquee_pages::operations::demo::EVENT_KEY;
-use marquee_pages::operations::demo::PROMO_CODE;
+use marquee_pages::operations::demo::{EVENT_KEY, PROMO_CODE};
+use marquee_server::node::Node;
 use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
-use marquee_services::pricing::terms::LayerChange;
-use marquee_state::catalog::terms::Resolver;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsLayer;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsScope;
-use marquee_services::pricing::terms::save_change;
+use marquee_services::pricing::terms::{LayerChange, save_change};
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::terms::{Resolver, TermsField, TermsLayer, TermsRequest, TermsScope};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::ORGANIZER_EMAIL;
 use super::staff::{claims_for, enroll_clerk};
 use crate::cli::CliError;
-use marquee_server::node::Node;
 
 pub(super) const EVENT_TITLE: &str = "Holst: The Planets";
 /// Terms by event key.

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use marquee_ledger::VenueId;
 use marquee_ledger::packages::{PackageDefinition, PackageKind, PackagePrice, RenewalTerms};
-use marquee_services::packages;
-use marquee_services::{Problem, RequestContext};
+use marquee_services::{Problem, RequestContext, packages};
 use marquee_state::catalog::entity::Performance;
 
 pub(super) const SERIES_NAME: &str = "Masterworks Series";

@@ -15,6 +15,7 @@ use marquee_cluster::membership::join_protocol;
 use marquee_config::Settings;
 use marquee_launcher::Process;
 use marquee_replication::trust::JoinToken;
+use marquee_server::node::Node;
 use marquee_state::directory;
 use marquee_state::secret_files::SecretFiles;
 use tokio::time::Instant;
@@ -23,7 +24,6 @@ use super::three_nodes::{FULL_NODES, POLL_INTERVAL, config_files};
 use super::{DemoArguments, add_sample_data, box_office, create_demo_accounts, warn_if_incomplete};
 use crate::cli::cluster::bootstrap::describe_joining_node;
 use crate::cli::{CliError, build_runtime, load_settings, logging};
-use marquee_server::node::Node;
 
 /// Timeout for the nodes to form a cluster, and for each import.
 const READY_TIMEOUT: Duration = Duration::from_secs(180);

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use marquee_config::{Mail, MailServer, PublicUrl};
+use marquee_server::node::{Node, confirm_clock};
 
 use super::edge::EdgeUrl;
 use super::ports::Listeners;
@@ -12,8 +13,6 @@ use super::{
 };
 use crate::cli::serve::serve_until_shutdown;
 use crate::cli::{CliError, build_runtime, gateway, logging, signals};
-use marquee_server::node::Node;
-use marquee_server::node::confirm_clock;
 
 pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
     let mut settings = settings()?;

@@ -1,16 +1,14 @@
 //! The access of the demo's staff accounts.
 
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::member::OfficeRole;
+use marquee_ledger::box_office::member::{ClerkPermissions, OfficeRole};
 use marquee_ledger::{OfficeId, VenueId};
+use marquee_server::node::Node;
 use marquee_services::box_office::clerk_offices::find_clerk_venues;
-use marquee_services::box_office::members;
-use marquee_services::box_office::staff;
+use marquee_services::box_office::{members, staff};
 use marquee_state::accounts::{Claims, EmailAddress, Password, SessionId};
 
 use super::{CLERK_EMAIL, CLERK_NAME, PASSWORD};
 use crate::cli::CliError;
-use marquee_server::node::Node;
 
 /// Returns claims with which this process can call use cases as a demo account.
 pub(super) async fn claims_for(node: &Node, email: &str) -> Result<Claims, CliError> {

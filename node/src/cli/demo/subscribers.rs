@@ -1,23 +1,20 @@
 //! The subscribers of the concert hall's series. Some have renewed, and the others' seats are still kept.
 
 use futures_util::future::try_join_all;
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::BasketOrder;
+use marquee_ledger::checkout::basket::{BasketHold, BasketOrder};
 use marquee_ledger::command::{Holder, SeatOrArea};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{PackageAction, PackageHoldRequest, Renewal, RenewalStatus, Subscriber};
 use marquee_ledger::{Command, Outcome, PerformanceId, RequestKey};
-use marquee_pages::operations::demo::CONCERT_HALL_KEY;
-use marquee_pages::operations::demo::venue_by_key;
-use marquee_services::packages;
-use marquee_services::{Problem, RequestContext};
+use marquee_pages::operations::demo::{CONCERT_HALL_KEY, venue_by_key};
+use marquee_server::node::Node;
+use marquee_services::{Problem, RequestContext, packages};
 
 use super::ORGANIZER_EMAIL;
 use super::customer::test_card;
 use super::history::{named_guest, random_secret};
 use super::staff::claims_for;
 use crate::cli::CliError;
-use marquee_server::node::Node;
 
 const RENEWED: [&str; 5] = ["Helen Ito", "Ivan Jensen", "Julia Kim", "Kofi Lewis", "Lena Moreno"];
 const UNDECIDED: [&str; 4] = ["Marco Novak", "Nina Okafor", "Oscar Patel", "Priya Quinn"];

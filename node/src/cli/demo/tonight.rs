@@ -6,25 +6,22 @@ use std::ops::Range;
 use futures_util::future::try_join_all;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use marquee_ledger::command::{HoldRequest, Holder};
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::command::{HoldRequest, Holder};
 use marquee_ledger::{Command, HallId, Request, RequestKey};
-use marquee_pages::operations::demo::CINEMA_KEY;
-use marquee_pages::operations::demo::TICKET_HOLDER;
-use marquee_pages::operations::demo::venue_by_key;
+use marquee_pages::operations::demo::{CINEMA_KEY, TICKET_HOLDER, venue_by_key};
+use marquee_server::node::Node;
 use marquee_services::catalog::CatalogWriter;
-use marquee_state::catalog::terms::Resolver;
-use marquee_state::catalog::terms::TermsRequest;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::{Event, Schedule, Venue};
 use marquee_state::catalog::program_day;
+use marquee_state::catalog::terms::{Resolver, TermsRequest};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::customer::test_card;
 use super::history::{best_seats, named_guest, random_secret};
 use crate::cli::CliError;
-use marquee_server::node::Node;
 
 /// The keys of each screen's double feature. Together they fill a shelf of the home page.
 const DOUBLE_FEATURES: [[&str; 2]; 3] =

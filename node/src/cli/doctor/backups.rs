@@ -1,16 +1,15 @@
 //! Checks that a live installation is backed up, and that a restore was confirmed.
 
 use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_server::backup::is_restore_unconfirmed;
+use marquee_server::node::system_clock;
+use marquee_server::workers::health_monitor::{ARCHIVE_LAG_MAX, last_backup_ms};
 use marquee_services::operations::check_backup_age;
 use marquee_state::secret_files::SecretFiles;
 
 use super::Target;
 use super::report::{Finding, Status};
-use marquee_server::backup::is_restore_unconfirmed;
 use crate::cli::serve::is_box_office;
-use marquee_server::workers::health_monitor::ARCHIVE_LAG_MAX;
-use marquee_server::workers::health_monitor::last_backup_ms;
-use marquee_server::node::system_clock;
 
 pub(super) fn check_backups(target: &Target) -> Vec<Finding> {
     if is_restore_unconfirmed(target.data_dir()) {

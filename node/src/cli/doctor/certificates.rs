@@ -7,14 +7,13 @@ use marquee_cluster::membership::identity::ClusterMembership;
 use marquee_config::{Acme, PublicUrl, Tls};
 use marquee_http::listener::tls::Certificate;
 use marquee_outbound::trust;
+use marquee_server::https::{Slot, read_acme_certificate};
 use marquee_state::secret_files::SecretFiles;
 use marquee_wallets::{Providers, SetupError};
 
 use super::Target;
 use super::report::{Finding, Status};
 use crate::cli::format_error_chain;
-use marquee_server::https::Slot;
-use marquee_server::https::read_acme_certificate;
 
 /// An HTTPS certificate gets a warning this long before it expires, or in the last quarter of a short lifetime.
 const EXPIRY_NOTICE: Duration = Duration::from_secs(14 * 86_400);

@@ -7,19 +7,18 @@ use std::path::{Path, PathBuf};
 
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::{Encryption, InvalidSetting, SecretError, SecretSource, Settings};
-use marquee_pages::site::legal::missing_settings;
-use marquee_pages::site::legal::settings_command;
+use marquee_pages::site::legal::{missing_settings, settings_command};
+use marquee_server::backup::KeyFile;
+use marquee_server::control;
+use marquee_server::dns::GeoIpDatabase;
 use marquee_texts::check_languages;
 use rustix::fs::{Access, access};
 use tokio_util::sync::CancellationToken;
 
 use super::Target;
 use super::report::{Finding, Status};
-use marquee_server::backup::KeyFile;
 use crate::cli::format_error_chain;
 use crate::cli::serve::is_box_office;
-use marquee_server::control;
-use marquee_server::dns::GeoIpDatabase;
 
 pub(super) const RUN_AS_NODE_USER: &str =
     "run this command as the node's user, for example with `runuser -u marquee --`";

@@ -7,14 +7,11 @@ use std::time::{Duration, SystemTime};
 
 use marquee_cluster::timekeeper::MAX_CLOCK_JUMP_MS;
 use marquee_ledger::plural::counted;
+use marquee_server::diagnostics::{Diagnostics, Listener, configured_listeners, open_files_max};
 
 use super::report::Finding;
 use super::systemd::Unit;
 use super::{Process, Target};
-use marquee_server::diagnostics::Diagnostics;
-use marquee_server::diagnostics::Listener;
-use marquee_server::diagnostics::configured_listeners;
-use marquee_server::diagnostics::open_files_max;
 
 /// File descriptors for databases, the search index and outgoing connections.
 const SPARE_FILES: u64 = 1_000;

@@ -24,13 +24,13 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use marquee_config::Settings;
+use marquee_server::control;
+use marquee_server::diagnostics::Diagnostics;
 
 use self::report::{Finding, Report, Status};
 use self::systemd::Unit;
 use super::cluster::printed_commands::ConnectionOptions;
 use super::{CliError, load_settings, logging, output};
-use marquee_server::control;
-use marquee_server::diagnostics::Diagnostics;
 
 /// Time limit for the whole command.
 const TOTAL_TIMEOUT: Duration = Duration::from_secs(9);

@@ -7,16 +7,13 @@ use marquee_config::{GatewayKind, Mail, MailServer, Payments, Settings};
 use marquee_mail::MailerConfigError;
 use marquee_payments::stripe::KeyCheck;
 use marquee_payments::{GatewayError, PaymentGateway};
+use marquee_server::node::{OpenError, build_email_sender, build_gateways, build_stripe};
 use rustix::fs::{Access, access};
 
 use super::files::nearest_existing;
 use super::report::Finding;
 use super::{Target, request, unreachable_status};
 use crate::cli::format_error_chain;
-use marquee_server::node::OpenError;
-use marquee_server::node::build_email_sender;
-use marquee_server::node::build_gateways;
-use marquee_server::node::build_stripe;
 
 /// Tests the API key with requests that change nothing.
 pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
@@ -194,10 +191,11 @@ fn explain_setup_error(error: &OpenError, section: &str) -> Finding {
 #[cfg(test)]
 mod tests {
 
+    use marquee_server::diagnostics::Diagnostics;
+
     use super::*;
     use crate::cli::doctor::Process;
     use crate::cli::doctor::report::Status;
-    use marquee_server::diagnostics::Diagnostics;
 
     #[test]
     fn the_archive_needs_a_writable_directory() {

@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 
 use marquee_config::Encryption;
 use marquee_replication::{FileMismatch, StoreError, check_storage_key};
+use marquee_server::node::{OpenError, load_membership, store_options};
+use marquee_server::workers::health_monitor::DISK_FREE_BYTES_WANTED;
 use marquee_state::keys::{KeyError, KeyFolder, random_bytes};
 use marquee_state::secret_files::SecretFiles;
 
@@ -14,10 +16,6 @@ use super::Target;
 use super::files::nearest_existing;
 use super::report::Finding;
 use crate::cli::format_error_chain;
-use marquee_server::workers::health_monitor::DISK_FREE_BYTES_WANTED;
-use marquee_server::node::OpenError;
-use marquee_server::node::load_membership;
-use marquee_server::node::store_options;
 
 const MIB: u64 = 1 << 20;
 /// Less free space than this is a failure.

@@ -8,8 +8,7 @@ use std::net::{IpAddr, UdpSocket};
 use futures_util::future::join_all;
 use hickory_resolver::proto::rr::rdata::svcb::SvcParamValue;
 use hickory_resolver::proto::rr::{RData, RecordType};
-use marquee_services::context::dns_resolver::DnsResolver;
-use marquee_services::context::dns_resolver::LookupError;
+use marquee_services::context::dns_resolver::{DnsResolver, LookupError};
 
 use super::report::Finding;
 use super::{Target, request};

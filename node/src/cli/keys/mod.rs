@@ -6,9 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use marquee_api::operations::signing_keys::KeyRetirementBody;
-use marquee_api::operations::signing_keys::KeyRotationBody;
-use marquee_api::operations::signing_keys::SigningKeysBody;
+use marquee_api::operations::signing_keys::{KeyRetirementBody, KeyRotationBody, SigningKeysBody};
 use marquee_http::routes;
 use marquee_state::directory::KeyKind;
 use serde_json::json;

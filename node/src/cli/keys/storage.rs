@@ -12,12 +12,12 @@ use data_encoding::HEXLOWER;
 use marquee_cluster::images::reencrypt_images;
 use marquee_config::Encryption;
 use marquee_replication::{StorageKey, StoreOptions, inspect_log, reencrypt_store};
+use marquee_server::node::store_options;
 use marquee_state::secret_files::SecretFiles;
 use zeroize::Zeroizing;
 
 use crate::cli::setup::files::generate_storage_key;
 use crate::cli::{CliError, load_file_settings, output};
-use marquee_server::node::store_options;
 
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct Args {

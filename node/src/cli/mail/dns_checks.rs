@@ -4,8 +4,7 @@ use std::net::SocketAddr;
 
 use hickory_resolver::proto::rr::{RData, RecordType};
 use marquee_mail::Signer;
-use marquee_services::context::dns_resolver::DnsResolver;
-use marquee_services::context::dns_resolver::LookupError;
+use marquee_services::context::dns_resolver::{DnsResolver, LookupError};
 
 use super::CheckResult;
 use crate::cli::CliError;

@@ -9,13 +9,12 @@ use std::process::ExitCode;
 use clap::Subcommand;
 use marquee_config::{Dkim, Mail, PublicUrl, SecretSource};
 use marquee_mail::{Email, KeyKind, Mailer, Signer, new_key};
+use marquee_server::generated_files::{NodeUser, write_new};
+use marquee_server::node::build_email_sender;
 use serde::Serialize;
 
 use super::cluster::table::Table;
 use super::{CliError, build_runtime, load_file_settings, load_settings, output};
-use marquee_server::generated_files::NodeUser;
-use marquee_server::generated_files::write_new;
-use marquee_server::node::build_email_sender;
 
 /// E-mail commands.
 #[derive(Debug, Subcommand)]

@@ -2,10 +2,9 @@
 
 use std::process::ExitCode;
 
-use marquee_services::operations::queries::demand::ON_SALES_MAX;
-use marquee_api::operations::onsale_plan::OnSalePlanBody;
-use marquee_api::operations::onsale_plan::PlannedOnSaleBody;
+use marquee_api::operations::onsale_plan::{OnSalePlanBody, PlannedOnSaleBody};
 use marquee_ledger::plural::counted;
+use marquee_services::operations::queries::demand::ON_SALES_MAX;
 
 use crate::cli::cluster::table::Table;
 use crate::cli::cluster::{ConnectionArgs, with_client};

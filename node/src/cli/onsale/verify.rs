@@ -4,10 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use data_encoding::HEXLOWER_PERMISSIVE;
-use marquee_cluster::waiting_room::queue::DRAW_END;
-use marquee_cluster::waiting_room::queue::Token;
-use marquee_cluster::waiting_room::queue::draw_value;
-use marquee_cluster::waiting_room::queue::seed_commitment;
+use marquee_cluster::waiting_room::queue::{DRAW_END, Token, draw_value, seed_commitment};
 use serde_json::json;
 
 use crate::cli::{CliError, output};

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_replication::GroupId;
+use marquee_server::backup::RestoreSummary;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::quoted::QuotedText;
 
-use marquee_server::backup::RestoreSummary;
 use crate::cli::CliError;
 
 /// Rejects the gaps that can affect any seller. Only a venue's own group knows its name and its sellers, so the other

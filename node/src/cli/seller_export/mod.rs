@@ -12,19 +12,13 @@ use std::process::ExitCode;
 use clap::Args;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::plural::counted;
-use marquee_pages::reports::seller_export::ExportFolder;
-use marquee_pages::reports::seller_export::ExportSummary;
-use marquee_pages::reports::seller_export::Progress;
-use marquee_pages::reports::seller_export::SellerExport;
+use marquee_pages::reports::seller_export::{ExportFolder, ExportSummary, Progress, SellerExport};
+use marquee_server::backup::{OfflineCluster, RestoreSummary, TemporaryDir, TemporaryRestore};
 
 use super::backup::{SourceArgs, Tolerance};
 use super::import::find_organizer;
 use super::signals::shutdown_signal;
 use super::{CliError, build_runtime, load_settings, output};
-use marquee_server::backup::OfflineCluster;
-use marquee_server::backup::RestoreSummary;
-use marquee_server::backup::TemporaryDir;
-use marquee_server::backup::TemporaryRestore;
 
 #[derive(Debug, Args)]
 pub(super) struct SellerArgs {

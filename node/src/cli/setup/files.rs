@@ -9,14 +9,12 @@ use data_encoding::HEXLOWER;
 use marquee_cluster::membership::join_key::KEY_DIRECTORY;
 use marquee_config::Encryption;
 use marquee_replication::StorageKey;
+use marquee_server::generated_files::{NODE_ENTRIES, NodeUser, write_new};
 use marquee_state::keys::random_bytes;
 use serde::Serialize;
 use zeroize::Zeroizing;
 
 use crate::cli::CliError;
-use marquee_server::generated_files::NODE_ENTRIES;
-use marquee_server::generated_files::NodeUser;
-use marquee_server::generated_files::write_new;
 
 /// The absolute paths of a node's files.
 #[derive(Serialize)]

@@ -3,8 +3,7 @@
 //! A list is created when its first event is added. Every edit is idempotent.
 
 use marquee_ledger::command::Secret;
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{AccountId, EventId, FatalError};
 use marquee_schema::Stored;
 use redb::{ReadableTable, Table};

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::store::rows_read::count_key;
 use marquee_ledger::{AccountId, EventId, FatalError, OrderId};
 use marquee_schema::Level;

@@ -4,8 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{FatalError, OrganizationId};
 use redb::{ReadTransaction, ReadableTable, WriteTransaction};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::gift_cards::products::CardProduct;
 use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::gift_cards::products::CardProduct;
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
 use marquee_schema::Stored;

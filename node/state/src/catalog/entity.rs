@@ -10,13 +10,10 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use marquee_ledger::box_office::closing::default_closing_ms;
+use marquee_ledger::catalog::terms::{
+    DEFAULT_DURATION_MS, HallOccupancy, PerformanceStatus, Price, RefundPolicy, Terms,
+};
 use marquee_ledger::pricing::SalesRules;
-use marquee_ledger::catalog::terms::DEFAULT_DURATION_MS;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
 use marquee_schema::Stored;

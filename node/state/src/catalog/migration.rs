@@ -9,8 +9,7 @@
 //! current view. After settling, the new group publishes all of the venue's entities again, with higher
 //! sequence numbers (*stamps*) than the previous group used, so that its versions win.
 
-use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::operations::migration::StoredAnswer;
+use marquee_ledger::operations::migration::{Blob, StoredAnswer};
 use marquee_schema::Stored;
 use serde::Deserialize;
 

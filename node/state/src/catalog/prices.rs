@@ -5,9 +5,8 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use marquee_ledger::Currency;
+use marquee_ledger::catalog::terms::{Price, Terms};
 use marquee_ledger::pricing::{PriceList, SaleKind, SalesRules, Tier};
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::Terms;
 
 use super::cache::CatalogIndex;
 use super::entity::Performance;

@@ -13,8 +13,7 @@ use jiff::civil::Date;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, OrganizationId, PerformanceId, VenueId};
 use marquee_search::matching::{Document, Query};
-use marquee_search::places::CityName;
-use marquee_search::places::Point;
+use marquee_search::places::{CityName, Point};
 
 use super::cache::{CatalogIndex, EventScope, IndexedVenue, LateSaleScope};
 use super::entity::{Event, EventKind, Performance, Venue};

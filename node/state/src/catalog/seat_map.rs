@@ -4,12 +4,7 @@
 //! bytes per seat. Index `i` in the columns is seat `i` of the [layout](to_ledger_layout) that the ledger sells
 //! from.
 
-use marquee_ledger::catalog::layout::Area;
-use marquee_ledger::catalog::layout::Layout;
-use marquee_ledger::catalog::layout::Row;
-use marquee_ledger::catalog::layout::SEATS_MAX;
-use marquee_ledger::catalog::layout::Seat;
-use marquee_ledger::catalog::layout::SeatKind;
+use marquee_ledger::catalog::layout::{Area, Layout, Row, SEATS_MAX, Seat, SeatKind};
 use marquee_schema::Stored;
 use serde::Deserialize;
 

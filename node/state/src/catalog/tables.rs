@@ -6,13 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::store::codec::decode_prefixed;
-use marquee_ledger::store::codec::encode_prefixed;
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
-use marquee_ledger::store::record::encode_without_checksum;
-use marquee_ledger::store::record::join_trailer;
-use marquee_ledger::store::record::split_trailer;
+use marquee_ledger::store::codec::{decode_prefixed, encode_prefixed};
+use marquee_ledger::store::record::{decode, encode, encode_without_checksum, join_trailer, split_trailer};
 use marquee_ledger::store::rows_read::count_key;
 use marquee_ledger::{AccountId, EventId, FatalError, HallId};
 use redb::{ReadTransaction, ReadableTable, Table};

@@ -1,7 +1,6 @@
 //! The data that a box office presents when it re-enrolls after a restore.
 
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::{HandoverPoint, MigrationState};
 use marquee_replication::NodeId;
 use marquee_schema::Stored;
 use serde::Deserialize;

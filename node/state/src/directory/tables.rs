@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use marquee_ledger::FatalError;
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_replication::{GroupId, NodeId};
 use redb::{ReadTransaction, ReadableTable, Table};
 use serde::Serialize;

@@ -3,8 +3,8 @@
 use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
-use marquee_ledger::store::command_log::ChainLink;
 use marquee_ledger::operations::migration::HandoverPoint;
+use marquee_ledger::store::command_log::ChainLink;
 use marquee_ledger::{FatalError, LogPosition};
 use marquee_replication::{GroupId, Level, NodeId};
 use redb::Database;

@@ -6,23 +6,18 @@
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "the reference functions ignore later variants")]
 
-use marquee_schema::Stored;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use marquee_ledger::Order;
-use marquee_ledger::change::OrderNotice;
-use marquee_ledger::command::OrderRequest;
-use marquee_ledger::operations::migration::GatewayResult;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::operations::migration::TableKind;
 use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::allotment::BranchCommand;
 use marquee_ledger::box_office::till::COUNTER_GATEWAY;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::orders::order::Ticket;
+use marquee_ledger::change::OrderNotice;
+use marquee_ledger::command::OrderRequest;
+use marquee_ledger::operations::migration::{GatewayResult, MigrationAction, MigrationStep, TableKind};
+use marquee_ledger::orders::order::{Refund, RefundStatus, Ticket};
+use marquee_schema::Stored;
 use serde::de::DeserializeOwned;
 
 use super::*;

@@ -59,9 +59,7 @@ pub(super) fn erased_by(command: &Command, answer: &Answer) -> Prefixes {
             (matches!(answer, Answer::Catalog(Ok(_))), erased_from_catalog(&request.action))
         }
         Command::Support { command, .. } => {
-            use crate::support::Command::Forget;
-use crate::support::Command::ForgetGuest;
-use crate::support::Command::Remove;
+            use crate::support::Command::{Forget, ForgetGuest, Remove};
             (matches!(command, Forget { .. } | ForgetGuest { .. } | Remove { .. }), &["support_"])
         }
         Command::Wallets(command) => (matches!(command, wallets::Command::Unregister(_)), &["wallets_"]),
@@ -70,10 +68,7 @@ use crate::support::Command::Remove;
             (true, &["webhooks_"])
         }
         Command::Webhooks(command) => {
-            use crate::webhooks::Command::Change;
-use crate::webhooks::Command::PrepareRemoval;
-use crate::webhooks::Command::Roll;
-use crate::webhooks::Command::WithCreator;
+            use crate::webhooks::Command::{Change, PrepareRemoval, Roll, WithCreator};
             (
                 matches!(command, Change { .. } | Roll { .. } | WithCreator { .. } | PrepareRemoval { .. }),
                 &["webhooks_endpoints"],

@@ -1,12 +1,8 @@
 //! Checks the data of a migration step from an untrusted source, before the step enters the log.
 
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::check_untrusted_batch;
-use marquee_ledger::operations::migration::decode_for_venue;
-use marquee_ledger::FatalError;
-use marquee_ledger::VenueId;
-use marquee_ledger::store::codec;
-use marquee_ledger::store::record;
+use marquee_ledger::operations::migration::{MigrationAction, check_untrusted_batch, decode_for_venue};
+use marquee_ledger::store::{codec, record};
+use marquee_ledger::{FatalError, VenueId};
 
 use super::codec::check_journal_answer;
 use crate::catalog::entity::{Hall, Performance, Venue};

@@ -30,18 +30,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 pub use handover_check::check_untrusted_step;
 use marquee_ledger::holds::category_counts::SeatCounter;
-use marquee_ledger::waitlist::Party;
-use marquee_ledger::EventId;
-use marquee_ledger::FatalError;
-use marquee_ledger::HoldPreview;
-use marquee_ledger::Journal;
-use marquee_ledger::Ledger;
-use marquee_ledger::LedgerEntry;
-use marquee_ledger::Options;
-use marquee_ledger::OrganizationId;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::Request;
 use marquee_ledger::store::command_log;
+use marquee_ledger::waitlist::Party;
+use marquee_ledger::{
+    EventId, FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, OrganizationId, PerformanceId,
+    Request,
+};
 use marquee_replication::{Digest, DigestLookup, GroupId, Level, MachineError, TableSet, TableVisitor};
 use parts::Parts;
 pub use parts::{Answer, Command, RegisteredCommand, RegisteredPart, accepted_answer, news};
@@ -56,18 +50,17 @@ use crate::audit::Audit;
 use crate::catalog::entity::Venue;
 use crate::catalog::{Catalog, LedgerAccess};
 use crate::directory::{Directory, SHARD_COUNT, ShardOccupancy};
-use crate::levels;
 use crate::messages::Messages;
 use crate::organizations::Organizations;
 use crate::part::EntryContext;
 use crate::partition::Partition;
 use crate::reviews::Reviews;
-use crate::rollback;
 use crate::sales_index::IndexWriter;
 use crate::shards::{ShardState, Shards};
 use crate::support::Support;
 use crate::wallets::Wallets;
 use crate::webhooks::Webhooks;
+use crate::{levels, rollback};
 
 /// The number of idempotency keys remembered for the non-ledger parts.
 const IDEMPOTENCY_KEYS_MAX: usize = 1 << 17;
@@ -352,11 +345,13 @@ impl marquee_replication::Machine for GroupStateMachine {
     fn digests(&self) -> DigestLookup {
         let namespace = self.group.table_prefix();
         Arc::new(move |state, index| {
-            let ledger = marquee_ledger::store::read::Reader::open(state, &namespace)?.chain_link_up_to(index)?;
+            let ledger =
+                marquee_ledger::store::read::Reader::open(state, &namespace)?.chain_link_up_to(index)?;
             let parts = command_log::link_upto(state, &parts_journal_name(&namespace), index)?;
             let mut hasher = blake3::Hasher::new();
             for link in [ledger, parts] {
-                let (index, hash) = link.map_or((0, command_log::GENESIS_HASH), |link| (link.index, link.hash));
+                let (index, hash) =
+                    link.map_or((0, command_log::GENESIS_HASH), |link| (link.index, link.hash));
                 hasher.update(&index.to_le_bytes()).update(&hash);
             }
             Ok(Digest(*hasher.finalize().as_bytes()))

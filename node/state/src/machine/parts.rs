@@ -3,8 +3,7 @@
 //! Each part has one entry in the list below. The macro generates its command and answer variants, and the
 //! code that visits its tables and applies its commands.
 
-use marquee_ledger::store::command_log::KeyLookup;
-use marquee_ledger::store::command_log::answer_at;
+use marquee_ledger::store::command_log::{KeyLookup, answer_at};
 use marquee_ledger::{FatalError, Journal, Request, RequestKey};
 use marquee_schema::{Level, Stored};
 use redb::{ReadTransaction, WriteTransaction};

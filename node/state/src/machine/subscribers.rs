@@ -3,14 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::{EventId, PerformanceId};
+use marquee_ledger::{EventId, OrganizationId, PerformanceId};
 use marquee_replication::GroupId;
 
 use crate::accounts::{self, Revocations};
 use crate::catalog::terms::RecordExtension;
-use crate::organizations::Organization;
-use crate::organizations::OrganizationExtension;
-use marquee_ledger::OrganizationId;
+use crate::organizations::{Organization, OrganizationExtension};
 use crate::{catalog, directory};
 
 /// Receives notifications of commits. Called on the commit thread, so it must not block.

@@ -4,8 +4,7 @@
 //! holders. The fan-out can be restarted at any time, because message ids are derived from the announcement.
 //! Each account's latest [`RETAINED_PER_ACCOUNT_MAX`] announcements are kept.
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{AccountId, EventId, FatalError, PerformanceId};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable};

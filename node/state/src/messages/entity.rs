@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 use std::str::FromStr;
 
 use marquee_ledger::change::{OrderNotice, TicketNotice};
-use marquee_ledger::recovery::discarded::DISMISSAL_NOTICE;
 use marquee_ledger::orders::order::GatewayRefundState;
+use marquee_ledger::recovery::discarded::DISMISSAL_NOTICE;
 use marquee_ledger::{AccountId, ConversationId, OrderId, OrganizationId, PerformanceId};
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;

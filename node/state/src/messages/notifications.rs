@@ -4,8 +4,7 @@
 //! e-mail, because people change their e-mail address or book with a different one. Each account's latest
 //! [`RETAINED_PER_ACCOUNT_MAX`] notifications are kept.
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{AccountId, FatalError, PerformanceId};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable};

@@ -1,10 +1,7 @@
 //! Determines which of an order's ticket holders can be e-mailed.
 
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
+use marquee_ledger::orders::eligibility::{Action, Party};
+use marquee_ledger::orders::order::{Buyer, Ticket, TicketStatus};
 use marquee_ledger::{AccountId, Order};
 
 use super::entity::HeldTickets;

@@ -2,10 +2,8 @@
 
 use marquee_ledger::Order;
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
 use marquee_ledger::orders::eligibility::DisputeState;
+use marquee_ledger::orders::order::{GatewayRefundState, RefundId, RefundStatus};
 use marquee_schema::Stored;
 use serde::Deserialize;
 

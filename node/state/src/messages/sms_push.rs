@@ -4,8 +4,7 @@
 //! message for each channel that the account has enabled for its kind. Notifications are deduplicated, so
 //! short messages are too. The tables exist from feature level 6.
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{AccountId, FatalError};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable};

@@ -1,10 +1,7 @@
 //! A row of the message table, which has one of two shapes.
 
-use marquee_ledger::store::codec::decode_prefixed_record;
-use marquee_ledger::store::codec::encode_prefixed_record;
-use marquee_ledger::store::codec::has_prefix;
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::codec::{decode_prefixed_record, encode_prefixed_record, has_prefix};
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{FatalError, OrderId, PerformanceId};
 
 use super::direct::QueuedEmail;

@@ -1,8 +1,7 @@
 //! Tests that apply commands to the messages part in isolation.
 
 use marquee_ledger::change::{OrderNotice, TicketNotice, VenueChange};
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::orders::order::{Buyer, RefundId};
 use marquee_ledger::{AccountId, ConversationId, EventId, HoldId, LogPosition, OrderId, PerformanceId};
 use marquee_replication::Level;
 use redb::{Database, ReadableDatabase as _, ReadableTableMetadata as _, TableHandle as _};

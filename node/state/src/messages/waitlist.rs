@@ -6,12 +6,9 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
-use marquee_ledger::AccountId;
-use marquee_ledger::FatalError;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::holds::person;
+use marquee_ledger::store::record::{decode, encode};
+use marquee_ledger::{AccountId, FatalError, PerformanceId};
 use marquee_replication::Level;
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, WriteTransaction};

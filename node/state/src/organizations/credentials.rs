@@ -5,8 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::box_office::member::Member as OfficeMember;
-use marquee_ledger::box_office::member::OfficeRole;
+use marquee_ledger::box_office::member::{Member as OfficeMember, OfficeRole};
 use marquee_ledger::{AccountId, VenueId};
 use marquee_schema::Stored;
 use serde::Deserialize;

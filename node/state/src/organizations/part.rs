@@ -19,12 +19,11 @@ use super::permissions::{MemberRole, Permission};
 use super::tables::{Snapshot, TableNames, Tables};
 use crate::accounts::EmailAddress;
 use crate::apply_error::{self, PartRefusal, split_refusal};
-use crate::catalog;
 use crate::directory::TokenHash;
-use crate::levels;
 use crate::machine::{PublicChange, PublicExtensions};
 use crate::part::{CommandResult, EntryContext, Part};
 use crate::partition::Partition;
+use crate::{catalog, levels};
 
 /// The organizations of the cluster.
 pub struct Organizations {

@@ -93,10 +93,9 @@ impl PaymentBlock {
 mod tests {
     use std::sync::Arc;
 
-    use super::super::OrganizationExtension;
-use marquee_ledger::OrganizationId;
-use super::super::OrganizationIndex;
-use super::super::PayoutAccount;
+    use marquee_ledger::OrganizationId;
+
+    use super::super::{OrganizationExtension, OrganizationIndex, PayoutAccount};
     use super::*;
 
     #[test]

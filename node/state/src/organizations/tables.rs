@@ -5,12 +5,9 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
-use marquee_ledger::AccountId;
-use marquee_ledger::FatalError;
+use marquee_ledger::store::record::{decode, encode};
+use marquee_ledger::{AccountId, FatalError, OrganizationId};
 use marquee_schema::Level;
-use marquee_ledger::OrganizationId;
 use redb::{ReadTransaction, ReadableTable, WriteTransaction};
 
 use super::command::Invitation;

@@ -1,7 +1,6 @@
 //! The tables of the reviews part.
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{AccountId, EventId, FatalError};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable};

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::FatalError;
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use redb::{ReadableTable, Table};
 
 use super::{Bytes, Scope, View};

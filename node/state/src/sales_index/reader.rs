@@ -4,11 +4,9 @@ use std::ops::Bound;
 
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::store::record::decode;
-use marquee_ledger::store::sources::SourceRow;
-use marquee_ledger::FatalError;
-use marquee_ledger::OrganizationId;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::store::rows_read;
+use marquee_ledger::store::sources::SourceRow;
+use marquee_ledger::{FatalError, OrganizationId, PerformanceId};
 use redb::{AccessGuard, ReadOnlyTable, ReadTransaction, TableDefinition};
 
 use super::entries::{Batch, Entries};

@@ -3,18 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use marquee_ledger::catalog::layout::{Area, Layout};
+use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::command::{
     AreaRequest, CancellingParty, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
 };
-use marquee_ledger::catalog::layout::Area;
-use marquee_ledger::catalog::layout::Layout;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::store::sources::SourceRow;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{
     Command, EventId, HallId, Options, Order, OrderId, OrganizationId, Outcome, PerformanceId, Request,
 };

@@ -4,9 +4,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use marquee_ledger::store::sources::SourceChanges;
-use marquee_ledger::store::sources::SourceRow;
-use marquee_ledger::store::sources::SourceTables;
+use marquee_ledger::store::sources::{SourceChanges, SourceRow, SourceTables};
 use marquee_ledger::{EventId, FatalError, Ledger, PerformanceId};
 use redb::{ReadableTable, ReadableTableMetadata as _, Table, TableDefinition, WriteTransaction};
 

@@ -1,7 +1,6 @@
 //! The steps of a shard move, and the state that they change.
 
-use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::operations::migration::StoredAnswer;
+use marquee_ledger::operations::migration::{Blob, StoredAnswer};
 use marquee_ledger::store::record::encode_without_checksum;
 use marquee_schema::Stored;
 use serde::Deserialize;

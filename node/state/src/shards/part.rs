@@ -46,13 +46,9 @@ impl Shards {
         entry: &EntryContext<'_>,
         command: &Command,
     ) -> Result<Result<ShardState, Refusal>, FatalError> {
-        use crate::shards::command::ShardPhase::Absent;
-use crate::shards::command::ShardPhase::Deleting;
-use crate::shards::command::ShardPhase::Draining;
-use crate::shards::command::ShardPhase::Frozen;
-use crate::shards::command::ShardPhase::Received;
-use crate::shards::command::ShardPhase::Receiving;
-use crate::shards::command::ShardPhase::Serving;
+        use crate::shards::command::ShardPhase::{
+            Absent, Deleting, Draining, Frozen, Received, Receiving, Serving,
+        };
 
         let shard = command.shard;
         let epoch = command.epoch;

@@ -10,10 +10,8 @@ use std::sync::Arc;
 
 use marquee_ledger::operations::migration::Blob;
 use marquee_ledger::store::record::decode;
-use marquee_ledger::AccountId;
-use marquee_ledger::FatalError;
+use marquee_ledger::{AccountId, FatalError, TableVisitor};
 use marquee_schema::Level;
-use marquee_ledger::TableVisitor;
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableHandle, Value, WriteTransaction};
 
 use super::command::ShardBatch;

@@ -5,8 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{AccountId, ConversationId, FatalError};
 use redb::{ReadTransaction, ReadableTable};
 

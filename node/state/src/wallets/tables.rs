@@ -5,8 +5,7 @@
 
 use std::ops::Bound;
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{FatalError, PerformanceId};
 use redb::{ReadTransaction, ReadableTable};
 

@@ -5,10 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::store::record::decode;
-use marquee_ledger::store::record::encode;
-use marquee_ledger::AccountId;
-use marquee_ledger::FatalError;
+use marquee_ledger::store::record::{decode, encode};
+use marquee_ledger::{AccountId, FatalError};
 use marquee_schema::Level;
 use redb::{ReadTransaction, ReadableTable};
 

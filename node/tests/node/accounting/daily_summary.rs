@@ -4,9 +4,9 @@ use marquee_ledger::OrganizationId;
 use marquee_state::accounts::Role;
 use serde_json::json;
 
+use crate::back_office::organizer_browser;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::back_office::organizer_browser;
 use crate::web::pages::body_text;
 
 /// Returns the account and amount of each row of a file for Xero.

@@ -4,19 +4,14 @@ use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::Full;
 use marquee_config::SalesDefaults;
-use marquee_ledger::AccountId;
-use marquee_state::accounts::Role;
-use marquee_services::catalog::CatalogWriter;
-use marquee_formats::csv_table;
-use marquee_formats::file_format;
-use marquee_formats::file_format::ImportFormat;
-use marquee_formats::file_format::ImportParams;
+use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::builder::ImportContext;
-use marquee_formats::import::CheckedImport;
-use marquee_formats::import::Diagnostic;
-use marquee_services::imports::schedule::plan::Plan;
-use marquee_services::imports::schedule::plan::Report;
-use marquee_formats::import::SourceFile;
+use marquee_formats::import::{CheckedImport, Diagnostic, SourceFile};
+use marquee_formats::{csv_table, file_format};
+use marquee_ledger::AccountId;
+use marquee_services::catalog::CatalogWriter;
+use marquee_services::imports::schedule::plan::{Plan, Report};
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture, default_seat_map};
@@ -480,8 +475,7 @@ async fn a_plan_is_imported_into_a_venue() {
     let show = SalesFixture::open().await;
     let venue = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
     let venue = venue["venue"]["id"].as_str().unwrap().to_owned();
-    let plan =
-        serde_json::to_string(&marquee_formats::pretix::write("Studio", &default_seat_map())).unwrap();
+    let plan = serde_json::to_string(&marquee_formats::pretix::write("Studio", &default_seat_map())).unwrap();
     let given =
         ImportParams { venue: Some(venue), hall: Some("Small hall".to_owned()), ..ImportParams::default() };
     let checked = parse_import(&show.house, "plan.json", &plan, &given).unwrap();

@@ -3,16 +3,15 @@
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
 use crate::box_office::{open_till, till_path};
+use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::pdf_text;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
-use crate::pricing::sales_rule_pages::submit;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
 use crate::packages::pages::wait_until;
+use crate::pricing::sales_rule_pages::submit;
 use crate::web::pages::body_text;
 
 const NOTE: &str = "No goods <or> services were provided.";

@@ -6,15 +6,14 @@ use marquee_http::credentials::guest_tokens;
 use marquee_ledger::{OrganizationId, PerformanceId};
 use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::VenueDetails;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
+use marquee_state::catalog::{Action, CreatedEntity};
 use serde_json::{Value, json};
 
+use crate::back_office::signed_in_browser;
 use crate::fixtures::sales_fixture::{
     HoldTerms, ORGANIZER, STRANGER, SalesFixture, create_in_catalog, default_offer, default_seat_map,
     venue_facts,
 };
-use crate::back_office::signed_in_browser;
 use crate::web::pages::body_text;
 
 fn column(list: &Value, field: &str) -> Value {

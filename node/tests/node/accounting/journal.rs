@@ -3,26 +3,22 @@
 use std::time::Duration;
 
 use marquee_cluster::queries::ReadQuery;
-use marquee_services::accounting::queries::journal::JournalFilter;
-use marquee_services::accounting::queries::books::BooksQuery;
-use marquee_services::accounting::queries::books::BooksReport;
 use marquee_ledger::accounting::JournalSelection;
+use marquee_ledger::accounting::statement::{StatementCommand, StatementItem, StatementItemKind};
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
 use marquee_ledger::money::Initiator;
-use marquee_ledger::accounting::statement::StatementCommand;
-use marquee_ledger::accounting::statement::StatementItem;
-use marquee_ledger::accounting::statement::StatementItemKind;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{Command, Money, OrganizationId, Outcome};
+use marquee_services::accounting::queries::books::{BooksQuery, BooksReport};
+use marquee_services::accounting::queries::journal::JournalFilter;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::accounts::sessions::apply_ledger_command;
+use crate::back_office::{organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
 use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
 use crate::web::pages::body_text;
 

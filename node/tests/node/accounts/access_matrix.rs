@@ -1,14 +1,12 @@
 //! Access by members and API keys, beyond the matrix of routes and callers in `decisions/routes.txt`.
 
-use marquee_ledger::{AccountId, OrganizationId, VenueId};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::SessionId;
 use marquee_http::App;
-use marquee_state::levels;
+use marquee_ledger::{AccountId, OrganizationId, VenueId};
 use marquee_replication::GroupId;
 use marquee_services::organizations::api_keys::NewApiKey;
-use marquee_state::accounts::{Claims, EmailAddress};
+use marquee_state::accounts::{Claims, EmailAddress, Role, SessionId};
 use marquee_state::catalog::command::{Action, CreatedEntity};
+use marquee_state::levels;
 use marquee_state::organizations::{Command, Edit, MemberRole, Membership, ProfileField};
 use marquee_state::partition::Partition;
 use serde_json::{Value, json};

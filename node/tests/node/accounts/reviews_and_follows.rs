@@ -3,10 +3,7 @@
 use marquee_ledger::EventId;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::Schedule;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::Outcome;
-use marquee_state::catalog::ActionRequest;
+use marquee_state::catalog::{Action, ActionRequest, Actor, Outcome};
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::sign_in_browser;

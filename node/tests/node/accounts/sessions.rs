@@ -6,23 +6,16 @@ use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::Full;
 use marquee_config::{Limits, RateLimit, Settings};
+use marquee_ledger::catalog::layout::Area;
+use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::command::{
     AreaRequest, Command, HoldRequest, Holder, Outcome, PaymentChoice, Secret, Selection,
 };
-use marquee_ledger::catalog::layout::Area;
 use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{AccountId, EventId, HallId, Layout, Order, OrderId, PerformanceId};
-use marquee_services::accounts::NewAccount;
-use marquee_state::accounts::Password;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_services::accounts::create_account;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
+use marquee_services::accounts::{NewAccount, create_account};
+use marquee_state::accounts::{Password, Role, Roles};
+use marquee_state::catalog::{Action, Actor, CreatedEntity};
 use serde_json::{Value, json as value};
 
 use crate::fixtures::sales_fixture::{HoldTerms as SaleTerms, SalesFixture, default_offer, event_facts};

@@ -5,25 +5,21 @@ use std::time::Duration;
 
 use marquee_config::{RateLimit, Settings};
 use marquee_mail::MailCatcher;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
 use marquee_services::accounts::second_factor::ChangeRequest;
-use marquee_state::accounts::Password;
 use marquee_state::accounts::second_factor::TotpSecret;
+use marquee_state::accounts::{Password, Role, Roles, SessionId};
 use marquee_state::levels;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::confirm_email;
-use crate::operations::administration;
-use crate::operations::administration::create_and_sign_in;
-use crate::operations::administration::send_with_token;
 use crate::fixtures::sales_fixture::{PASSWORD, SalesFixture};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::fixtures::test_node::{TestResponse, build_request, send, with_json_body};
 use crate::messaging::transactional_email::{
     first_link, start_with_mail, start_with_mail_settings, wait_for_email,
 };
+use crate::operations::administration;
+use crate::operations::administration::{create_and_sign_in, send_with_token};
 use crate::web::pages::{Browser, body_text, field_value};
 
 const TWO_FACTOR: &str = "/v1/accounts/me/two-factor";

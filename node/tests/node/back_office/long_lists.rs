@@ -8,8 +8,8 @@ use futures_util::StreamExt;
 use http_body_util::{BodyExt, Full};
 use hyper_util::rt::TokioIo;
 use marquee_ledger::EventId;
-use marquee_state::catalog::Action;
 use marquee_services::catalog::CatalogWriter;
+use marquee_state::catalog::Action;
 use tokio::net::TcpStream;
 
 use super::organizer_browser;

@@ -7,9 +7,7 @@ mod navigation;
 use std::time::{Duration, Instant};
 
 use marquee_ledger::AccountId;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
+use marquee_state::accounts::{Role, Roles, SessionId};
 
 use crate::fixtures::sales_fixture::ORGANIZER;
 use crate::fixtures::test_node::{TestNode, TestResponse};

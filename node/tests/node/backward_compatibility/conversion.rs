@@ -5,20 +5,12 @@ use std::time::Duration;
 
 use marquee_ledger::audit::audit;
 use marquee_ledger::money::PurchaseState;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::money::currency::PostingAccount::Bank;
-use marquee_ledger::money::currency::PostingAccount::Chargebacks;
-use marquee_ledger::money::currency::PostingAccount::Fees;
-use marquee_ledger::money::currency::PostingAccount::Gateway;
-use marquee_ledger::money::currency::PostingAccount::Goodwill;
-use marquee_ledger::money::currency::PostingAccount::Owed;
-use marquee_ledger::money::currency::PostingAccount::Receivable;
-use marquee_ledger::money::currency::PostingAccount::Sales;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::money::currency::PostingAccount::{
+    Bank, Chargebacks, Fees, Gateway, Goodwill, Owed, Receivable, Sales,
+};
+use marquee_ledger::orders::order::{GatewayRefundState, Refund, RefundStatus};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AccountId, Command, Ledger, LogPosition, Options, Order, OrderId, Request, levels};
 use marquee_state::directory::DIRECTORY_GROUP;

@@ -20,29 +20,23 @@ use std::time::{Duration, SystemTime};
 
 use futures_util::future::select_all;
 use http_body_util::Full;
-use marquee_config::Settings;
-use marquee_ledger::audit::audit;
-use marquee_ledger::store::command_log::ChainLink;
-use marquee_ledger::store::command_log::link_at;
-use marquee_ledger::store::read::Reader;
 use marquee_cluster::membership::identity::ClusterMembership;
-use marquee_state::directory::DIRECTORY_GROUP;
+use marquee_cluster::replica::{Replica, Snapshot};
+use marquee_config::Settings;
 use marquee_http::App;
-use marquee_state::machine::ChangePublisher;
-use marquee_state::machine::GroupStateMachine;
-use marquee_state::machine::PublicChange;
-use marquee_state::machine::PublicSnapshot;
-use marquee_state::machine::Subscribers;
-use marquee_server::node::Node;
-use marquee_server::node::confirm_clock;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
+use marquee_ledger::audit::audit;
+use marquee_ledger::store::command_log::{ChainLink, link_at};
+use marquee_ledger::store::read::Reader;
 use marquee_replication::trust::Validity;
 use marquee_replication::{
     GroupId, LogContents, Machine as _, StateInspection, StoreOptions, applied_index, inspect_log,
     inspect_state,
 };
-use marquee_state::machine::PublicExtensions;
+use marquee_server::node::{Node, confirm_clock};
+use marquee_state::directory::DIRECTORY_GROUP;
+use marquee_state::machine::{
+    ChangePublisher, GroupStateMachine, PublicChange, PublicExtensions, PublicSnapshot, Subscribers,
+};
 use marquee_state::sales_index::SalesIndex;
 use redb::backends::InMemoryBackend;
 use redb::{Database, ReadTransaction, ReadableDatabase, TableHandle};
@@ -51,9 +45,9 @@ use tempfile::TempDir;
 use tokio::net::TcpListener;
 
 use self::old_levels::{Seller, unchanged_orders};
-use crate::operations::administration::CERTIFICATE_LIFETIME;
 use crate::fixtures::test_cluster::{wait_for_port, with_timeout};
 use crate::fixtures::test_node::{TestResponse, build_request, send, with_json_body as with_json};
+use crate::operations::administration::CERTIFICATE_LIFETIME;
 
 /// Password of the accounts in the recordings.
 const PASSWORD: &str = "correct horse battery";

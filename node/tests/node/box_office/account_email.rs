@@ -1,30 +1,23 @@
 //! The effect of an account's new e-mail address, its deletion and a guest's erasure on sellers' customers.
 
+use marquee_http::App;
 use marquee_ledger::customers::Customer;
 use marquee_ledger::{AccountId, OrderId};
-use marquee_state::accounts::Password;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
-use marquee_http::App;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::box_office::read_ledger;
 use marquee_state::accounts::command::UpdateAccount;
-use marquee_state::accounts::{Command, EmailAddress};
+use marquee_state::accounts::{Command, EmailAddress, Password, Role, Roles, SessionId};
 use marquee_state::directory::PENDING_EMAIL_CHANGES_RECORD;
 use serde_json::{Value, json};
 
-use crate::privacy::account_deletion::create_confirmed_account;
-use crate::customers::audiences::all_items;
-use crate::customers::audiences::buy;
-use crate::customers::audiences::sell;
 use super::{OfficeClient, expect_str, open_till, till_path};
-use crate::recovery::venue_takeover::BoxOfficeCluster;
+use crate::customers::audiences::{all_items, buy, sell};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::messaging::transactional_email::start_with_mail;
-use crate::packages::pages::IMPORTING;
-use crate::packages::pages::Season;
+use crate::packages::pages::{IMPORTING, Season};
+use crate::privacy::account_deletion::create_confirmed_account;
+use crate::recovery::venue_takeover::BoxOfficeCluster;
 
 const SUBSCRIBERS: &str =
     "Name;E-mail;Row;Seat\nAda;ada@example.com;A;1\nBo Lee;lee@example.com;B;1\nCy Lee;lee@example.com;B;2\n";

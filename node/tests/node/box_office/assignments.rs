@@ -14,11 +14,11 @@ use super::branches::operator_client;
 use super::credentials::join;
 use super::emails::enable_email;
 use super::{OfficeClient, till_path};
-use crate::operations::live_settings::wait_until;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
 use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::operations::live_settings::wait_until;
+use crate::recovery::venue_takeover::BoxOfficeCluster;
 
 const STAFF_URL: &str = "https://door.example.com";
 

@@ -2,18 +2,16 @@
 
 use http_body_util::Full;
 use marquee_ledger::{AccountId, OrganizationId};
-use marquee_state::accounts::Role;
 use marquee_services::box_office::read_ledger;
-use marquee_state::accounts::{Roles, SessionId};
+use marquee_state::accounts::{Role, Roles, SessionId};
 use serde_json::{Value, json};
 
 use super::branches::operator_client;
-use crate::packages::till::subscribe;
 use super::{OfficeClient, expect_str};
-use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
-use crate::fixtures::test_node::{build_request, send};
 use crate::checkout::page::assert_shows;
+use crate::fixtures::test_node::{build_request, send};
+use crate::packages::till::subscribe;
+use crate::recovery::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 use crate::web::pages::{Browser, body_text};
 
 /// The owner of the cluster's venues.

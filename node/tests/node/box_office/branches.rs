@@ -1,10 +1,8 @@
 //! Branches: resellers, and counters that go offline.
 
 use marquee_config::Settings;
+use marquee_ledger::accounting::statement::{StatementCommand, StatementItem, StatementItemKind};
 use marquee_ledger::money::Initiator;
-use marquee_ledger::accounting::statement::StatementCommand;
-use marquee_ledger::accounting::statement::StatementItem;
-use marquee_ledger::accounting::statement::StatementItemKind;
 use marquee_ledger::{AllotmentId, Command, Money, OfficeId, PackageId};
 use marquee_services::tickets::codes::TicketClaims;
 use serde_json::{Value, json};

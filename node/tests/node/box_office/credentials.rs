@@ -1,20 +1,18 @@
 //! The credentials of members who are removed or demoted.
 
 use marquee_config::{AllowedEndpoints, Settings};
-use marquee_ledger::{AccountId, OfficeId, OrganizationId};
-use marquee_state::accounts::Role;
 use marquee_http::App;
-use marquee_state::accounts::EmailAddress;
+use marquee_ledger::{AccountId, OfficeId, OrganizationId};
+use marquee_state::accounts::{EmailAddress, Role};
 use marquee_state::organizations::{Command, Edit, MemberRole, Membership};
 use serde_json::{Value, json};
 
 use super::branches::operator_client;
 use super::{OfficeClient, expect_str, set_up_box_office};
+use crate::back_office::{organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
 use crate::payments::payouts::call_gateway;
 use crate::web::pages::{Browser, body_text};
 
@@ -77,8 +75,10 @@ async fn the_api_ends_sign_ins_and_the_page_also_ends_integrations() {
     let rotated = owner.post("webhook-endpoints", hook.clone()).await;
     leaver.post(&format!("webhook-endpoints/{}/secret", expect_str(&rotated["id"])), Value::Null).await;
     let untouched = owner.post("webhook-endpoints", hook).await;
-    let older =
-        marquee_ledger::box_office::member::OfficeRole::Scanner { gate: "West".to_owned(), may_search: false };
+    let older = marquee_ledger::box_office::member::OfficeRole::Scanner {
+        gate: "West".to_owned(),
+        may_search: false,
+    };
     let permissions = marquee_ledger::box_office::member::ClerkPermissions::default();
     marquee_services::box_office::members::add(
         &show.house.app.replica,

@@ -4,8 +4,8 @@ use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use marquee_config::{CashDrawer, Settings, TerminalKind, TillDevices};
 use marquee_api::box_office::devices::unprinted_receipts;
+use marquee_config::{CashDrawer, Settings, TerminalKind, TillDevices};
 use marquee_ledger::OfficeId;
 use marquee_ledger::store::rows_read::RowCounter;
 use marquee_print::escpos::{PROGRESS_REQUEST, STATUS_REQUEST, STATUS_RESPONSE_LEN};

@@ -1,11 +1,11 @@
 //! E-mails and payments of venues whose leader has no provider settings.
 
+use marquee_cluster::replica::Failure;
 use marquee_config::{Mail, MailServer, Payments};
+use marquee_http::App;
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::{OrderId, OrganizationId};
 use marquee_mail::MailCatcher;
-use marquee_http::App;
-use marquee_cluster::replica::Failure;
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::{
     Command, DeliveryFeedback, MessageDraft, MessageId, MessageStatus, MessageSubject,
@@ -17,8 +17,8 @@ use serde_json::json;
 use super::branches::operator_client;
 use super::credentials::join;
 use super::{best_seats_sale, till_path};
-use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::messaging::transactional_email::wait_for_email;
+use crate::recovery::venue_takeover::BoxOfficeCluster;
 
 /// Restarts the full nodes with an SMTP server, and the box office with neither that nor a gateway.
 pub(crate) async fn enable_email(cluster: &mut BoxOfficeCluster) -> MailCatcher {

@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 
 use super::baskets::{printed_code, printout};
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::back_office::organizer_browser;
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::gift_cards::sales::{gift_card, offer};
-use crate::back_office::organizer_browser;
 use crate::web::pages::body_text;
 
 async fn offer_at_till(show: &SalesFixture, clerk: &OfficeClient, office: OfficeId) -> String {

@@ -7,8 +7,8 @@ use marquee_ledger::OrganizationId;
 use serde_json::{Value, json};
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
-use crate::fixtures::sales_fixture::ORGANIZER;
 use crate::back_office::organizer_browser;
+use crate::fixtures::sales_fixture::ORGANIZER;
 use crate::web::pages::body_text;
 
 #[tokio::test]

@@ -1,6 +1,5 @@
 //! The box office API.
 
-mod phone_orders;
 mod account_email;
 mod assignments;
 mod back_office;
@@ -15,6 +14,7 @@ mod invoices;
 mod offline;
 mod order_pages;
 mod order_search;
+mod phone_orders;
 mod prices;
 mod purchase_lookup;
 mod reports;
@@ -43,7 +43,13 @@ pub(crate) struct OfficeClient {
 }
 
 impl OfficeClient {
-    pub(crate) async fn send_with_key(&self, key: Option<&str>, method: &str, path: &str, body: Value) -> TestResponse {
+    pub(crate) async fn send_with_key(
+        &self,
+        key: Option<&str>,
+        method: &str,
+        path: &str,
+        body: Value,
+    ) -> TestResponse {
         let headers = [("authorization", self.bearer.as_str()), ("idempotency-key", key.unwrap_or_default())];
         let headers = headers.into_iter().filter(|(_name, value)| !value.is_empty());
         let request = headers
@@ -140,7 +146,9 @@ impl OfficeClient {
 }
 
 /// Sets up a performance on sale with its box office, its organizer and a clerk at an open till.
-pub(crate) async fn set_up_box_office(settings: Settings) -> (SalesFixture, OfficeId, OfficeClient, OfficeClient) {
+pub(crate) async fn set_up_box_office(
+    settings: Settings,
+) -> (SalesFixture, OfficeId, OfficeClient, OfficeClient) {
     let show = SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
     let (office, organizer, clerk) = open_till(&show).await;
     (show, office, organizer, clerk)

@@ -1,16 +1,15 @@
 //! An offline box office that has lost `feed.redb`.
 
-use marquee_services::orders::queries::lookup::look_up;
 use std::fs;
 
-use marquee_cluster::queries::indexed::Selection;
-use marquee_services::orders::queries::lookup::LookupQuery;
-use marquee_services::orders::queries::order_list::OrderFilter;
-use marquee_ledger::{OfficeId, OrganizationId};
 use marquee_cluster::public_cache::offline_copy;
+use marquee_cluster::queries::indexed::Selection;
 use marquee_http::App;
+use marquee_ledger::{OfficeId, OrganizationId};
 use marquee_replication::GroupId;
 use marquee_services::box_office::read_ledger;
+use marquee_services::orders::queries::lookup::{LookupQuery, look_up};
+use marquee_services::orders::queries::order_list::OrderFilter;
 use marquee_state::organizations::MemberRole;
 use serde_json::{Value, json};
 

@@ -5,12 +5,9 @@ use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::back_office::{expect_redirect, organizer_browser, poll_page, signed_in_browser};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::back_office::poll_page;
-use crate::back_office::signed_in_browser;
 use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
 use crate::web::pages::{body_text, field_value};
 

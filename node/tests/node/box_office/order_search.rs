@@ -3,20 +3,20 @@
 use std::cmp::Reverse;
 
 use marquee_cluster::queries::indexed::Selection;
-use marquee_services::orders::queries::order_list::OrderFilter;
 use marquee_config::Settings;
-use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::orders::eligibility::Channel;
+use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{EventId, Order, OrderId, OrganizationId};
 use marquee_services::box_office::read_ledger;
+use marquee_services::orders::queries::order_list::OrderFilter;
 use marquee_state::catalog::Change;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::sales_index::{KeyRange, View};
 use serde_json::{Value, json};
 
 use super::{OfficeClient, expect_str, set_up_box_office, till_path};
-use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::back_office::organizer_browser;
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::web::pages::body_text;
 
 const NAMES: [&str; 8] = [

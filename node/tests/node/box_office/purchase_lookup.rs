@@ -1,21 +1,19 @@
 //! Staff find a purchase as one row, and open it as a whole.
 
-use marquee_services::customers::queries::customers::customer_orders;
-use marquee_services::customers::queries::customers::CustomerOrdersQuery;
-use marquee_services::orders::queries::order_list::OrderFilter;
 use marquee_config::Settings;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{OfficeId, Order, OrderId};
+use marquee_services::customers::queries::customers::{CustomerOrdersQuery, customer_orders};
+use marquee_services::orders::queries::order_list::OrderFilter;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::packages::till::season;
-use crate::packages::till::subscribe;
 use super::{OfficeClient, expect_str, set_up_box_office, till_path};
-use crate::fixtures::sales_fixture::SalesFixture;
-use crate::support::conversations::staff_browser;
 use crate::back_office::organizer_browser;
 use crate::checkout::page::assert_shows;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::packages::till::{season, subscribe};
+use crate::support::conversations::staff_browser;
 use crate::web::pages::body_text;
 
 /// Two season tickets of Ada, each for two dates. The older one has its first date canceled and its second one exchanged.

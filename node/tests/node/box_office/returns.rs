@@ -5,8 +5,8 @@ use marquee_ledger::OfficeId;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
-use crate::fixtures::sales_fixture::PASSWORD;
 use crate::back_office::organizer_browser;
+use crate::fixtures::sales_fixture::PASSWORD;
 use crate::web::pages::body_text;
 
 async fn permissions_path(organizer: &OfficeClient, office: OfficeId) -> String {

@@ -5,17 +5,14 @@ use marquee_state::catalog::{Action, ActionRequest, Actor};
 use serde_json::{Value, json};
 
 use super::{OfficeClient, expect_str, open_till};
+use crate::back_office::organizer_browser;
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture, default_offer, default_seat_map};
 use crate::gift_cards::sales::pdf_text;
+use crate::imports::orders::upload;
 use crate::messaging::transactional_email::{
     first_link, start_with_mail, start_with_mail_settings, wait_for_email,
 };
-use crate::back_office::organizer_browser;
-use crate::imports::orders::upload;
-use crate::packages::pages::IMPORTING;
-use crate::packages::pages::SUBSCRIBERS;
-use crate::packages::pages::Season;
-use crate::packages::pages::post;
+use crate::packages::pages::{IMPORTING, SUBSCRIBERS, Season, post};
 use crate::tickets::wallets::providers::MockProviders;
 use crate::web::pages::{Browser, body_text};
 

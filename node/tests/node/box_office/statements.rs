@@ -3,21 +3,19 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use marquee_services::accounting::queries::statements::StatementSelection;
-use marquee_services::accounting::queries::statements::StatementsQuery;
 use marquee_config::Settings;
 use marquee_ledger::{OfficeId, OrganizationId};
-use marquee_state::accounts::Role;
+use marquee_services::accounting::queries::statements::{StatementSelection, StatementsQuery};
 use marquee_services::payments::gateway_jobs::run_gateway_jobs;
+use marquee_state::accounts::Role;
 use marquee_state::partition::Partition;
 use serde_json::{Value, json};
 
-use crate::organizations::shared_venue::share_venue;
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::back_office::{organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
+use crate::organizations::shared_venue::share_venue;
 use crate::payments::payouts::call_gateway;
 use crate::web::pages::body_text;
 

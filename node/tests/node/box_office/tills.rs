@@ -3,8 +3,7 @@
 use marquee_config::Settings;
 use marquee_ledger::{OfficeId, OrganizationId, VenueId};
 use marquee_state::accounts::Role;
-use marquee_state::directory::Command;
-use marquee_state::directory::DIRECTORY_GROUP;
+use marquee_state::directory::{Command, DIRECTORY_GROUP};
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};

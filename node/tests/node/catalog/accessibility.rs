@@ -1,18 +1,14 @@
 //! Accessibility features such as captions and sign language: setting, displaying and searching for them.
 
-use marquee_state::accounts::Role;
-use marquee_state::catalog::entity::Aid;
 use marquee_formats::csv_table;
 use marquee_formats::forms::TermsForm;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::entity::Aid;
 use serde_json::{Value, json};
 
-use crate::search::queries::result_titles;
-use crate::search::queries::search_page;
-use crate::search::queries::wait_for_index;
+use crate::back_office::{expect_redirect, organizer_browser, override_fields};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::back_office::override_fields;
+use crate::search::queries::{result_titles, search_page, wait_for_index};
 use crate::web::pages::{body_text, field_value};
 
 /// Builds the request body that updates the performance with the given accessibility features.

@@ -1,11 +1,9 @@
 //! Home page shelves, showtimes, performer pages, and followed items that are far away.
 
 use marquee_ledger::{EventId, HallId, PerformanceId, VenueId};
-use marquee_state::catalog::Action;
-use marquee_state::catalog::entity::EventDetails;
-use marquee_state::catalog::entity::Point;
-use marquee_state::catalog::entity::VenueDetails;
 use marquee_services::search::themed_lists::ThemedLists;
+use marquee_state::catalog::Action;
+use marquee_state::catalog::entity::{EventDetails, Point, VenueDetails};
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{

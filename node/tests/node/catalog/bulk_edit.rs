@@ -3,9 +3,7 @@
 use marquee_state::accounts::Role;
 use serde_json::json;
 
-use crate::back_office::element_text;
-use crate::back_office::invalid_fields;
-use crate::back_office::organizer_browser;
+use crate::back_office::{element_text, invalid_fields, organizer_browser};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{Browser, body_text};

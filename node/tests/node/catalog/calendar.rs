@@ -5,31 +5,22 @@ use std::sync::Arc;
 
 use marquee_config::Settings;
 use marquee_ledger::{EventId, HallId, OrganizationId, VenueId};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
 use marquee_services::RequestContext;
 use marquee_services::catalog::planner::{Planner, Slot};
-use marquee_services::pricing::terms::LayerChange;
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::TermsLayer;
-use marquee_state::catalog::terms::TermsPrice;
-use marquee_state::catalog::terms::TermsScope;
-use marquee_services::pricing::terms::new_list_id;
-use marquee_services::pricing::terms::save_change;
 use marquee_services::catalog::{CatalogWriter, WriteError};
+use marquee_services::pricing::terms::{LayerChange, new_list_id, save_change};
+use marquee_state::accounts::{Role, Roles, SessionId};
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::terms::{ListChoice, TermsLayer, TermsPrice, TermsScope};
 use serde_json::json;
 
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::invalid_fields;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
+use crate::back_office::{
+    element_text, expect_redirect, invalid_fields, organizer_browser, signed_in_browser,
+};
+use crate::checkout::page::add_performance;
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::checkout::page::add_performance;
 use crate::web::pages::{body_text, field_value};
 
 const WEEK: &str = "/organizer/calendar?from=2099-02-26";

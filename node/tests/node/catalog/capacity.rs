@@ -4,14 +4,11 @@ use marquee_ledger::PerformanceId;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::pricing::sales_rule_pages::submit;
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::invalid_fields;
-use crate::back_office::organizer_browser;
+use crate::back_office::{element_text, expect_redirect, invalid_fields, organizer_browser};
+use crate::checkout::page::add_performance;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::checkout::page::add_performance;
+use crate::pricing::sales_rule_pages::submit;
 use crate::web::pages::{body_text, field_value};
 
 async fn call(show: &SalesFixture, method: &str, path: &str, body: &Value) -> TestResponse {

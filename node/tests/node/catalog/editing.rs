@@ -7,10 +7,7 @@ use marquee_config::{CatalogQuotas, Settings};
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, Secret, Selection};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, Command, Request as LedgerRequest};
-use marquee_state::accounts::Claims;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
+use marquee_state::accounts::{Claims, Role, Roles, SessionId};
 use serde_json::{Value, json};
 
 use crate::fixtures::test_node::{TestNode, TestResponse, build_request};

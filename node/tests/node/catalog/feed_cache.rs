@@ -5,17 +5,13 @@ use std::time::Duration;
 
 use flate2::read::GzDecoder;
 use marquee_ledger::{AccountId, EventId, PerformanceId};
-use marquee_state::catalog::Action;
-use marquee_state::catalog::EventKind;
 use marquee_state::accounts::{Command, FollowTarget};
+use marquee_state::catalog::{Action, EventKind};
 use serde_json::{Value, json};
 
-use crate::search::queries::apply_catalog_action;
-use crate::search::queries::build_event_facts;
-use crate::search::queries::create_event_on_sale;
-use crate::search::queries::wait_for_index;
 use crate::fixtures::sales_fixture::{PASSWORD, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
+use crate::search::queries::{apply_catalog_action, build_event_facts, create_event_on_sale, wait_for_index};
 
 struct Visitor<'s> {
     show: &'s SalesFixture,

@@ -1,19 +1,19 @@
 //! The catalog: editing, importing, browsing and searching it.
 
+mod accessibility;
+mod browsing;
 mod bulk_edit;
 mod calendar;
 mod capacity;
+pub(crate) mod editing;
+mod feed_cache;
 pub(crate) mod images;
 mod performance_forms;
 mod publishing;
 mod seat_words;
 mod standing_events;
-mod timed_entry;
-mod venues_and_events;
-mod accessibility;
-mod browsing;
-pub(crate) mod editing;
-mod feed_cache;
 mod syndication;
+mod timed_entry;
 mod timetable;
+mod venues_and_events;
 pub(crate) mod visitor_notes;

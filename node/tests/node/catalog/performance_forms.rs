@@ -1,15 +1,11 @@
 //! Creating single performances and series.
 
 use marquee_config::CatalogQuotas;
-use marquee_state::catalog::Action;
 use marquee_services::catalog::CatalogWriter;
+use marquee_state::catalog::Action;
 use serde_json::json;
 
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::invalid_fields;
-use crate::back_office::organizer_browser;
-use crate::back_office::override_fields;
+use crate::back_office::{element_text, expect_redirect, invalid_fields, organizer_browser, override_fields};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{assert_page, body_text, field_value};

@@ -4,16 +4,13 @@ use std::collections::BTreeSet;
 
 use marquee_state::accounts::Role;
 
-use crate::pricing::sales_rule_pages::between;
-use crate::pricing::sales_rule_pages::submit;
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
+use crate::back_office::{expect_redirect, organizer_browser, signed_in_browser};
+use crate::checkout::page;
 use crate::fixtures::sales_fixture::STRANGER;
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::pdf_text;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::checkout::page;
+use crate::pricing::sales_rule_pages::{between, submit};
 use crate::web::pages::{Browser, body_text};
 
 const FORM: &str = "/organizer/events/new-standing";

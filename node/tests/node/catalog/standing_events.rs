@@ -4,14 +4,10 @@ use marquee_ledger::{EventId, PerformanceId};
 use marquee_state::accounts::Role;
 use serde_json::json;
 
-use crate::pricing::sales_rule_pages::submit;
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::invalid_fields;
-use crate::back_office::override_fields;
-use crate::back_office::signed_in_browser;
+use crate::back_office::{element_text, expect_redirect, invalid_fields, override_fields, signed_in_browser};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
+use crate::pricing::sales_rule_pages::submit;
 use crate::web::pages::{body_text, field_value};
 
 const PATH: &str = "/organizer/events/new-standing";

@@ -3,12 +3,7 @@
 use std::sync::Arc;
 
 use marquee_ledger::EventId;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::Change;
-use marquee_state::catalog::Event;
-use marquee_state::catalog::Outcome;
-use marquee_state::catalog::ActionRequest;
+use marquee_state::catalog::{Action, ActionRequest, Actor, Change, Event, Outcome};
 use serde_json::Value;
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture, event_facts};

@@ -7,11 +7,7 @@ use marquee_state::catalog::Action;
 use marquee_state::catalog::seat_map::SeatColumns;
 use serde_json::{Value, json};
 
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::invalid_fields;
-use crate::back_office::organizer_browser;
-use crate::back_office::override_fields;
+use crate::back_office::{element_text, expect_redirect, invalid_fields, organizer_browser, override_fields};
 use crate::fixtures::sales_fixture::{
     ORGANIZER, SalesFixture, create_in_catalog, default_seat_map, event_facts, venue_facts,
 };

@@ -2,9 +2,8 @@
 
 use serde_json::json;
 
+use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::sales_fixture::SalesFixture;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
 use crate::web::pages::{Browser, body_text};
 
 #[tokio::test]

@@ -2,10 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::back_office::expect_redirect;
-use crate::back_office::invalid_fields;
-use crate::back_office::organizer_browser;
-use crate::back_office::override_fields;
+use crate::back_office::{expect_redirect, invalid_fields, organizer_browser, override_fields};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::test_node::TestNode;
 use crate::web::pages::{assert_page, body_text, field_value};

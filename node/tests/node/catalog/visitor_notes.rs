@@ -3,11 +3,11 @@
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
+use crate::checkout::page::assert_shows;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::pdf_text;
-use crate::back_office::organizer_browser;
-use crate::checkout::page::assert_shows;
 
 /// Updates an event through the API, with `fields` besides its title.
 pub(crate) async fn put_event(show: &SalesFixture, event: &str, mut fields: Value) -> TestResponse {

@@ -4,25 +4,22 @@ use std::collections::BTreeMap;
 
 use marquee_config::Settings;
 use marquee_ledger::{BookingNumber, HoldId};
-use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
 use marquee_payments::IntentId;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::messaging::email_delivery::emails_for_order;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::{Action, CreatedEntity};
 use marquee_state::messages::MessageStatus;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
+use crate::back_office::organizer_browser;
 use crate::catalog::editing::CatalogClient;
+use crate::checkout::page::{add_performance, assert_shows, submit};
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture, create_in_catalog, event_facts};
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
 use crate::payments::gateway_changes::change_at_gateway;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
-use crate::checkout::page::submit;
 use crate::pricing::promo_codes::manage;
 use crate::web::pages::{Browser, body_text, field_value};
 

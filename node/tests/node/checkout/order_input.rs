@@ -4,11 +4,9 @@ use marquee_ledger::reports::campaigns::Campaign;
 use marquee_ledger::{HoldId, OrderId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::read_ledger;
-use marquee_services::checkout::basket_use_cases::BasketItem;
+use marquee_services::checkout::basket_use_cases::{BasketItem, book_basket};
+use marquee_services::checkout::use_cases::{OrderInput, book_hold};
 use marquee_services::sales::input::Contact;
-use marquee_services::checkout::use_cases::OrderInput;
-use marquee_services::checkout::basket_use_cases::book_basket;
-use marquee_services::checkout::use_cases::book_hold;
 
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::gift_cards::spending::issue;

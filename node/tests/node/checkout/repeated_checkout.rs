@@ -2,10 +2,9 @@
 
 use marquee_replication::GroupId;
 
+use crate::checkout::redirect_reads::{CookieJar, browse};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::three_nodes::ThreeNodeCluster;
-use crate::checkout::redirect_reads::CookieJar;
-use crate::checkout::redirect_reads::browse;
 use crate::web::pages::{Browser, body_text, field_value};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

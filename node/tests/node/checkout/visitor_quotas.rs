@@ -2,8 +2,7 @@
 
 use marquee_config::Settings;
 use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
+use marquee_state::catalog::{Action, CreatedEntity};
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{BUYER, HoldTerms, PASSWORD, create_in_catalog, default_offer};

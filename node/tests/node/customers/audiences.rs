@@ -6,15 +6,11 @@ use marquee_ledger::{EventId, PerformanceId};
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::box_office::OfficeClient;
-use crate::box_office::best_seats_sale;
-use crate::box_office::expect_str;
-use crate::box_office::open_till;
-use crate::box_office::till_path;
-use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::back_office::organizer_browser;
+use crate::box_office::{OfficeClient, best_seats_sale, expect_str, open_till, till_path};
 use crate::checkout::baskets::add_play;
 use crate::checkout::page::assert_shows;
+use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::imports::orders::upload;
 use crate::web::pages::body_text;
 

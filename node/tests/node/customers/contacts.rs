@@ -5,22 +5,15 @@ use marquee_ledger::customers::contact::ContactDetails;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::box_office::OfficeClient;
-use crate::box_office::best_seats_sale;
-use crate::box_office::expect_str;
-use crate::box_office::open_till;
-use crate::box_office::till_path;
 use crate::accounts::email_verification::confirm_email;
-use crate::organizations::teams::wait_for_audit_entries;
-use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
-use crate::messaging::transactional_email::start_with_mail;
 use crate::back_office::organizer_browser;
+use crate::box_office::{OfficeClient, best_seats_sale, expect_str, open_till, till_path};
 use crate::checkout::page::assert_shows;
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::imports::orders::upload;
-use crate::packages::pages::IMPORTING;
-use crate::packages::pages::SUBSCRIBERS;
-use crate::packages::pages::Season;
-use crate::packages::pages::post;
+use crate::messaging::transactional_email::start_with_mail;
+use crate::organizations::teams::wait_for_audit_entries;
+use crate::packages::pages::{IMPORTING, SUBSCRIBERS, Season, post};
 use crate::web::pages::body_text;
 
 /// Sells one seat for cash, with further fields of the sale. Returns the booking's id.

@@ -1,27 +1,19 @@
 //! Staff find a caller by a misheard name, a phone number or a card's code, also before the first order.
 
-use marquee_services::orders::queries::lookup::look_up;
 use marquee_cluster::queries::indexed::Selection;
-use marquee_services::orders::queries::lookup::LookupQuery;
-use marquee_services::orders::queries::order_list::OrderFilter;
 use marquee_ledger::OrganizationId;
+use marquee_services::orders::queries::lookup::{LookupQuery, look_up};
+use marquee_services::orders::queries::order_list::OrderFilter;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::box_office::OfficeClient;
-use crate::box_office::best_seats_sale;
-use crate::box_office::expect_str;
-use crate::box_office::open_till;
-use crate::box_office::till_path;
+use crate::back_office::{organizer_browser, signed_in_browser};
+use crate::box_office::{OfficeClient, best_seats_sale, expect_str, open_till, till_path};
+use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::gift_cards::spending;
+use crate::packages::pages::{IMPORTING, Season};
 use crate::support::conversations::staff_browser;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
-use crate::packages::pages::IMPORTING;
-use crate::packages::pages::Season;
 use crate::web::pages::body_text;
 
 async fn find(show: &SalesFixture, clerk: &OfficeClient, words: &str) -> Value {

@@ -1,23 +1,21 @@
 //! The customer list and marketing consent.
 
-use marquee_services::customers::queries::customers::customer_orders;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use http_body_util::Full;
-use marquee_services::customers::queries::customers::CustomerOrdersQuery;
 use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::replica::Replica;
-use marquee_services::customers::queries::customer_list::CustomerScan;
 use marquee_ledger::OrganizationId;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::{Roles, SessionId};
+use marquee_services::customers::queries::customer_list::CustomerScan;
+use marquee_services::customers::queries::customers::{CustomerOrdersQuery, customer_orders};
+use marquee_state::accounts::{Role, Roles, SessionId};
 use serde_json::{Value, json};
 
+use crate::back_office::signed_in_browser;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_node::{build_request, send, with_json_body};
 use crate::fixtures::three_nodes::{PerformanceOnSale, ThreeNodeCluster};
-use crate::back_office::signed_in_browser;
 use crate::web::pages::{Browser, body_text};
 
 async fn buy(show: &SalesFixture, email: &str, seat: usize, consent: bool) -> Value {

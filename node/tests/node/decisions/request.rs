@@ -7,8 +7,8 @@ use bytes::Bytes;
 use http_body_util::Full;
 
 use super::split_word;
-use crate::fixtures::test_node::{TestResponse, build_request, try_send_unlogged};
 use crate::catalog::images::generate_gif;
+use crate::fixtures::test_node::{TestResponse, build_request, try_send_unlogged};
 
 /// The decision for each start of a response's summary. The first match counts, and no match means `failed`.
 const DECISIONS: &str = "403:csrf=failed 401=denied 403=denied 404=denied 303::/sign-in?then=denied 303::/sell=denied \

@@ -8,13 +8,11 @@ use marquee_config::Settings;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_mail::MailCatcher;
-use marquee_state::accounts::Role;
+use marquee_outbound::{Secret, StandardWebhook};
 use marquee_payments::sandbox::DEFAULT_WEBHOOK_SECRET;
-use marquee_outbound::Secret;
-use marquee_outbound::StandardWebhook;
 use marquee_services::orders::after_sales::buyer_proof;
-use marquee_state::accounts::EmailAddress;
 use marquee_state::accounts::second_factor::TotpSecret;
+use marquee_state::accounts::{EmailAddress, Role};
 use marquee_state::organizations::{Command, Edit, MemberRole, Membership};
 use regex::Regex;
 use serde_json::{Value, json};
@@ -22,12 +20,12 @@ use tempfile::TempDir;
 
 use super::request::{Outcome, send_line};
 use super::{Section, read_file, read_sections, split_word};
-use crate::operations::administration::create_and_sign_in;
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::test_node::TestNode;
 use crate::messaging::transactional_email::start_with_mail_in;
-use crate::webhooks::MockEndpoint;
+use crate::operations::administration::create_and_sign_in;
 use crate::web::pages::{body_text, field_value};
+use crate::webhooks::MockEndpoint;
 
 pub(super) struct Scenario {
     fixture: SalesFixture,

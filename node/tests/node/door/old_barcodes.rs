@@ -4,23 +4,17 @@ use http_body_util::Full;
 use marquee_config::Settings;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::{OrganizationId, PerformanceId};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
-use marquee_services::door::old_barcodes::barcode_digest;
 use marquee_services::box_office::read_ledger;
+use marquee_services::door::old_barcodes::barcode_digest;
+use marquee_state::accounts::{Role, Roles, SessionId};
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
 use crate::box_office::branches::operator_client;
-use crate::box_office::OfficeClient;
-use crate::box_office::best_seats_sale;
-use crate::box_office::expect_str;
-use crate::box_office::set_up_box_office;
-use crate::box_office::till_path;
+use crate::box_office::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::{self, build_request};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
-use crate::back_office::organizer_browser;
 use crate::web::pages::body_text;
 
 const BARCODES: [&str; 4] = ["004711000001", "7-4K2PQ", "tkt_Old", "https://example.org/t?id=ü"];

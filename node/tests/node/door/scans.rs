@@ -3,15 +3,11 @@
 use futures_util::future::join_all;
 use marquee_config::Settings;
 use marquee_ledger::door::AdmissionRules;
-use marquee_state::catalog::Change;
-use marquee_state::catalog::Event;
 use marquee_services::door::scanning::set_rules;
-use marquee_state::catalog::Performance;
+use marquee_state::catalog::{Change, Event, Performance};
 use serde_json::{Value, json};
 
-use crate::box_office::expect_str;
-use crate::box_office::set_up_box_office;
-use crate::box_office::till_path;
+use crate::box_office::{expect_str, set_up_box_office, till_path};
 
 #[tokio::test]
 async fn concurrent_scans_admit_a_ticket_once() {

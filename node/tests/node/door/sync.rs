@@ -4,23 +4,17 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use marquee_config::Settings;
-use marquee_ledger::{OfficeId, PerformanceId};
 use marquee_http::App;
+use marquee_ledger::{OfficeId, PerformanceId};
 use marquee_replication::GroupId;
 use marquee_services::door::scanning::encrypt_for_ticket;
 use serde_json::{Value, json};
 
 use crate::box_office::branches::operator_client;
-use crate::packages::till::season;
-use crate::packages::till::subscribe;
-use crate::box_office::OfficeClient;
-use crate::box_office::best_seats_sale;
-use crate::box_office::expect_str;
-use crate::box_office::set_up_box_office;
-use crate::box_office::till_path;
-use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
+use crate::box_office::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::fixtures::test_cluster::with_timeout;
+use crate::packages::till::{season, subscribe};
+use crate::recovery::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 /// A scanner for one performance, which remembers its versions.
 struct Scanner {

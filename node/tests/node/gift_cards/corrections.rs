@@ -2,15 +2,14 @@
 
 use serde_json::{Value, json};
 
-use crate::organizations::status::Seller;
-use crate::organizations::status::id_of;
-use crate::organizations::teams::wait_for_audit_entries;
+use crate::back_office::organizer_browser;
+use crate::checkout::page::assert_shows;
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::{gift_card, offer};
 use crate::gift_cards::spending::{import, issue, venue};
-use crate::back_office::organizer_browser;
-use crate::checkout::page::assert_shows;
+use crate::organizations::status::{Seller, id_of};
+use crate::organizations::teams::wait_for_audit_entries;
 use crate::web::pages::{body_text, field_value};
 
 async fn purchase(show: &SalesFixture, hold: &Value, codes: &[&str]) -> Value {

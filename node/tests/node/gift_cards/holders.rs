@@ -3,13 +3,12 @@
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::sign_in_browser;
+use crate::back_office::organizer_browser;
+use crate::checkout::page::{assert_shows, submit};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::{offer, pdf_text};
 use crate::gift_cards::spending::{import, issue, submit_cards, venue};
-use crate::back_office::organizer_browser;
-use crate::checkout::page::assert_shows;
-use crate::checkout::page::submit;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// Holds seats, and returns the checkout with its path.

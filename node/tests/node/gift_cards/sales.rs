@@ -5,20 +5,18 @@ use std::time::Duration;
 
 use marquee_config::Retention;
 use marquee_ledger::{OrganizationId, VenueId};
+use marquee_services::privacy::retention::{ReceiptCursors, apply_retention};
 use marquee_state::accounts::Role;
-use marquee_services::privacy::retention::ReceiptCursors;
-use marquee_services::privacy::retention::apply_retention;
 use serde_json::{Value, json};
 
+use crate::back_office::{expect_redirect, organizer_browser};
 use crate::fixtures::host_fixture::give_host;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
+use crate::web::pages::{Browser, assert_page, body_text};
 use crate::webhooks;
 use crate::webhooks::MockEndpoint;
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::web::pages::{Browser, assert_page, body_text};
 
 const MESSAGE: &str = "For <b>Zoe</b>";
 

@@ -4,12 +4,11 @@ use http_body_util::Full;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
+use crate::checkout::page::{assert_shows, submit};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
-use crate::checkout::page::assert_shows;
-use crate::checkout::page::submit;
 use crate::web::pages::{Browser, body_text, field_value};
 
 pub(crate) fn venue(show: &SalesFixture) -> String {

@@ -3,14 +3,12 @@
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::transactional_email::start_with_mail;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
 use crate::pricing::promo_codes::manage;
-use crate::waitlist::confirm;
-use crate::waitlist::set_offers;
+use crate::waitlist::{confirm, set_offers};
 use crate::web::pages::{Browser, body_text, field_value};
 
 const PARTY_FORM: &str = "data-testid=\"waitlist\"";

@@ -4,11 +4,9 @@ use marquee_config::Settings;
 use marquee_state::accounts::Role;
 use serde_json::json;
 
+use crate::checkout::page::{add_performance, assert_shows, submit};
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
-use crate::checkout::page::submit;
 use crate::pricing::promo_codes::manage;
 use crate::web::pages::{Browser, body_text, field_value};
 

@@ -3,16 +3,10 @@
 use std::sync::Mutex;
 
 use marquee_config::SalesDefaults;
+use marquee_formats::import::{CheckedImport, SourceFile, check};
 use marquee_ledger::AccountId;
 use marquee_services::catalog::CatalogWriter;
-use marquee_formats::import::CheckedImport;
-use marquee_services::imports::schedule::plan::ObjectCounts;
-use marquee_services::imports::schedule::plan::Plan;
-use marquee_services::imports::schedule::plan::Progress;
-use marquee_services::imports::schedule::plan::Report;
-use marquee_formats::import::SourceFile;
-use marquee_formats::import::check;
-use marquee_formats::import::check;
+use marquee_services::imports::schedule::plan::{ObjectCounts, Plan, Progress, Report};
 
 use crate::fixtures::test_node::TestNode;
 

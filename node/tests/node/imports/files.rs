@@ -2,23 +2,18 @@
 
 use http_body_util::Full;
 use marquee_config::SalesDefaults;
-use marquee_state::accounts::Role;
-use marquee_services::catalog::CatalogWriter;
 use marquee_formats::file_format::ImportParams;
-use marquee_formats::jsonld::parse_terms;
-use marquee_services::imports::schedule::importer::Confirmation;
 use marquee_formats::import::ImportInput;
-use marquee_services::imports::schedule::importer::ImportOptions;
-use marquee_services::imports::schedule::importer::ImportOutcome;
-use marquee_services::imports::schedule::importer::Importer;
+use marquee_formats::jsonld::parse_terms;
+use marquee_services::catalog::CatalogWriter;
+use marquee_services::imports::schedule::importer::{Confirmation, ImportOptions, ImportOutcome, Importer};
 use marquee_services::imports::schedule::plan::Plan;
+use marquee_state::accounts::Role;
 use serde_json::json;
 
+use crate::accounting::documents::{error_messages, parse_import, run_import};
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
-use crate::accounting::documents::error_messages;
-use crate::accounting::documents::parse_import;
-use crate::accounting::documents::run_import;
 
 /// Plans an import and returns the keys of its performances and the import notes.
 fn plan_performances(

@@ -6,10 +6,8 @@ use marquee_ledger::customers::{Customer, CustomerAction, CustomerCommand, Custo
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::SalesFixture;
-use crate::imports::orders::order_of;
-use crate::imports::orders::upload;
-use crate::packages::pages::IMPORTING;
-use crate::packages::pages::Season;
+use crate::imports::orders::{order_of, upload};
+use crate::packages::pages::{IMPORTING, Season};
 
 fn customer_of(show: &SalesFixture, barcode: &str) -> Customer {
     let record = CustomerRecord::Order(order_of(show, barcode).id);

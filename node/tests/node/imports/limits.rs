@@ -9,9 +9,9 @@ use marquee_ledger::OrganizationId;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::imports::files::import_defaults;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
+use crate::imports::files::import_defaults;
 
 pub(crate) async fn upload(
     show: &SalesFixture,

@@ -6,10 +6,9 @@ use marquee_formats::jsonld::parse_terms;
 use marquee_services::imports::schedule::plan::Plan;
 use serde_json::{Value, json};
 
-use crate::imports::files::import_defaults;
+use crate::accounting::documents::{parse_import, run_import};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
-use crate::accounting::documents::parse_import;
-use crate::accounting::documents::run_import;
+use crate::imports::files::import_defaults;
 
 const EXPECTED_PERFORMANCE: &str = "2198-02-06T19:30 USD best/adult=45.50 floor/adult=45.50";
 

@@ -4,32 +4,25 @@ use std::time::Duration;
 
 use http_body_util::Full;
 use marquee_formats::import::builder::format_local_time;
-use marquee_services::imports::order_file;
-use marquee_services::imports::order_file::OrderFile;
-use marquee_services::imports::order_file::ReadOptions;
 use marquee_ledger::orders::order::Order;
 use marquee_ledger::{AccountId, OrganizationId};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
 use marquee_services::RequestContext;
-use marquee_services::imports::orders::ImportOptions;
-use marquee_services::imports::orders::ImportProgress;
-use marquee_services::imports::orders::can_reuse;
-use marquee_services::imports::orders::import_orders;
+use marquee_services::imports::order_file;
+use marquee_services::imports::order_file::{OrderFile, ReadOptions};
+use marquee_services::imports::orders::{ImportOptions, ImportProgress, can_reuse, import_orders};
+use marquee_state::accounts::{Role, Roles, SessionId};
 use marquee_state::organizations::{Permission, Resource};
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::confirm_email;
-use crate::organizations::status::Seller;
-use crate::imports::files;
-use crate::imports::limits;
-use crate::imports::limits::build_workbook;
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{self, TestResponse, build_request};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::imports::limits::build_workbook;
+use crate::imports::{files, limits};
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
+use crate::organizations::status::Seller;
 use crate::web::pages::Browser;
 
 const FILE: &str = "order,seat,price,status,email,barcode\n\

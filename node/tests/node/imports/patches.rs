@@ -3,22 +3,20 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_state::accounts::Role;
-use marquee_services::catalog::CatalogWriter;
 use marquee_formats::file_format::ImportParams;
-use marquee_formats::calendar;
-use marquee_formats::csv_table;
-use marquee_formats::jsonld;
+use marquee_formats::{calendar, csv_table, jsonld};
+use marquee_services::catalog::CatalogWriter;
 use marquee_services::imports::schedule::plan::Plan;
+use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::terms::{RecordExtension, TermsField};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use serde_json::{Value, json};
 
-use crate::imports::files::upload;
-use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::accounting::documents::parse_import;
+use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::imports::files::upload;
 
 /// Imports a file into the fixture's first hall with `update`, and returns the changes.
 async fn import(show: &SalesFixture, parameters: &str, file: &str) -> Vec<Value> {

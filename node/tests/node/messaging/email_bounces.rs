@@ -6,8 +6,7 @@ use data_encoding::BASE64;
 use http_body_util::Full;
 use marquee_config::{Mail, MailServer, Secret, SecretSource, Settings};
 use marquee_mail::MailCatcher;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::SessionId;
+use marquee_state::accounts::{Role, SessionId};
 use marquee_state::messages::{MailboxId, Topic};
 
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};

@@ -1,16 +1,16 @@
 //! Notifications for ticket holders, including transfer recipients, and buyers' responses to a reschedule.
 
 use marquee_mail::MailCatcher;
-use marquee_state::accounts::Role;
-use marquee_views::messaging::emails::MessageComposer;
 use marquee_services::messaging::email_delivery::EmailComposer as _;
+use marquee_state::accounts::Role;
 use marquee_state::messages::{Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
+use marquee_views::messaging::emails::MessageComposer;
 use serde_json::{Value, json};
 
+use crate::back_office::signed_in_browser;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::messaging::notifications::buy_seat;
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::back_office::signed_in_browser;
 use crate::web::pages::{Browser, assert_page, body_text, field_value};
 
 /// Postpones the performance by a day.

@@ -5,51 +5,39 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use jiff::Timestamp;
+use marquee_cluster::replica::Replica;
 use marquee_config::{ByteSize, PasswordCost};
 use marquee_ledger::command::{
     CancellingParty, HoldRequest, Holder, OrderRequest, PaymentChoice, Secret, Selection,
 };
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::{AccountId, EventId, OrderId, PerformanceId, Request};
 use marquee_mail::MailCatcher;
-use marquee_services::accounts::NewAccount;
-use marquee_state::accounts::FollowTarget;
-use marquee_state::accounts::Password;
-use marquee_state::accounts::PasswordHasher;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_services::accounts::create_account;
-use marquee_state::catalog::command::PerformanceOffer;
-use marquee_state::catalog::entity::Schedule;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_state::catalog::Outcome;
-use marquee_services::messaging::follower_notifications::notify_followers;
-use marquee_services::messaging::reminders::ReminderProgress;
-use marquee_services::messaging::reminders::queue_due_reminders;
-use marquee_cluster::replica::Replica;
-use marquee_views::messaging::emails::MessageComposer;
 use marquee_replication::Store;
+use marquee_services::accounts::{NewAccount, create_account};
 use marquee_services::messaging::announcements;
 use marquee_services::messaging::email_delivery::{EmailComposer as _, emails_for_order};
-use marquee_state::catalog::ActionRequest;
+use marquee_services::messaging::follower_notifications::notify_followers;
+use marquee_services::messaging::reminders::{ReminderProgress, queue_due_reminders};
+use marquee_state::accounts::{FollowTarget, Password, PasswordHasher, Role, Roles};
+use marquee_state::catalog::command::PerformanceOffer;
+use marquee_state::catalog::entity::Schedule;
+use marquee_state::catalog::{Action, ActionRequest, Actor, CreatedEntity, Outcome};
 use marquee_state::messages::command::ProfileChange;
 use marquee_state::messages::preferences::{Preferences, ReminderLeadTime};
 use marquee_state::messages::{
     self, AnnouncementContent, HeldTickets, Message, MessageDraft, MessageId, MessageStatus, MessageSubject,
     order_recipients,
 };
+use marquee_views::messaging::emails::MessageComposer;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{confirm_email, sign_in_browser};
+use crate::back_office::{expect_redirect, signed_in_browser};
 use crate::fixtures::sales_fixture::{self, HoldTerms, ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::back_office::expect_redirect;
-use crate::back_office::signed_in_browser;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// An in-memory replica with a clock that the test sets, a venue in Oakland and an event.

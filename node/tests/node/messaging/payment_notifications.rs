@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::payments::gateway_changes::{change_at_gateway, create_performance};
 use crate::packages::pages::wait_until;
+use crate::payments::gateway_changes::{change_at_gateway, create_performance};
 
 const BUYER: &str = "ada@example.com";
 const OWNER: &str = "olga@example.com";

@@ -1,21 +1,19 @@
 //! The e-mails and notifications about a purchase of several dates.
 
 use marquee_mail::MailCatcher;
-use marquee_state::accounts::Role;
 use marquee_services::messaging::queueing::queue_messages;
+use marquee_state::accounts::Role;
 use marquee_state::messages::{HeldTickets, MessageDraft, MessageId, MessageSubject};
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
 use crate::catalog::visitor_notes::put_event;
+use crate::checkout::baskets::{add_play, hold, purchase};
+use crate::checkout::page::assert_shows;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
-use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
-use crate::checkout::baskets::add_play;
-use crate::checkout::baskets::hold;
-use crate::checkout::baskets::purchase;
-use crate::checkout::page::assert_shows;
 use crate::packages::pages::wait_until;
+use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
 use crate::web::pages::{Browser, field_value};
 
 const BUYER: &str = "ada@example.com";

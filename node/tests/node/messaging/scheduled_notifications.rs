@@ -6,36 +6,28 @@ use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
+use marquee_cluster::replica::Replica;
+use marquee_cluster::rpc::leader_client::{LocalHandler, RpcResponse};
+use marquee_cluster::rpc::{RpcRequest, handlers};
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::{OrganizationId, PerformanceId};
-use marquee_state::accounts::Role;
-use marquee_state::catalog::entity::EventDetails;
-use marquee_state::catalog::entity::Schedule;
-use marquee_state::catalog::seat_map::SeatMap;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_cluster::rpc::leader_client::LocalHandler;
-use marquee_cluster::rpc::leader_client::RpcResponse;
-use marquee_cluster::rpc::RpcRequest;
-use marquee_cluster::rpc::handlers;
-use marquee_cluster::replica::Replica;
 use marquee_replication::GroupId;
 use marquee_services::messaging::scheduled::{self, FanoutProgress, queue_due_messages};
 use marquee_services::waitlist::notifications;
 use marquee_services::waitlist::notifications::notify_due_waitlists;
-use marquee_state::catalog::ActionRequest;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::entity::{EventDetails, Schedule};
+use marquee_state::catalog::seat_map::SeatMap;
+use marquee_state::catalog::{Action, ActionRequest, Actor, CreatedEntity};
 use marquee_state::messages::{MessageAudience, ScheduledMessageSpec, WaitlistMember};
 use serde_json::json;
 
 use crate::accounts::email_verification::confirm_email;
-use crate::organizations::teams::call_ok;
+use crate::back_office::{expect_redirect, organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{self, ORGANIZER, STRANGER};
 use crate::messaging::notifications::{ReplicaFixture, create_in_catalog, parse_time_ms};
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
+use crate::organizations::teams::call_ok;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// Handles queries addressed to a group's leader by running them on the local replica.

@@ -8,15 +8,13 @@ use marquee_state::messages::quotas::QuotaCharge;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
+use crate::back_office::expect_redirect;
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::messaging::holder_notifications::postpone_performance;
 use crate::messaging::notifications::buy_seat;
 use crate::messaging::transactional_email::{first_link, start_with_mail_settings, wait_for_email};
-use crate::webhooks::MockEndpoint;
-use crate::webhooks::ScriptedResponse;
-use crate::webhooks::hmac;
-use crate::back_office::expect_redirect;
 use crate::web::pages::body_text;
+use crate::webhooks::{MockEndpoint, ScriptedResponse, hmac};
 
 const RELAY_SIGNING_KEY: [u8; 32] = [7; 32];
 const PHONE_PATH: &str = "/v1/notifications/phone";

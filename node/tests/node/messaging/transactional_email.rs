@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use marquee_config::{Mail, MailServer, Settings};
 use marquee_mail::MailCatcher;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::SessionId;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_state::accounts::{Role, SessionId};
 use serde_json::json;
 
-use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::back_office::signed_in_browser;
+use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::web::pages::{Browser, body_text};
 
 /// Starts a node that sends e-mail to a mail catcher.

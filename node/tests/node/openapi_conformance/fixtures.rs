@@ -11,8 +11,7 @@ use serde_json::{Value, json};
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::webhooks;
-use crate::webhooks::ENDPOINTS_PATH;
-use crate::webhooks::MockEndpoint;
+use crate::webhooks::{ENDPOINTS_PATH, MockEndpoint};
 
 /// Concessions per price category, chosen so that the maximum number of prices can be reached.
 const CONCESSION_COUNT: usize = 20;
@@ -67,8 +66,7 @@ impl ApiFixture {
         let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
         let hold = show.hold(&[1]).await;
         let card_product = crate::gift_cards::sales::offer(&show, &gift_card_product()).await;
-        let later =
-            crate::checkout::page::add_performance(&show, &json!({"concessions": ["adult"]})).await;
+        let later = crate::checkout::page::add_performance(&show, &json!({"concessions": ["adult"]})).await;
         let seats = show.seat_map().await;
         let (webhook_node, webhook_bearer) = webhooks::start_node().await;
         let receiver = MockEndpoint::start(Vec::new()).await;

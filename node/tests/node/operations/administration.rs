@@ -3,14 +3,11 @@
 use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::Full;
-use marquee_config::{NodeNetwork, Settings};
-use marquee_services::accounts::NewAccount;
-use marquee_state::accounts::Password;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_services::accounts::create_account;
 use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_config::{NodeNetwork, Settings};
 use marquee_replication::trust::JoinToken;
+use marquee_services::accounts::{NewAccount, create_account};
+use marquee_state::accounts::{Password, Role, Roles};
 use serde_json::{Value, json as value};
 
 use crate::fixtures::test_node::{LOW_PASSWORD_COST, TestNode, TestResponse, build_request, with_json_body};

@@ -5,25 +5,15 @@ use std::process::ExitCode;
 use http_body_util::Full;
 use marquee_cluster::rpc::Reply;
 use marquee_cluster::rpc::handlers::handle_command;
+use marquee_http::App;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::command::Secret;
-use marquee_ledger::operations::migration::Blob;
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::Digest;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::operations::migration::RowBatch;
-use marquee_ledger::operations::migration::RowKey;
-use marquee_ledger::operations::migration::RowUpdate;
-use marquee_ledger::operations::migration::TableKind;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::AccountId;
-use marquee_ledger::Money;
-use marquee_ledger::OrderId;
-use marquee_ledger::PerformanceId;
+use marquee_ledger::operations::migration::{
+    Blob, Cutover, Digest, MigrationAction, MigrationStep, RowBatch, RowKey, RowUpdate, TableKind,
+};
+use marquee_ledger::orders::order::{RefundId, RefundStatus};
 use marquee_ledger::store::record;
-use marquee_http::App;
+use marquee_ledger::{AccountId, Money, OrderId, PerformanceId};
 use marquee_replication::GroupId;
 use marquee_services::orders::after_sales::buyer_proof;
 use marquee_state::catalog::migration::{CatalogMigrationStep, Manifest};
@@ -31,13 +21,12 @@ use marquee_state::catalog::{self, Action, Actor, Refusal};
 use marquee_state::machine::{Answer, Command};
 use serde_json::{Value, json};
 
-use crate::operations::administration::PASSWORD;
-use crate::operations::interrupted_moves::sell_in_office_ledger;
-use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{TestResponse, build_request, send};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::operations::administration::PASSWORD;
+use crate::operations::interrupted_moves::sell_in_office_ledger;
+use crate::recovery::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 const REGIONAL_NODE: u64 = 1;
 const GUEST_COOKIE: &str = "marquee_guest=c29tZS1icm93c2VyLTAwMQ";

@@ -5,17 +5,16 @@ use std::path::Path;
 
 use http_body_util::Full;
 use marquee_cluster::replica::Failure;
-use marquee_cluster::settings::SettingsQuery;
-use marquee_cluster::settings::standalone_brand;
-use marquee_state::directory::DIRECTORY_GROUP;
+use marquee_cluster::settings::{SettingsQuery, standalone_brand};
 use marquee_http::App;
+use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::levels;
 use marquee_state::partition::Partition;
 use serde_json::{Value, json};
 
+use crate::catalog::images::generate_gif;
 use crate::fixtures::test_cluster::{TestCluster, prepare_data_dir, with_timeout};
 use crate::fixtures::test_node::{build_request, send};
-use crate::catalog::images::generate_gif;
 use crate::web::pages::body_text;
 
 const PATH: &str = "/v1/cluster/settings";

@@ -7,57 +7,37 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use http_body_util::Full;
-use marquee_ledger::{AccountId, OrderId, Request};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
-use marquee_server::backup;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_cluster::membership::identity::BanReason;
-use marquee_cluster::membership::identity::MembershipFileError;
+use marquee_cluster::membership::identity::{BanReason, MembershipFileError};
 use marquee_cluster::membership::join_protocol;
 use marquee_cluster::membership::join_protocol::JoinError;
 use marquee_cluster::queries::accounts::AccountByEmail;
 use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
-use marquee_state::directory;
-use marquee_state::directory::ConfinedOffice;
-use marquee_state::directory::DIRECTORY_GROUP;
-use marquee_state::directory::NodeStatus;
-use marquee_http::App;
-use marquee_http::routes;
-use marquee_state::keys::KeyFolder;
-use marquee_state::machine::Answer;
-use marquee_state::machine::Command;
-use marquee_state::messages;
-use marquee_state::messages::MessageDraft;
-use marquee_state::messages::MessageId;
-use marquee_state::messages::MessageSubject;
-use marquee_server::node::ServeError;
-use marquee_server::node::describe_node;
-use marquee_server::node::store_options;
 use marquee_cluster::replica::Failure;
-use marquee_services::tickets::codes::CodeError;
-use marquee_services::tickets::codes::TicketClaims;
-use marquee_services::tickets::codes::TicketKeys;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
+use marquee_http::{App, routes};
+use marquee_ledger::{AccountId, OrderId, Request};
+use marquee_replication::transport::{TrafficKind, call};
 use marquee_replication::trust::{NodeIdentity, Validity};
 use marquee_replication::{GroupId, NodeId};
+use marquee_server::backup;
+use marquee_server::node::{ServeError, describe_node, store_options};
+use marquee_services::tickets::codes::{CodeError, TicketClaims, TicketKeys};
+use marquee_state::accounts::{Role, Roles, SessionId};
+use marquee_state::catalog::{Action, Actor, CreatedEntity};
+use marquee_state::directory::{ConfinedOffice, DIRECTORY_GROUP, NodeStatus};
+use marquee_state::keys::KeyFolder;
+use marquee_state::machine::{Answer, Command};
+use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
+use marquee_state::{directory, messages};
 use serde_json::{Value, json};
 
-use crate::operations::administration::PASSWORD;
-use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
-use crate::recovery::venue_takeover::GuestOrder;
+use crate::catalog::images::write_backup;
 use crate::fixtures::sales_fixture;
 use crate::fixtures::test_cluster::{prepare_data_dir, with_timeout};
 use crate::fixtures::test_node::{build_request, send};
 use crate::fixtures::three_nodes::PerformanceOnSale;
 use crate::gift_cards::sales::gift_card;
-use crate::catalog::images::write_backup;
+use crate::operations::administration::PASSWORD;
+use crate::recovery::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster, GuestOrder};
 
 const BOX_OFFICE_ID: NodeId = NodeId(BOX_OFFICE_NODE);
 const DAY: Duration = Duration::from_secs(24 * 3_600);
@@ -212,7 +192,10 @@ fn full_node_commands(other: &PerformanceOnSale) -> Vec<Command> {
         letter(MessageSubject::Order { order, notice: marquee_ledger::change::OrderNotice::Booked }),
         Command::Catalog {
             key: None,
-            command: marquee_state::catalog::Command::Act(marquee_state::catalog::ActionRequest { by: BY_OPERATOR, action: rename }),
+            command: marquee_state::catalog::Command::Act(marquee_state::catalog::ActionRequest {
+                by: BY_OPERATOR,
+                action: rename,
+            }),
         },
     ]
 }
@@ -259,10 +242,15 @@ async fn peers_accept_only_office_requests_about_its_own_venues() {
         Action::CreateVenue { number: Some(number), key: None, facts: sales_fixture::venue_facts("Early") };
     let create = Command::Catalog {
         key: None,
-        command: marquee_state::catalog::Command::Act(marquee_state::catalog::ActionRequest { by: BY_OPERATOR, action }),
+        command: marquee_state::catalog::Command::Act(marquee_state::catalog::ActionRequest {
+            by: BY_OPERATOR,
+            action,
+        }),
     };
     let made = office.propose_locally(create.encode()).await.unwrap();
-    let Answer::Catalog(Ok(marquee_state::catalog::Outcome::Created(made))) = made else { panic!("{made:?}") };
+    let Answer::Catalog(Ok(marquee_state::catalog::Outcome::Created(made))) = made else {
+        panic!("{made:?}")
+    };
     let CreatedEntity::Venue(early) = made[0] else { panic!() };
     let venue = fair.on_sale.venue;
     let facts = sales_fixture::venue_facts("Renamed");

@@ -4,18 +4,16 @@ use axum::Router;
 use axum::body::Body;
 use axum::http::{HeaderMap, Response};
 use http_body_util::Full;
-use marquee_ledger::{HoldId, OrderId};
 use marquee_http::App;
 use marquee_http::pipeline::group_servers::GroupServer;
-use marquee_state::directory;
-use marquee_state::levels;
+use marquee_ledger::{HoldId, OrderId};
 use marquee_replication::NodeId;
 use marquee_state::accounts::tokens::{Claims, TokenError};
+use marquee_state::{directory, levels};
 
-use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{TestResponse, build_request, try_send_unlogged};
+use crate::recovery::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 const HTML: (&str, &str) = ("content-type", "text/html; charset=utf-8");
 const CSP: &str = "content-security-policy";

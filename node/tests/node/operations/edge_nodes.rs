@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http_body_util::Full;
-use marquee_config::{Network, Settings};
 use marquee_cluster::membership::edge_protocol::EdgeCredential;
 use marquee_cluster::membership::join_protocol::JoinError;
+use marquee_config::{Network, Settings};
 use marquee_http::App;
 use marquee_http::edge::Edge;
-use marquee_state::levels;
 use marquee_replication::transport::TrafficKind;
+use marquee_state::levels;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
@@ -21,11 +21,9 @@ use crate::fixtures::sales_fixture::{ORGANIZER, SeatStream};
 use crate::fixtures::test_cluster::{TestCluster, prepare_data_dir, with_timeout};
 use crate::fixtures::test_node::{TestResponse, build_request, send, with_json_body};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::organizations::seller_hosts::{OTHER_HOST, give_hosts_in_cluster, seller_url};
 use crate::web::pages::{Browser, body_text};
 use crate::web::proxy_protocol::{exchange, proxy_header};
-use crate::organizations::seller_hosts::OTHER_HOST;
-use crate::organizations::seller_hosts::give_hosts_in_cluster;
-use crate::organizations::seller_hosts::seller_url;
 
 const CREDENTIALS_PATH: &str = "/v1/cluster/edge-credentials";
 const CLIENT: &str = "203.0.113.9";

@@ -2,22 +2,19 @@
 
 use axum::Router;
 use marquee_config::Settings;
+use marquee_http::pipeline::group_servers::{GroupServer, GroupServers};
 use marquee_ledger::Request;
+use marquee_server::workers::forecast::ForecastWorker;
+use marquee_services::waitlist::notifications::join_waitlist;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::Schedule;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_server::workers::forecast::ForecastWorker;
-use marquee_http::pipeline::group_servers::GroupServer;
-use marquee_http::pipeline::group_servers::GroupServers;
+use marquee_state::catalog::{Action, ActionRequest, Actor};
 use marquee_state::messages::WaitlistMember;
-use marquee_services::waitlist::notifications::join_waitlist;
-use marquee_state::catalog::ActionRequest;
 use serde_json::{Value, json};
 
-use crate::operations::workers::fetch_metrics;
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
+use crate::operations::workers::fetch_metrics;
 
 const MINUTE_MS: u64 = 60_000;
 

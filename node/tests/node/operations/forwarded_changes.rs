@@ -1,11 +1,10 @@
 //! Changes to organizations and webhooks that another node forwards, and the members who made them.
 
-use marquee_services::webhooks::queries::EndpointCreatorsQuery;
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, Secret, Selection};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, Command, OrganizationId, Outcome, Request, RequestKey};
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
+use marquee_services::webhooks::queries::EndpointCreatorsQuery;
 use marquee_state::organizations;
 use marquee_state::organizations::{Edit, Membership, Refusal};
 use marquee_state::partition::Partition;

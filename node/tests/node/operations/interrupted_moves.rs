@@ -4,18 +4,17 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use marquee_cluster::migration::pending_cancellations;
+use marquee_http::App;
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{Command, OrderId, Outcome, Request};
-use marquee_http::App;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::{directory, machine};
 use serde_json::{Value, json};
 
-use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::recovery::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 const OFFICE_GROUP: GroupId = GroupId(BOX_OFFICE_NODE);
 

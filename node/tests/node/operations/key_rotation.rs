@@ -4,36 +4,27 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use marquee_config::{Encryption, Settings};
-use marquee_ledger::{AccountId, OrderId, PerformanceId};
-use marquee_state::accounts::tokens::Claims;
-use marquee_state::accounts::tokens::TokenError;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
-use marquee_server::backup;
 use marquee_cluster::rpc;
-use marquee_http::App;
-use marquee_http::routes;
-use marquee_state::levels;
-use marquee_server::node::store_options;
-use marquee_services::tickets::codes::CodeError;
-use marquee_services::tickets::codes::TicketClaims;
+use marquee_config::{Encryption, Settings};
+use marquee_http::{App, routes};
+use marquee_ledger::{AccountId, OrderId, PerformanceId};
 use marquee_replication::NodeId;
-use marquee_replication::transport::TrafficKind;
-use marquee_replication::transport::call;
-use marquee_replication::transport::call;
+use marquee_replication::transport::{TrafficKind, call};
+use marquee_server::backup;
+use marquee_server::node::store_options;
+use marquee_services::tickets::codes::{CodeError, TicketClaims};
+use marquee_state::accounts::tokens::{Claims, TokenError};
+use marquee_state::accounts::{Role, Roles, SessionId};
+use marquee_state::levels;
 use marquee_state::sales_index::views::terms::Person;
 use marquee_state::secret_files::SecretFiles;
 use serde_json::{Value, json};
 
-use crate::operations::administration::CERTIFICATE_LIFETIME;
-use crate::operations::administration::create_and_sign_in;
-use crate::operations::administration::send_with_token;
+use crate::catalog::images::write_backup;
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::fixtures::test_node::{TestNode, build_request, with_json_body};
-use crate::catalog::images::write_backup;
+use crate::operations::administration::{CERTIFICATE_LIFETIME, create_and_sign_in, send_with_token};
 
 const OFFICE: u64 = 4;
 

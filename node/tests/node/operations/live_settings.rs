@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_config::{GatewayKind, Mail, MailServer, Secret, SecretSource, Settings};
-use marquee_mail::MailCatcher;
-use marquee_state::accounts::Role;
 use marquee_http::App;
-use marquee_server::node::Node;
+use marquee_mail::MailCatcher;
 use marquee_payments::sandbox::DEFAULT_API_KEY;
+use marquee_server::node::Node;
+use marquee_state::accounts::Role;
 use serde_json::json;
 use tokio::net::TcpListener;
 

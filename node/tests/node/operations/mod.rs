@@ -1,7 +1,5 @@
 //! Clusters: membership, settings, moves, repair and status.
 
-mod forecast;
-mod operator_setup;
 pub(crate) mod administration;
 mod box_office_moves;
 mod clocks;
@@ -9,12 +7,14 @@ mod cluster_settings;
 mod confined_box_office;
 mod confined_responses;
 mod edge_nodes;
+mod forecast;
 mod forwarded_changes;
 mod interrupted_moves;
 mod key_rotation;
 pub(crate) mod live_settings;
 mod multi_node;
 mod operator_alerts;
+mod operator_setup;
 mod peer_names;
 mod rebalance;
 mod release_assets;

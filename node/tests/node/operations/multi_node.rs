@@ -5,19 +5,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use marquee_ledger::{AccountId, PerformanceId, VenueId};
-use marquee_state::accounts::shard_of;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
 use marquee_cluster::membership::identity::MembershipFileError;
 use marquee_cluster::membership::join_key::JoinKey;
 use marquee_cluster::membership::join_protocol::JoinError;
-use marquee_state::partition::Partition;
 use marquee_http::App;
-use marquee_state::levels;
-use marquee_server::node::Node;
-use marquee_server::node::OpenError;
+use marquee_ledger::{AccountId, PerformanceId, VenueId};
 use marquee_replication::{GroupId, NodeId};
+use marquee_server::node::{Node, OpenError};
+use marquee_state::accounts::shard_of;
+use marquee_state::catalog::{Action, CreatedEntity};
+use marquee_state::levels;
+use marquee_state::partition::Partition;
 use serde_json::{Value, json as value};
 use tempfile::TempDir;
 

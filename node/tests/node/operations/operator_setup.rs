@@ -7,11 +7,10 @@ use marquee_cluster::payments::payment_mode::PaymentMode;
 use marquee_config::Seller;
 use marquee_state::accounts::Role;
 
-use crate::operations::administration::PASSWORD;
-use crate::operations::administration::create_and_sign_in;
+use crate::back_office::signed_in_browser;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_node::{TestNode, TestResponse};
-use crate::back_office::signed_in_browser;
+use crate::operations::administration::{PASSWORD, create_and_sign_in};
 use crate::web::pages::{Browser, body_text};
 
 const NOTICE: &str = "data-testid=\"sandbox-notice\"";

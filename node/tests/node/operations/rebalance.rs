@@ -1,9 +1,9 @@
 //! `marquee cluster rebalance` and placement rules on a running cluster.
 
-use marquee_state::directory::SHARD_COUNT;
 use marquee_http::App;
-use marquee_state::levels;
 use marquee_replication::GroupId;
+use marquee_state::directory::SHARD_COUNT;
+use marquee_state::levels;
 use redb::TableHandle;
 use serde_json::{Value, json};
 use tokio::process::Command;

@@ -2,16 +2,15 @@
 
 use std::time::{Duration, Instant};
 
-use marquee_state::accounts::Role;
 use marquee_http::App;
 use marquee_replication::{GroupId, NodeId};
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::operations::administration::create_and_sign_in;
-use crate::operations::administration::start_first_node;
-use crate::operations::rebalance::run_command;
 use crate::fixtures::test_cluster::{TEST_TIMEOUT, TestCluster, with_timeout};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::operations::administration::{create_and_sign_in, start_first_node};
+use crate::operations::rebalance::run_command;
 use crate::web::pages::{Browser, body_text};
 
 const REPAIR: &str = "/v1/cluster/repair";

@@ -2,9 +2,9 @@
 
 use http_body_util::Full;
 use marquee_cluster::queries::accounts::AccountById;
-use marquee_services::webhooks::queries::SubscribedEventsQuery;
 use marquee_ledger::{AccountId, OrderId};
 use marquee_replication::GroupId;
+use marquee_services::webhooks::queries::SubscribedEventsQuery;
 use marquee_state::accounts::{self, shard_of};
 use marquee_state::directory::{self, DIRECTORY_GROUP};
 use marquee_state::shards::{self, ShardPhase, Step};

@@ -6,16 +6,15 @@ use futures_util::FutureExt as _;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::command::{HoldRequest, Holder, Secret, Selection};
 use marquee_ledger::{Command, Request, RequestKey};
-use marquee_state::accounts::Role;
 use marquee_services::RequestContext;
 use marquee_services::accounts::second_factor::{ChangeRequest, confirm};
 use marquee_services::holds::use_cases::place_hold;
-use marquee_state::accounts::SessionId;
+use marquee_state::accounts::{Role, SessionId};
 
-use crate::organizations::status::Seller;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::organizations::status::Seller;
 
 const KEY: RequestKey = RequestKey { id: 7, body: 7 };
 

@@ -4,27 +4,24 @@ use std::fs::File;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
-use marquee_ledger::AccountId;
-use marquee_state::accounts::Role;
 use marquee_http::App;
-use marquee_services::operations::Condition;
-use marquee_services::operations::ConditionKind;
-use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_services::operations::status_types::HealthFinding;
 use marquee_http::monitor::record_backup;
+use marquee_ledger::AccountId;
 use marquee_payments::sandbox::DEFAULT_API_KEY;
 use marquee_replication::{GroupId, NodeId};
-use marquee_services::operations::collect_cluster_status;
+use marquee_services::operations::status_types::{ClusterStatusBody, HealthFinding};
+use marquee_services::operations::{Condition, ConditionKind, collect_cluster_status};
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::operations::administration::create_and_sign_in;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
+use crate::back_office::signed_in_browser;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::fixtures::test_node::{build_request, send};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
-use crate::back_office::signed_in_browser;
+use crate::operations::administration::create_and_sign_in;
 use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
+use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::web::pages::{Browser, body_text};
 
 pub(crate) async fn wait_for_status(

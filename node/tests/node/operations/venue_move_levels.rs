@@ -4,27 +4,17 @@ use std::sync::{Arc, Weak};
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use marquee_ledger::AccountId;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
 use marquee_cluster::context::NodeContext;
-use marquee_cluster::rpc::leader_client::LocalHandler;
-use marquee_cluster::rpc::leader_client::RpcResponse;
-use marquee_cluster::rpc::Reply;
-use marquee_cluster::rpc::RpcRequest;
 use marquee_cluster::migration;
-use marquee_cluster::rpc::handlers;
-use marquee_state::directory;
-use marquee_state::directory::DIRECTORY_GROUP;
-use marquee_state::directory::NodeDescription;
-use marquee_state::directory::Outcome;
-use marquee_state::levels;
-use marquee_cluster::replica::Clock;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::ReplicaOptions;
+use marquee_cluster::replica::{Clock, Replica, ReplicaOptions};
+use marquee_cluster::rpc::leader_client::{LocalHandler, RpcResponse};
+use marquee_cluster::rpc::{Reply, RpcRequest, handlers};
+use marquee_ledger::AccountId;
 use marquee_replication::{GroupId, GroupNetwork, GroupOptions, Level, NodeId, Store, StoreOptions};
-use marquee_state::catalog::ActionRequest;
+use marquee_state::catalog::{Action, ActionRequest, Actor};
+use marquee_state::directory::{DIRECTORY_GROUP, NodeDescription, Outcome};
 use marquee_state::machine::RegisteredCommand;
+use marquee_state::{directory, levels};
 
 use crate::fixtures::sales_fixture;
 use crate::fixtures::test_cluster::with_timeout;
@@ -48,12 +38,8 @@ impl LocalHandler for LocalRpcHandler {
                 }
                 RpcRequest::Query(query) => handlers::handle_query(replica.as_ref(), query).await.into(),
                 RpcRequest::WhoIsHome => handlers::not_leader_reply(replica.as_ref()).into(),
-                RpcRequest::Drill { venue } => {
-                    handlers::handle_drill(replica.as_ref(), venue).await.into()
-                }
-                RpcRequest::Reconcile { right } => {
-                    handlers::handle_reconcile(replica.as_ref(), right).into()
-                }
+                RpcRequest::Drill { venue } => handlers::handle_drill(replica.as_ref(), venue).await.into(),
+                RpcRequest::Reconcile { right } => handlers::handle_reconcile(replica.as_ref(), right).into(),
                 RpcRequest::Http(_) | RpcRequest::WatchSeats { .. } | RpcRequest::Gateway { .. } => {
                     Reply::Nothing.into()
                 }

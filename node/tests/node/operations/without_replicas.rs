@@ -3,25 +3,21 @@
 use std::time::Duration;
 
 use http_body_util::Full;
-use marquee_ledger::{AccountId, OfficeId};
-use marquee_services::accounts::NewAccount;
-use marquee_state::accounts::Password;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_services::accounts::create_account;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
 use marquee_http::App;
+use marquee_ledger::{AccountId, OfficeId};
 use marquee_replication::{GroupId, NodeId};
+use marquee_services::accounts::{NewAccount, create_account};
 use marquee_services::catalog::CatalogWriter;
+use marquee_state::accounts::{Password, Role, Roles};
+use marquee_state::catalog::{Action, CreatedEntity};
 use marquee_state::reviews;
 use serde_json::{Value, json};
 
-use crate::operations::administration::PASSWORD;
 use crate::fixtures::sales_fixture::{self, HoldTerms};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::fixtures::test_node::{build_request, send};
 use crate::fixtures::three_nodes::{PerformanceOnSale, ThreeNodeCluster};
+use crate::operations::administration::PASSWORD;
 
 /// Node 1 has the events and node 2 the venue. Node 3 has only an outdated copy of the venue.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

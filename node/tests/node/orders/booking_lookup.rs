@@ -2,8 +2,7 @@
 //! notified of questions.
 
 use marquee_config::{Mail, MailServer, Settings};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::SessionId;
+use marquee_state::accounts::{Role, SessionId};
 use serde_json::json;
 
 use crate::fixtures::sales_fixture::{BUYER, HoldTerms, ORGANIZER, STRANGER, SalesFixture};

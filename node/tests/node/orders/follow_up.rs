@@ -2,22 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use marquee_state::accounts::Role;
-use marquee_state::catalog::entity::EventDetails;
-use marquee_state::catalog::entity::VenueDetails;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
 use marquee_services::messaging::announcements::count_recipients;
-use marquee_services::waitlist::notifications::join_waitlist;
-use marquee_services::waitlist::notifications::notify_due_waitlists;
-use marquee_state::catalog::ActionRequest;
+use marquee_services::waitlist::notifications::{join_waitlist, notify_due_waitlists};
+use marquee_state::accounts::Role;
+use marquee_state::catalog::entity::{EventDetails, VenueDetails};
+use marquee_state::catalog::{Action, ActionRequest, Actor};
 use marquee_state::messages::WaitlistMember;
 use serde_json::{Value, json};
 
+use crate::back_office::signed_in_browser;
 use crate::fixtures::sales_fixture::{self, ORGANIZER, SalesFixture};
 use crate::messaging::holder_notifications::postpone_performance;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::back_office::signed_in_browser;
 use crate::web::pages::body_text;
 
 const PHONE: &str = "+1 510 555 0100";

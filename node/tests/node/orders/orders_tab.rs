@@ -9,9 +9,8 @@ use marquee_state::catalog::command::{Action, CreatedEntity};
 use marquee_state::organizations::{MemberRole, Membership};
 use serde_json::{Value, json};
 
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
 use crate::accounts::access_matrix::add_member;
+use crate::back_office::{organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{
     HoldTerms, ORGANIZER, STRANGER, SalesFixture, create_in_catalog, default_offer, event_facts,
     seat_map_with_rows, venue_facts,

@@ -2,18 +2,16 @@
 
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::{Order, OrderId};
-use marquee_state::accounts::Role;
 use marquee_services::orders::account_lists::OrderFilter;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
+use crate::checkout::baskets::{add_play, hold, purchase};
+use crate::checkout::page::assert_shows;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::pdf_text;
-use crate::back_office::organizer_browser;
-use crate::checkout::baskets::add_play;
-use crate::checkout::baskets::hold;
-use crate::checkout::baskets::purchase;
-use crate::checkout::page::assert_shows;
 use crate::web::pages::{Browser, assert_page, body_text, field_value};
 
 /// Two seats in the series "Fridays", which Ada bought as a guest: Hamlet, Medea and Faust, in this sequence.

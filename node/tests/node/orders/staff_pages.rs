@@ -3,8 +3,7 @@
 use marquee_state::accounts::Role;
 use serde_json::json;
 
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
+use crate::back_office::{organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{Browser, body_text};

@@ -3,10 +3,9 @@
 use marquee_state::accounts::Role;
 use serde_json::json;
 
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
-use crate::operations::administration::create_and_sign_in;
+use crate::back_office::{organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
+use crate::operations::administration::create_and_sign_in;
 use crate::web::pages::{Browser, assert_page, body_text};
 
 #[tokio::test]
@@ -87,7 +86,8 @@ async fn dashboard_shows_sales_and_switches_only_to_own_organizations() {
             text.split("data-testid=\"sales-week\"").nth(1).and_then(|rest| rest.split("</div>").next());
         week.is_some_and(|week| week.to_lowercase().contains("one ticket") || week.contains("1 ticket"))
     };
-    let page = crate::back_office::poll_page(&mut browser, "/organizer", |page| shows_sale(body_text(page))).await;
+    let page =
+        crate::back_office::poll_page(&mut browser, "/organizer", |page| shows_sale(body_text(page))).await;
     assert!(body_text(&page).contains("aria-current=\"true\" data-testid=\"dashboard-link\""));
 
     let own = marquee_ledger::OrganizationId::from_owner(STRANGER).to_string();

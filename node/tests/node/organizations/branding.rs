@@ -1,19 +1,19 @@
 //! The brand of the site and of a seller's pages.
 
+use marquee_cluster::settings::standalone_brand;
 use marquee_config::Settings;
 use marquee_ledger::OrganizationId;
-use marquee_state::accounts::Role;
-use marquee_cluster::settings::standalone_brand;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::organizations::storefronts::storefront_path;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::organizations::teams::call_ok;
-use crate::operations::administration::create_and_sign_in;
 use crate::fixtures::host_fixture::give_host;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::transactional_email::start_with_mail;
+use crate::operations::administration::create_and_sign_in;
+use crate::organizations::teams::call_ok;
 use crate::web::pages::{Browser, body_text, field_value};
 
 const SELLER: OrganizationId = OrganizationId::from_owner(ORGANIZER);

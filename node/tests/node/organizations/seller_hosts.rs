@@ -5,23 +5,21 @@ use std::time::Duration;
 use http_body_util::Full;
 use marquee_cluster::box_office::admission::admit_request;
 use marquee_cluster::rpc::{HttpRequest, RpcRequest};
+use marquee_http::routing::{AccessRule, RouteFlag};
+use marquee_http::{App, routes};
 use marquee_ledger::{AccountId, OrganizationId, PerformanceId};
-use marquee_state::accounts::Role;
-use marquee_http::routing::AccessRule;
-use marquee_http::routing::RouteFlag;
-use marquee_http::App;
-use marquee_http::routes;
-use marquee_state::levels;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::organizations::host_names::{host_of_seller, url_of_seller};
+use marquee_state::accounts::Role;
+use marquee_state::levels;
 use serde_json::json;
 
-use crate::operations::administration::create_and_sign_in;
 use crate::fixtures::host_fixture::{give_host, remove_host};
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{TestResponse, build_request};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::operations::administration::create_and_sign_in;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// The host of the fixtures' seller.

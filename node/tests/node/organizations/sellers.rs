@@ -3,9 +3,7 @@
 use marquee_config::Settings;
 use marquee_ledger::{AccountId, EventId, OrganizationId};
 use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::ActionRequest;
+use marquee_state::catalog::{Action, ActionRequest, Actor};
 use serde_json::json;
 
 use crate::fixtures::sales_fixture::{self, HoldTerms, ORGANIZER, STRANGER, SalesFixture};

@@ -2,30 +2,23 @@
 
 use std::sync::Arc;
 
-use marquee_config::Settings;
-use marquee_ledger::{EventId, OrganizationId, PerformanceId};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
-use marquee_http::App;
 use marquee_cluster::replica::Replica;
+use marquee_config::Settings;
+use marquee_http::App;
+use marquee_ledger::{EventId, OrganizationId, PerformanceId};
+use marquee_state::accounts::{Role, Roles, SessionId};
 use marquee_state::catalog::{self, Action, ActionRequest, Actor};
 use marquee_state::levels;
 use marquee_state::machine::RegisteredCommand;
 use marquee_state::organizations::{Command, Edit, Resource, VenueShare, share_terms};
 use serde_json::{Value, json};
 
-use crate::box_office::branches::operator_client;
-use crate::box_office::OfficeClient;
-use crate::box_office::best_seats_sale;
-use crate::box_office::expect_str;
-use crate::box_office::set_up_box_office;
-use crate::box_office::till_path;
-use crate::organizations::teams::call_ok;
-use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
-use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture, venue_facts};
 use crate::back_office::signed_in_browser;
+use crate::box_office::branches::operator_client;
+use crate::box_office::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture, venue_facts};
+use crate::organizations::teams::call_ok;
+use crate::recovery::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 pub(crate) struct Share {
     pub(crate) guest: OfficeClient,

@@ -21,9 +21,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsConnector;
 use tower::ServiceExt;
 
-use crate::operations::status::wait_for_status;
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::fixtures::test_node::{TestNode, build_request, send, wait_until_ready};
+use crate::operations::status::wait_for_status;
 
 const SHOP: &str = "tickets.test";
 const OFFICE: u64 = 4;
@@ -103,7 +103,10 @@ async fn links_follow_the_setting_without_a_restart() {
             let Ok(storefront) = StorefrontUrl::from_request_parts(&mut parts, &node.app).await;
             assert_eq!(storefront.0, format!("https://{expected}"));
         }
-        assert_eq!(Vec::from_iter(marquee_services::payments::wallet_domains::wallet_domains(&node.app)), ["a.test", "b.test"]);
+        assert_eq!(
+            Vec::from_iter(marquee_services::payments::wallet_domains::wallet_domains(&node.app)),
+            ["a.test", "b.test"]
+        );
     }
     node.close().await;
 }

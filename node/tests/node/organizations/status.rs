@@ -5,25 +5,24 @@ use std::time::Duration;
 use http_body_util::Full;
 use marquee_config::{ByteSize, Settings, SignUpMode};
 use marquee_ledger::OrganizationId;
-use marquee_state::accounts::Role;
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::catalog::publishing::publish_due;
 use marquee_services::organizations::applications::end_abandoned;
+use marquee_state::accounts::Role;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::organizations::{Command, Edit, PayoutAccount, VenueShare, share_terms};
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
-use crate::organizations::teams::call;
-use crate::organizations::teams::call_ok;
+use crate::back_office::signed_in_browser;
+use crate::catalog::images::generate_gif;
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
-use crate::catalog::images::generate_gif;
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::back_office::signed_in_browser;
-use crate::web::pages::{Browser, body_text};
 use crate::organizations::storefronts::path_of_event;
+use crate::organizations::teams::{call, call_ok};
+use crate::web::pages::{Browser, body_text};
 
 const DAY_MS: u64 = 24 * 3_600_000;
 

@@ -9,16 +9,14 @@ use marquee_state::catalog::{CatalogCache, Event};
 use marquee_state::organizations::SLUGS_MAX;
 use serde_json::{Value, json};
 
-use crate::organizations::status::Seller;
-use crate::organizations::status::id_of;
-use crate::search::queries::search_page;
-use crate::search::queries::wait_for_index;
+use crate::back_office::organizer_browser;
 use crate::fixtures::host_fixture::give_host;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::back_office::organizer_browser;
-use crate::web::pages::{Browser, body_text};
 use crate::organizations::seller_hosts::seller_url;
+use crate::organizations::status::{Seller, id_of};
+use crate::search::queries::{search_page, wait_for_index};
+use crate::web::pages::{Browser, body_text};
 
 pub(crate) fn path_of_event(show: &SalesFixture, id: EventId) -> String {
     let catalog = show.house.app.replica.catalog_cache().read();

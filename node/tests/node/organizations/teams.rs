@@ -4,17 +4,16 @@ use std::time::Duration;
 
 use http_body_util::Full;
 use marquee_ledger::OrganizationId;
-use marquee_state::accounts::Role;
 use marquee_services::organizations::api_keys;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::operations::workers::fetch_metrics;
+use crate::back_office::{organizer_browser, signed_in_browser};
+use crate::catalog::images::generate_gif;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{TestResponse, build_request};
-use crate::catalog::images::generate_gif;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
+use crate::operations::workers::fetch_metrics;
 use crate::web::pages::{Browser, body_text, field_value};
 
 pub(crate) async fn call(

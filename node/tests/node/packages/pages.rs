@@ -2,31 +2,26 @@
 
 use http_body_util::Full;
 use jiff::{SignedDuration, Timestamp};
-use marquee_services::packages::queries::PackagesQuery;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::change::OrderNotice;
-use marquee_state::accounts::Role;
-use marquee_services::messaging::email_delivery::emails_for_order;
 use marquee_services::box_office::read_ledger;
+use marquee_services::messaging::email_delivery::emails_for_order;
+use marquee_services::packages::queries::PackagesQuery;
+use marquee_state::accounts::Role;
 use marquee_state::messages::MessageSubject;
 use marquee_state::partition::Partition;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::confirm_email;
+use crate::back_office::{organizer_browser, signed_in_browser};
 use crate::box_office::{open_till, till_path};
+use crate::checkout::baskets::{add, add_play, hold, purchase};
+use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::host_fixture::give_host;
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
 use crate::gift_cards::sales;
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
-use crate::checkout::baskets::add;
-use crate::checkout::baskets::add_play;
-use crate::checkout::baskets::hold;
-use crate::checkout::baskets::purchase;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
 use crate::web::pages::{Browser, body_text, field_value};
 
 const NEW: &str = "/organizer/packages/new";

@@ -3,14 +3,12 @@
 use marquee_state::accounts::Role;
 use serde_json::json;
 
+use crate::back_office::organizer_browser;
+use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
-use crate::packages::pages::pay;
-use crate::packages::pages::post;
+use crate::packages::pages::{pay, post};
 use crate::web::pages::{Browser, body_text, field_value};
 
 const NEW: &str = "/organizer/packages/new";

@@ -5,9 +5,7 @@ use marquee_ledger::PerformanceId;
 use marquee_services::door::old_barcodes::barcode_digest;
 use serde_json::{Value, json};
 
-use crate::box_office::OfficeClient;
-use crate::box_office::expect_str;
-use crate::box_office::set_up_box_office;
+use crate::box_office::{OfficeClient, expect_str, set_up_box_office};
 use crate::fixtures::sales_fixture::SalesFixture;
 
 /// Schedules two performances in `year`, and returns them with the definition of their series.

@@ -2,18 +2,18 @@
 
 use marquee_config::{AllowedEndpoints, Settings};
 use marquee_ledger::{OrderId, OrganizationId};
-use marquee_state::accounts::Role;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::box_office::read_ledger;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
+use crate::back_office::signed_in_browser;
 use crate::catalog::editing::{CatalogClient, performance_body};
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::messaging::transactional_email::{start_with_mail_settings, wait_for_email};
-use crate::webhooks::MockEndpoint;
-use crate::back_office::signed_in_browser;
 use crate::web::pages::body_text;
+use crate::webhooks::MockEndpoint;
 
 const IBAN: &str = "DE89 3704 0044 0532 0130 00";
 

@@ -5,12 +5,10 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use crate::fixtures::sales_fixture::SalesFixture;
 use crate::back_office::organizer_browser;
-use crate::checkout::baskets::add_play;
-use crate::checkout::baskets::hold;
-use crate::checkout::baskets::purchase;
+use crate::checkout::baskets::{add_play, hold, purchase};
 use crate::checkout::page::assert_shows;
+use crate::fixtures::sales_fixture::SalesFixture;
 use crate::web::pages::{body_text, field_value};
 
 #[tokio::test]

@@ -4,17 +4,14 @@ use futures_util::future::join_all;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
+use crate::checkout::baskets;
+use crate::checkout::visitor_quotas::behind_proxy;
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
-use crate::checkout::baskets;
-use crate::packages::pages::IMPORTING;
-use crate::packages::pages::SUBSCRIBERS;
-use crate::packages::pages::Season;
-use crate::packages::pages::post;
-use crate::checkout::visitor_quotas::behind_proxy;
+use crate::packages::pages::{IMPORTING, SUBSCRIBERS, Season, post};
 use crate::web::pages::{Browser, body_text, field_value};
 
 const WIFI: (&str, &str) = ("x-forwarded-for", "203.0.113.9");

@@ -1,22 +1,16 @@
 //! Changes that originate at the payment gateway, and reconciliation after lost webhooks.
 
-use marquee_services::payments::queries::debts::count_failed_refunds;
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use marquee_config::Settings;
 use marquee_ledger::command::PaymentResult;
 use marquee_ledger::{AccountId, OrderId, Request};
+use marquee_outbound::{Secret, StandardWebhook};
+use marquee_payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
+use marquee_services::payments::queries::debts::count_failed_refunds;
 use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_state::catalog::Outcome;
-use marquee_payments::sandbox::DEFAULT_API_KEY;
-use marquee_payments::sandbox::DEFAULT_WEBHOOK_SECRET;
-use marquee_outbound::Secret;
-use marquee_outbound::StandardWebhook;
-use marquee_state::catalog::ActionRequest;
+use marquee_state::catalog::{Action, ActionRequest, Actor, CreatedEntity, Outcome};
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{self, HoldTerms, ORGANIZER, SalesFixture};

@@ -3,23 +3,21 @@
 use std::time::Duration;
 
 use marquee_ledger::{OrganizationId, VenueId};
-use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
 use marquee_payments::sandbox::DEFAULT_API_KEY;
 use marquee_services::NodeServices;
 use marquee_services::operations::ConditionKind;
-use marquee_services::payments::missed_events::run_event_polling;
 use marquee_services::payments::gateway_jobs::run_gateway_jobs;
+use marquee_services::payments::missed_events::run_event_polling;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::{Action, CreatedEntity};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
-use crate::organizations::status::Seller;
-use crate::organizations::status::id_of;
+use crate::back_office::organizer_browser;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture, create_in_catalog, venue_facts};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{build_request, try_send_unlogged};
-use crate::back_office::organizer_browser;
+use crate::organizations::status::{Seller, id_of};
 use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
 use crate::payments::payouts::call_gateway;
 use crate::web::pages::body_text;

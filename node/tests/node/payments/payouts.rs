@@ -4,30 +4,27 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use marquee_http::App;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::orders::order::OrderStatus;
-use marquee_state::accounts::Role;
-use marquee_http::App;
-use marquee_payments::sandbox::DEFAULT_API_KEY;
-use marquee_payments::sandbox::DEFAULT_WEBHOOK_SECRET;
-use marquee_outbound::Secret;
-use marquee_outbound::StandardWebhook;
+use marquee_outbound::{Secret, StandardWebhook};
+use marquee_payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::operations::collect_cluster_status;
+use marquee_state::accounts::Role;
 use marquee_state::organizations::MemberRole;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
+use crate::back_office::organizer_browser;
 use crate::box_office::credentials::join;
 use crate::catalog::editing::{CatalogClient, performance_body};
-use crate::recovery::venue_takeover::BOX_OFFICE_NODE;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{build_request, try_send_unlogged};
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
 use crate::payments::gateway_changes::run_reconciliation;
+use crate::recovery::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 use crate::web::pages::body_text;
 
 /// Sends a request to the sandbox, on a connected account if `account` is set.

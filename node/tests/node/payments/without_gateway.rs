@@ -1,19 +1,17 @@
 //! Online sales with `gateway = "none"`. An adult's seat costs $45.00, and a child's $20.00.
 
-use marquee_state::accounts::Role;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
+use crate::checkout::page::{add_performance, assert_shows, submit};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::spending::issue;
 use crate::messaging::transactional_email::start_with_mail;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
-use crate::checkout::page::submit;
-use crate::pricing::promo_codes::manage;
 use crate::packages::pages::wait_until;
+use crate::pricing::promo_codes::manage;
 use crate::web::pages::{Browser, body_text, field_value};
 
 const NO_GATEWAY: &str = "no-payment-gateway";

@@ -6,9 +6,7 @@ use std::sync::Arc;
 use http_body_util::Full;
 use marquee_ledger::{EventId, HallId, OrganizationId};
 use marquee_state::accounts::Role;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsPrice;
+use marquee_state::catalog::terms::{PartialTerms, TermsField, TermsPrice};
 use marquee_state::catalog::{Action, Performance};
 use proptest::strategy::{Strategy as _, ValueTree as _};
 use proptest::test_runner::TestRunner;
@@ -16,15 +14,12 @@ use proptest::{array, option};
 use serde_json::{Value, json};
 
 use super::sales_rule_pages::submit;
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::back_office::override_fields;
+use crate::back_office::{element_text, expect_redirect, organizer_browser, override_fields};
+use crate::catalog::images::generate_gif;
 use crate::fixtures::sales_fixture::{
     ORGANIZER, SalesFixture, create_in_catalog, event_facts, seat_map_with_rows, venue_facts,
 };
 use crate::fixtures::test_node::{TestResponse, build_request};
-use crate::catalog::images::generate_gif;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// The fixture's two halls, and an event without performances.

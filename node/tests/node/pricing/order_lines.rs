@@ -1,22 +1,19 @@
 //! Options, repricing, order lines and checkout answers in the API, on the order page and in the exports.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::pricing::{
     AddOn, Donation, Fee, FeeScope, LineRefund, Percent, Question, SalesRules, Tax, TaxRounding,
 };
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, OrderId, PerformanceId, Request};
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::organizations::teams::wait_for_audit_entries;
+use crate::back_office::{expect_redirect, organizer_browser, signed_in_browser};
+use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
+use crate::organizations::teams::wait_for_audit_entries;
 use crate::web::pages::{body_text, field_value};
 
 /// Sets the ledger's rules: tax on top, an order fee of 2.00, a program for 5.00, donations and a required question.

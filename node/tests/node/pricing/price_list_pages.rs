@@ -6,12 +6,8 @@ use marquee_ledger::OrganizationId;
 use marquee_state::catalog::terms::{PartialTerms, TermsLayer, TermsScope};
 use marquee_state::organizations::{Command, Edit};
 
-use super::sales_rule_pages::between;
-use super::sales_rule_pages::submit;
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::invalid_fields;
-use crate::back_office::organizer_browser;
+use super::sales_rule_pages::{between, submit};
+use crate::back_office::{element_text, expect_redirect, invalid_fields, organizer_browser};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{Browser, body_text};

@@ -4,21 +4,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_config::Settings;
-use marquee_ledger::{OrganizationId, PerformanceId};
-use marquee_state::accounts::Role;
-use marquee_server::backup;
 use marquee_http::App;
+use marquee_ledger::{OrganizationId, PerformanceId};
+use marquee_server::backup;
 use marquee_server::node::store_options;
+use marquee_state::accounts::Role;
 use marquee_state::catalog::terms::{TermsLayer, TermsScope};
 use marquee_state::organizations::{Command, Edit};
 use serde_json::{Value, json};
 
-use crate::operations::administration::CERTIFICATE_LIFETIME;
+use crate::catalog::images::write_backup;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{TestNode, build_request, send, with_json_body};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
-use crate::catalog::images::write_backup;
+use crate::operations::administration::CERTIFICATE_LIFETIME;
 
 /// Sends `METHOD PATH` as the organizer, and checks the status.
 async fn call(fixture: &SalesFixture, request: &str, body: Value, status: u16) -> Value {

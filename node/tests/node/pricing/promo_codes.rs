@@ -3,19 +3,18 @@
 use futures_util::future::join_all;
 use marquee_ledger::Refusal;
 use marquee_ledger::pricing::promo_codes::PromoRefusal;
-use marquee_state::accounts::Role;
-use marquee_services::sales::SalesError;
 use marquee_services::holds::unpaid_limit::ClientNetwork;
+use marquee_services::sales::SalesError;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::back_office::{expect_redirect, organizer_browser};
+use crate::checkout::page::add_performance;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::fixtures::three_nodes::ThreeNodeCluster;
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::checkout::page::add_performance;
-use crate::web::pages::{assert_page, body_text};
 use crate::organizations::storefronts::path_of_event;
+use crate::web::pages::{assert_page, body_text};
 
 pub(crate) async fn manage(show: &SalesFixture, method: &str, suffix: &str, body: Value) -> TestResponse {
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);

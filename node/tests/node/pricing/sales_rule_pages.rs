@@ -3,11 +3,7 @@
 use marquee_ledger::PerformanceId;
 use marquee_ledger::pricing::Percent;
 
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::invalid_fields;
-use crate::back_office::organizer_browser;
-use crate::back_office::override_fields;
+use crate::back_office::{element_text, expect_redirect, invalid_fields, organizer_browser, override_fields};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{Browser, body_text};

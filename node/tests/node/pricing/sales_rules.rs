@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use marquee_ledger::{AccountId, PerformanceId, VenueId};
-use marquee_views::holds::geometry_version::geometry_version_for;
 use marquee_state::catalog::{Action, ActionRequest, Actor, VENUE_UPDATE_BATCH_SIZE};
+use marquee_views::holds::geometry_version::geometry_version_for;
 use serde_json::{Value, json};
 
 use crate::catalog::editing::{CatalogClient, CatalogFixture, performance_body, venue_body};

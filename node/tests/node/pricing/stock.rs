@@ -7,10 +7,9 @@ use marquee_state::catalog::terms::RecordExtension;
 use marquee_state::catalog::{Action, ActionRequest, Actor, Command};
 use serde_json::{Value, json};
 
-use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture, default_offer};
 use crate::back_office::organizer_browser;
-use crate::checkout::page::assert_shows;
-use crate::checkout::page::submit;
+use crate::checkout::page::{assert_shows, submit};
+use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture, default_offer};
 use crate::web::pages::Browser;
 
 /// Offers `quantity` tickets for $10.00 less than the usual $45.00, and as many parking spaces.

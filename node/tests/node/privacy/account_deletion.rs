@@ -1,21 +1,17 @@
 //! Deleting an account while the box office that has its guest orders is offline.
 
 use http_body_util::Full;
-use marquee_ledger::{AccountId, OrderId};
-use marquee_services::accounts::NewAccount;
-use marquee_state::accounts::Password;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
-use marquee_services::accounts::create_account;
 use marquee_http::App;
-use marquee_state::accounts::Command;
+use marquee_ledger::{AccountId, OrderId};
+use marquee_services::accounts::{NewAccount, create_account};
+use marquee_state::accounts::{Command, Password, Roles, SessionId};
 use marquee_state::directory::PENDING_ERASURES_RECORD;
 use serde_json::{Value, json};
 
 use crate::box_office::emails::enable_email;
-use crate::recovery::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::test_node::{build_request, send};
 use crate::messaging::transactional_email::wait_for_email;
+use crate::recovery::venue_takeover::BoxOfficeCluster;
 
 pub(crate) async fn create_confirmed_account(app: &App, email: &str) -> AccountId {
     let new = NewAccount {

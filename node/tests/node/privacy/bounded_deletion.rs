@@ -4,20 +4,19 @@ use futures_util::future::join_all;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::store::rows_read::RowCounter;
 use marquee_ledger::{AccountId, EventId, OrganizationId, PerformanceId};
-use marquee_state::accounts::Role;
 use marquee_replication::GroupId;
 use marquee_services::messaging::queueing::delete_account_messages;
 use marquee_services::webhooks::delete_account_endpoints;
+use marquee_state::accounts::Role;
 use marquee_state::directory::SHARD_COUNT;
 use marquee_state::messages::{self, MessageAudience, ScheduledMessageSpec};
 use marquee_state::partition::Partition;
 use marquee_state::webhooks::{self, DeliveryId, EndpointId, Secret, WebhookEvent, WebhookEventType};
 use serde_json::{Value, json};
 
-use crate::organizations::teams::call;
-use crate::organizations::teams::call_ok;
 use crate::fixtures::sales_fixture::{PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
+use crate::organizations::teams::{call, call_ok};
 use crate::webhooks::MockEndpoint;
 
 /// The rows that a test creates at a time. It is more than one step deletes.

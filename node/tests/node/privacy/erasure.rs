@@ -3,33 +3,32 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use marquee_config::{Retention, Settings};
-use marquee_ledger::{Change, OrganizationId};
-use marquee_state::accounts::Role;
-use marquee_server::backup;
-use marquee_http::routes;
-use marquee_server::node::store_options;
 use marquee_cluster::replica::Replica;
+use marquee_config::{Retention, Settings};
+use marquee_http::routes;
+use marquee_ledger::{Change, OrganizationId};
 use marquee_replication::{Machine, MachineError, TableVisitor};
+use marquee_server::backup;
+use marquee_server::node::store_options;
 use marquee_services::messaging::queueing::queue_messages;
-use marquee_services::privacy::retention::ReceiptCursors;
-use marquee_services::privacy::retention::RetentionChanges;
-use marquee_services::privacy::retention::RetentionSchedule;
-use marquee_services::privacy::retention::apply_retention;
+use marquee_services::privacy::retention::{
+    ReceiptCursors, RetentionChanges, RetentionSchedule, apply_retention,
+};
+use marquee_state::accounts::Role;
 use marquee_state::machine::{CommitListener, GroupStateMachine, Subscribers};
 use marquee_state::messages::{MessageDraft, MessageId, MessageSubject};
 use marquee_state::rollback::erasure_record_name;
 use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableHandle, Value};
 use serde_json::json;
 
-use crate::operations::administration::CERTIFICATE_LIFETIME;
+use crate::catalog::images::write_backup;
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestNode;
-use crate::catalog::images::write_backup;
-use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::payments::payouts::call_gateway;
 use crate::imports::orders::upload;
+use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
+use crate::operations::administration::CERTIFICATE_LIFETIME;
+use crate::payments::payouts::call_gateway;
 use crate::web::pages::{Browser, body_text};
 
 /// Collects the names of the tables in which a key or value contains a lowercase word, ignoring case.

@@ -12,9 +12,9 @@ use super::reading::{
 use super::sales::{best_seats, old_barcode};
 use super::table::Payment;
 use super::theater::{Email, PLAYS, Theater};
+use crate::back_office::poll_page;
 use crate::box_office::{expect_str, till_path};
 use crate::messaging::transactional_email::first_link;
-use crate::back_office::poll_page;
 use crate::web::pages::body_text;
 
 /// The correction covers the whole purchase, says so first, and ends the old link and codes.

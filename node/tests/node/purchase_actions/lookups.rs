@@ -9,10 +9,10 @@ use super::purchase::Purchase;
 use super::reading::{Refusal, accepted, assert_has, dollars, open, page_text, press, texts};
 use super::theater::Theater;
 use crate::accounts::email_verification::verify_email;
+use crate::back_office::signed_in_browser;
 use crate::box_office::expect_str;
 use crate::fixtures::sales_fixture::STRANGER;
 use crate::messaging::transactional_email::{first_link, wait_for_email};
-use crate::back_office::signed_in_browser;
 use crate::web::pages::Browser;
 
 /// Every search has one row for the purchase, and the number of any item leads to it.

@@ -2,8 +2,7 @@
 
 use marquee_config::Retention;
 use marquee_ledger::BookingNumber;
-use marquee_services::privacy::retention::ReceiptCursors;
-use marquee_services::privacy::retention::apply_retention;
+use marquee_services::privacy::retention::{ReceiptCursors, apply_retention};
 use serde_json::{Value, json};
 
 use super::changes::{erase, pay_invoices};

@@ -9,10 +9,8 @@ use super::sales::{Season, old_barcode};
 use super::table::Kind;
 use super::theater::Theater;
 use crate::fixtures::sales_fixture::ORGANIZER;
-use crate::reports::seller_export::pdf_codes::shows_code;
-use crate::reports::seller_export::pdf_codes::ticket_pdf;
-use crate::reports::seller_export::Backup;
-use crate::reports::seller_export::name_seller;
+use crate::reports::seller_export::pdf_codes::{shows_code, ticket_pdf};
+use crate::reports::seller_export::{Backup, name_seller};
 
 #[tokio::test]
 async fn every_exported_code_admits_its_ticket_and_the_first_is_on_the_pdf() {

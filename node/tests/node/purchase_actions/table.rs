@@ -98,9 +98,7 @@ pub(super) struct Row {
 
 impl Kind {
     pub(super) const fn row(self) -> Row {
-        use marquee_ledger::OrderKind::GiftCardSale;
-use marquee_ledger::OrderKind::SeasonTicket;
-use marquee_ledger::OrderKind::Tickets;
+        use marquee_ledger::OrderKind::{GiftCardSale, SeasonTicket, Tickets};
         const ANY: &[Payment] = &[Payment::Online, Payment::Cash, Payment::Invoice, Payment::GiftCard];
         // A card is sold neither on invoice nor for another card.
         const MONEY: &[Payment] = &[Payment::Online, Payment::Cash];

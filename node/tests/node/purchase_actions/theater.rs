@@ -8,17 +8,16 @@ use jiff::civil::{Date, date};
 use marquee_ledger::audit::audit;
 use marquee_ledger::{EventId, HallId, OfficeId, Order, OrderId, VenueId};
 use marquee_mail::MailCatcher;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
+use marquee_state::catalog::{Action, CreatedEntity};
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
 use crate::box_office::{OfficeClient, open_till};
 use crate::catalog::visitor_notes::put_event;
+use crate::checkout::page::add_performance;
 use crate::fixtures::sales_fixture::{SalesFixture, create_in_catalog, event_facts, seat_map_with_rows};
 use crate::gift_cards::sales::{gift_card, offer};
 use crate::messaging::transactional_email::start_with_mail;
-use crate::back_office::organizer_browser;
-use crate::checkout::page::add_performance;
 use crate::packages::pages::wait_until;
 use crate::web::pages::Browser;
 

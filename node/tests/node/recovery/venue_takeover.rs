@@ -9,20 +9,20 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::Full;
-use marquee_state::catalog::Action;
 use marquee_cluster::migration::takeover;
+use marquee_cluster::replica::Replica;
 use marquee_http::App;
 use marquee_payments::sandbox::DEFAULT_API_KEY;
-use marquee_cluster::replica::Replica;
 use marquee_replication::{GroupId, NodeId};
+use marquee_state::catalog::Action;
 use serde_json::{Value, json};
 
-use crate::privacy::erasure::replica_tables_with;
-use crate::operations::venue_moves::assert_stuck_move_fails_requests;
 use crate::fixtures::sales_fixture;
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{TestResponse, build_request, send};
 use crate::fixtures::three_nodes::{PerformanceOnSale, ThreeNodeCluster};
+use crate::operations::venue_moves::assert_stuck_move_fails_requests;
+use crate::privacy::erasure::replica_tables_with;
 
 /// Node number of the box office.
 pub(crate) const BOX_OFFICE_NODE: u64 = 3;

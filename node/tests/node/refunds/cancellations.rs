@@ -4,38 +4,28 @@ use std::time::Duration;
 
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::Refusal;
-use marquee_ledger::command::{BestAvailable, CancellingParty, Secret, Selection};
 use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::box_office::till::{
+    DeviceJob, Operation, RequestedSeats, Sale, Tender, TillCommand, TillTransaction,
+};
+use marquee_ledger::command::{BestAvailable, CancellingParty, Secret, Selection};
 use marquee_ledger::orders::eligibility::Prohibition;
-use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_state::catalog::Outcome;
+use marquee_ledger::orders::order::Buyer;
+use marquee_services::box_office::{read_ledger, submit_action};
 use marquee_services::sales::SalesError;
-use marquee_services::box_office::read_ledger;
-use marquee_services::box_office::submit_action;
-use marquee_state::catalog::ActionRequest;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::{Action, ActionRequest, Actor, CreatedEntity, Outcome};
 use serde_json::{Value, json};
 
+use crate::back_office::{organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{
     BUYER, HoldTerms, ORGANIZER, STRANGER, SalesFixture, default_offer, event_facts,
 };
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
-use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
 use crate::holds::unpaid_seat_limits::SellingFixture;
+use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
 use crate::web::pages::{Browser, body_text};
 
 /// An order of two tickets at $45 each. Online orders have a refund policy of 50 %.

@@ -1,10 +1,6 @@
 //! Rescheduling and cancelling performances, with a preview of the affected orders.
 
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::invalid_fields;
-use crate::back_office::organizer_browser;
-use crate::back_office::poll_page;
+use crate::back_office::{element_text, expect_redirect, invalid_fields, organizer_browser, poll_page};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::web::pages::{Browser, assert_page, body_text, field_value};
 

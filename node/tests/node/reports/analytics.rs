@@ -6,13 +6,10 @@ use http_body_util::Full;
 use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{Command, Request};
 use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
+use marquee_state::catalog::{Action, Actor, CreatedEntity};
 use serde_json::{Value, json};
 
-use crate::back_office::element_text;
-use crate::back_office::organizer_browser;
+use crate::back_office::{element_text, organizer_browser};
 use crate::fixtures::sales_fixture::{
     BUYER, HoldTerms, ORGANIZER, STRANGER, SalesFixture, create_in_catalog, default_offer, default_seat_map,
     event_facts, venue_facts,
@@ -270,7 +267,11 @@ async fn ticket_types_follow_a_new_seat_map() {
         Action::UpdatePerformance { performance: before.id, version: None, offer },
     ] {
         let by = Actor { account: ORGANIZER, operator: false };
-        replica.submit_catalog(None, marquee_state::catalog::ActionRequest { by, action }).await.unwrap().unwrap();
+        replica
+            .submit_catalog(None, marquee_state::catalog::ActionRequest { by, action })
+            .await
+            .unwrap()
+            .unwrap();
     }
     show.book(&show.hold(&[2]).await, "card_ok").await;
     assert_eq!(

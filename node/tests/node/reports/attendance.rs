@@ -3,9 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
+use crate::back_office::{element_text, expect_redirect, organizer_browser};
 use crate::box_office::{expect_str, open_till};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::messaging::holder_notifications::postpone_performance;

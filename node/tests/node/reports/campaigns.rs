@@ -9,17 +9,16 @@ use marquee_ledger::{Command, OrganizationId, Request};
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
+use crate::checkout::page::{add_performance, assert_shows};
 use crate::fixtures::host_fixture::give_host;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
-use crate::back_office::organizer_browser;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
-use crate::waitlist::hold_all_seats;
 use crate::organizations::branding::open_branded_sale;
-use crate::web::pages::{Browser, body_text};
 use crate::organizations::storefronts::path_of_event;
+use crate::waitlist::hold_all_seats;
+use crate::web::pages::{Browser, body_text};
 
 /// Opens `landing_url` in a new browser, and buys two seats for $90.00.
 async fn buy_after_landing(show: &SalesFixture, landing_url: &str) {

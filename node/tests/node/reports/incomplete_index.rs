@@ -4,25 +4,22 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{Command, EventId, OrganizationId, PerformanceId};
-use marquee_state::accounts::Role;
-use marquee_state::catalog::Change;
-use marquee_state::catalog::Performance;
 use marquee_services::imports::imported_buyers::find_imported_orders;
-use marquee_state::accounts::EmailAddress;
+use marquee_state::accounts::{EmailAddress, Role};
+use marquee_state::catalog::{Change, Performance};
 use serde_json::json;
 
-use crate::back_office::organizer_browser;
 use crate::accounts::email_verification::confirm_email;
 use crate::accounts::sessions::apply_ledger_command;
-use crate::operations::status::wait_for_status;
+use crate::back_office::organizer_browser;
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
+use crate::imports::orders::{order_of, upload};
 use crate::messaging::transactional_email::start_with_mail;
-use crate::imports::orders::order_of;
-use crate::imports::orders::upload;
+use crate::operations::status::wait_for_status;
 use crate::web::pages::body_text;
 
 /// Opens a performance of an event that the catalog lacks. Its sales totals cannot be indexed without a seller, so the

@@ -3,16 +3,12 @@
 use std::time::{Duration, Instant};
 
 use http_body_util::Full;
-use marquee_ledger::orders::order::OrderStatus;
 use marquee_http::App;
+use marquee_ledger::orders::order::OrderStatus;
 use marquee_replication::GroupId;
 use serde_json::json;
 
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::back_office::override_fields;
-use crate::back_office::poll_page;
+use crate::back_office::{element_text, expect_redirect, organizer_browser, override_fields, poll_page};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::test_node::{build_request, send};
 use crate::fixtures::three_nodes::ThreeNodeCluster;

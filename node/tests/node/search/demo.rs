@@ -3,15 +3,13 @@
 use std::time::Duration;
 
 use marquee_config::SalesDefaults;
-use marquee_formats::import::SourceFile;
-use marquee_formats::import::check;
-use marquee_formats::import::check;
+use marquee_formats::import::{SourceFile, check};
 use serde_json::Value;
 
-use crate::imports::demo_import::run_import;
-use crate::search::queries::result_titles;
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestNode;
+use crate::imports::demo_import::run_import;
+use crate::search::queries::result_titles;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_newcomer_finds_the_demo_events() {

@@ -2,13 +2,10 @@
 
 use http_body_util::Full;
 
-use crate::search::queries::result_titles;
-use crate::search::queries::search_page;
-use crate::search::queries::wait_for_index;
+use crate::back_office::{expect_redirect, organizer_browser};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::test_node::{TestNode, build_request};
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
+use crate::search::queries::{result_titles, search_page, wait_for_index};
 use crate::web::pages::{Browser, body_text, field_value};
 
 const NEW_VENUE_PATH: &str = "/organizer/venues/new";

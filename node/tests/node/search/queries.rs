@@ -7,20 +7,15 @@ use marquee_ledger::catalog::layout::SeatKind;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::EventDetails;
 use marquee_state::catalog::seat_map::SeatFlags;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_state::catalog::EventKind;
-use marquee_state::catalog::Outcome;
-use marquee_state::catalog::ActionRequest;
+use marquee_state::catalog::{Action, ActionRequest, Actor, CreatedEntity, EventKind, Outcome};
 use serde_json::{Value, json};
 
+use crate::checkout::page::assert_shows;
 use crate::fixtures::sales_fixture::{
     HoldTerms, ORGANIZER, STRANGER, SalesFixture, default_offer, default_seat_map, event_facts,
 };
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestNode;
-use crate::checkout::page::assert_shows;
 use crate::web::pages::body_text;
 
 const HOLD_TERMS: HoldTerms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
@@ -221,11 +216,8 @@ async fn sold_out_events_are_found_unless_filtered_by_availability() {
     };
     with_timeout("the availability is published", is_published).await;
     for performance in [show.performance, show.other_performance] {
-        let free = marquee_cluster::public_cache::SeatAvailability {
-            free: 0,
-            capacity: 110,
-            is_scheduled: true,
-        };
+        let free =
+            marquee_cluster::public_cache::SeatAvailability { free: 0, capacity: 110, is_scheduled: true };
         spread.publish_availability(group, performance, 9, 9, free);
     }
     assert_eq!(result_titles(&search_page(&show, "q=harbour&available=1").await), [""; 0]);

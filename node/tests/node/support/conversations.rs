@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use marquee_ledger::{BookingNumber, OrderId};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::SessionId;
+use marquee_state::accounts::{Role, SessionId};
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{BUYER, ORGANIZER, PASSWORD, STRANGER, SalesFixture};

@@ -6,16 +6,14 @@ use marquee_services::NodeServices as _;
 use marquee_state::wallets::PassId;
 use serde_json::{Value, json};
 
+use crate::back_office::organizer_browser;
 use crate::box_office::{expect_str, open_till};
 use crate::catalog::visitor_notes::put_event;
+use crate::checkout::page::{add_performance, assert_shows, submit};
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::pdf_text;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
-use crate::back_office::organizer_browser;
-use crate::checkout::page::add_performance;
-use crate::checkout::page::assert_shows;
-use crate::checkout::page::submit;
 use crate::web::pages::{Browser, body_text};
 
 async fn set_policy(show: &SalesFixture, policy: Value) {

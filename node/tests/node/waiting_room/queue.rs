@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use marquee_cluster::load::WorkClass;
-use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
 use marquee_http::App;
 use marquee_replication::GroupId;
+use marquee_state::accounts::Role;
+use marquee_state::catalog::{Action, CreatedEntity};
 use marquee_state::levels;
 use serde_json::{Value, json};
 

@@ -2,11 +2,9 @@
 
 use std::time::Duration;
 
-use crate::back_office::element_text;
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::operations::workers::fetch_metrics;
+use crate::back_office::{element_text, expect_redirect, organizer_browser};
 use crate::fixtures::sales_fixture::SalesFixture;
+use crate::operations::workers::fetch_metrics;
 use crate::web::pages::{Browser, assert_page, body_text, field_value};
 
 #[tokio::test]

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hickory_server::proto::rr::RecordType;
+use marquee_cluster::geo::CandidateNode;
 use marquee_config::Settings;
 use marquee_launcher::ReservedPort;
-use marquee_cluster::geo::CandidateNode;
 use tokio::net::UdpSocket;
 
-use crate::operations::status::wait_for_status;
 use crate::fixtures::mmdb::{city, country, database};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
+use crate::operations::status::wait_for_status;
 use crate::web::dns::{
     FakeCluster, SETTINGS_TOML, ZONE, answer_records, build_query, build_subnet_query, receive_message,
     subnet_scope,

@@ -4,10 +4,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use http_body_util::Full;
+use marquee_cluster::geo::{CandidateNode, CandidateSource, NodeList};
 use marquee_config::Settings;
-use marquee_cluster::geo::CandidateNode;
-use marquee_cluster::geo::CandidateSource;
-use marquee_cluster::geo::NodeList;
 use marquee_replication::NodeId;
 use serde_json::Value;
 

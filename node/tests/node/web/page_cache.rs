@@ -5,9 +5,9 @@ use marquee_cluster::load::WorkClass;
 use marquee_state::catalog::Action;
 use serde_json::json;
 
-use crate::operations::administration::create_and_sign_in;
 use crate::fixtures::sales_fixture::{SalesFixture, create_in_catalog, event_facts};
 use crate::fixtures::test_node::build_request;
+use crate::operations::administration::create_and_sign_in;
 use crate::web::pages::{Browser, body_text, field_value};
 
 #[tokio::test]

@@ -9,20 +9,15 @@ use data_encoding::BASE64;
 use http_body_util::Full;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::EventDetails;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_state::catalog::EventKind;
-use marquee_state::catalog::Outcome;
-use marquee_state::catalog::ActionRequest;
+use marquee_state::catalog::{Action, ActionRequest, Actor, CreatedEntity, EventKind, Outcome};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
-use crate::operations::administration::create_and_sign_in;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::{TestNode, TestResponse, build_request, send};
-use crate::web::repeated_forms;
+use crate::operations::administration::create_and_sign_in;
 use crate::organizations::storefronts::path_of_event;
+use crate::web::repeated_forms;
 
 /// A minimal browser without JavaScript that stores cookies and submits forms.
 pub(crate) struct Browser<'h> {

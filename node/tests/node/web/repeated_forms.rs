@@ -7,19 +7,17 @@ use std::collections::BTreeMap;
 
 use axum::http::Method;
 use http_body_util::Full;
-use marquee_state::accounts::Role;
 use marquee_http::routes;
 use marquee_http::routing::find_route;
+use marquee_state::accounts::Role;
 use serde_json::json;
 
-use crate::operations::administration::create_and_sign_in;
+use crate::back_office::{expect_redirect, organizer_browser, signed_in_browser};
+use crate::checkout::page::add_performance;
 use crate::decisions::route_table::{ROWS, Replay, TABLE};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
-use crate::checkout::page::add_performance;
+use crate::operations::administration::create_and_sign_in;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// Returns whether the form was accepted and must get the same outcome again.

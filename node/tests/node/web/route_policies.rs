@@ -1,13 +1,9 @@
 //! Invariants of the route table's policy columns, and their effect on requests.
 
 use marquee_cluster::load::WorkClass;
-use marquee_state::accounts::Role;
 use marquee_http::routes;
-use marquee_http::routing::AccessRule;
-use marquee_http::routing::Auditing;
-use marquee_http::routing::Caching;
-use marquee_http::routing::RouteFlag;
-use marquee_http::routing::Shedding;
+use marquee_http::routing::{AccessRule, Auditing, Caching, RouteFlag, Shedding};
+use marquee_state::accounts::Role;
 use serde_json::json;
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};

@@ -5,25 +5,18 @@ use std::fmt::Write;
 use std::path::Path;
 
 use marquee_config::{Limits, Mail, MailServer, RateLimit, Settings};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
 use marquee_http::routes;
-use marquee_http::routing::AccessRule;
-use marquee_http::routing::Auditing;
-use marquee_http::routing::BodyLimit;
-use marquee_http::routing::RateLimitClass;
-use marquee_http::routing::Route;
-use marquee_http::routing::RouteFlag;
-use marquee_http::routing::RoutePolicy;
-use marquee_http::routing::RoutingRule;
+use marquee_http::routing::{
+    AccessRule, Auditing, BodyLimit, RateLimitClass, Route, RouteFlag, RoutePolicy, RoutingRule,
+};
+use marquee_state::accounts::{Role, Roles, SessionId};
 use serde_json::json as value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use crate::operations::administration::create_and_sign_in;
 use crate::decisions::route_table::{ROWS, TABLE};
 use crate::fixtures::test_node::{TestNode, TestResponse, build_request, with_json_body};
+use crate::operations::administration::create_and_sign_in;
 use crate::web::pages::{Browser, body_text};
 
 /// The staff pages that people bookmark, or that e-mails link to.

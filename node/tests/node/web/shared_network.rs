@@ -2,17 +2,16 @@
 
 use marquee_config::RateLimit;
 use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
+use marquee_state::catalog::{Action, CreatedEntity};
 use marquee_state::organizations::MemberRole;
 use serde_json::json;
 
 use crate::box_office::credentials::join;
+use crate::checkout::visitor_quotas::behind_proxy;
 use crate::fixtures::sales_fixture::{
     BUYER, HoldTerms, ORGANIZER, PASSWORD, STRANGER, SalesFixture, create_in_catalog, default_offer,
 };
 use crate::messaging::transactional_email::start_with_mail_settings;
-use crate::checkout::visitor_quotas::behind_proxy;
 
 const WIFI: (&str, &str) = ("x-forwarded-for", "203.0.113.9");
 const TERMS: HoldTerms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };

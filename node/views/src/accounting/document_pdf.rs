@@ -4,21 +4,16 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
 use marquee_ledger::BookingNumber;
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentDetails;
-use marquee_ledger::accounting::documents::DocumentItem;
-use marquee_ledger::accounting::documents::DocumentKind;
-use marquee_ledger::accounting::documents::DocumentLine;
-use marquee_ledger::accounting::documents::TaxDescription;
-use marquee_ledger::accounting::documents::TicketLabel;
+use marquee_ledger::accounting::documents::{
+    Document, DocumentDetails, DocumentItem, DocumentKind, DocumentLine, TaxDescription, TicketLabel,
+};
 use marquee_ledger::pricing::Percent;
 use marquee_print::receipt::PrintoutLine::{Heading, Pair, Rule, Text, Total};
 use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::{FormattedTime, Language, Texts};
 
 use crate::tickets::pdf::run_render_job;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 
 /// Renders a document as its buyer downloads it. `is_test` adds the heading of test mode.
 ///
@@ -310,10 +305,8 @@ fn local_time(texts: Texts, at_ms: u64, utc_offset_s: i32) -> FormattedTime {
 #[cfg(test)]
 mod tests {
     use jiff::Timestamp;
+    use marquee_ledger::accounting::documents::{DocumentHeading, DocumentPayment, DocumentPaymentMethod};
     use marquee_ledger::money::Tender;
-    use marquee_ledger::accounting::documents::DocumentHeading;
-use marquee_ledger::accounting::documents::DocumentPayment;
-use marquee_ledger::accounting::documents::DocumentPaymentMethod;
     use marquee_ledger::{OrderId, OrganizationId};
 
     use super::*;

@@ -1,25 +1,20 @@
 //! Receipts, invoices and credit notes as JSON and as downloads.
 
-use marquee_services::accounting::document_use_cases;
 use axum::response::Response;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use crate::references::MoneyBody;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_services::problem::kinds;
-use crate::accounting::document_pdf::document_response;
-use crate::accounting::document_pdf::render_joined;
-use crate::tickets::pdf::named_pdf_response;
 use marquee_compile_once::compile_once;
-use marquee_ledger::BookingNumber;
-use marquee_ledger::OrderId;
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentDetails;
-use marquee_ledger::accounting::documents::DocumentNumber;
-use marquee_ledger::accounting::documents::TaxDescription;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::App;
+use marquee_ledger::accounting::documents::{Document, DocumentDetails, DocumentNumber, TaxDescription};
+use marquee_ledger::{BookingNumber, OrderId};
+use marquee_services::accounting::document_use_cases;
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::problem::{Problem, kinds};
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::accounting::document_pdf::{document_response, render_joined};
+use crate::references::MoneyBody;
+use crate::tickets::pdf::named_pdf_response;
 
 /// A receipt, invoice or credit note.
 #[derive(Debug, Serialize, ToSchema)]

@@ -1,25 +1,19 @@
 //! The JSON forms of an account and its records, for the API and for the export of personal data.
 
+use std::str::FromStr;
+
 use axum::extract::FromRequestParts;
 use axum::response::IntoResponse;
-use crate::accounts::event_lists::shared_path;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::AccountId;
-use marquee_state::accounts::Account;
-use marquee_state::accounts::Claims;
-use marquee_state::accounts::Follow;
-use marquee_state::accounts::FollowTarget;
-use marquee_state::accounts::Password;
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Session;
 use marquee_state::accounts::event_lists::EventList;
+use marquee_state::accounts::{Account, Claims, Follow, FollowTarget, Password, Role, Session};
 use marquee_state::catalog::cache::CatalogIndex;
-use serde::Deserialize;
-use serde::Deserializer;
-use serde::Serialize;
-use std::str::FromStr;
+use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 use zeroize::Zeroizing;
+
+use crate::accounts::event_lists::shared_path;
 
 /// A followed event, venue or performer.
 #[derive(Debug, Serialize, ToSchema)]

@@ -1,8 +1,6 @@
 //! Account security e-mails: e-mail address verification and changes, sign-in alerts, two-factor notices and invitations.
 
 use jiff::tz::TimeZone;
-use crate::accounts::second_factor::notice_title_key;
-use crate::messaging::notification_text::describe_device;
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::organizations::owner_notices::OwnerNotice;
@@ -13,7 +11,9 @@ use marquee_state::organizations::OrganizationStatus;
 use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
 use marquee_texts::Texts;
 
+use crate::accounts::second_factor::notice_title_key;
 use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer};
+use crate::messaging::notification_text::describe_device;
 
 impl MessageComposer {
     /// Composes an account e-mail. Returns `None` for other kinds of message, or if the link has expired.

@@ -1,13 +1,10 @@
 //! The ids and links of an account's event lists.
 
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::guest_tokens;
-use marquee_ledger::AccountId;
-use marquee_ledger::EventId;
 use marquee_ledger::command::Secret;
-use marquee_state::accounts::event_lists::EventList;
-use marquee_state::accounts::event_lists::ListEdit;
+use marquee_ledger::{AccountId, EventId};
+use marquee_services::problem::{Problem, kinds};
+use marquee_state::accounts::event_lists::{EventList, ListEdit};
 use marquee_state::keys::random_bytes;
 
 /// Returns the path of a list's public page, if the list is shared.

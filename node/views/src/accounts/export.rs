@@ -1,54 +1,43 @@
 //! The export of an account's personal data. Long histories are streamed.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use axum::http::header;
-use axum::response::IntoResponse;
-use axum::response::Response;
-use marquee_http::App;
-use crate::accounts::bodies::AccountBody;
-use crate::accounts::bodies::account_body;
-use crate::accounts::bodies::FollowBody;
-use crate::accounts::bodies::EventListBody;
-use crate::accounts::bodies::SessionInfoBody;
+use axum::response::{IntoResponse, Response};
+use futures_util::stream;
+use futures_util::stream::{Stream, StreamExt};
 use marquee_formats::timestamps::format_timestamp;
-use crate::catalog::reviews::ReviewBody;
+use marquee_http::App;
 use marquee_http::extract::VerifiedClaims;
-use crate::messaging::bodies::AnnouncementBody;
-use crate::messaging::preferences::EmailPreferencesBody;
-use crate::messaging::bodies::NotificationBody;
-use crate::messaging::preferences::PhoneBody;
-use crate::messaging::preferences::PreferencesBody;
-use crate::messaging::bodies::ScheduledMessageBody;
-use marquee_services::problem::Problem;
-use crate::orders::body::OrderRenderer;
-use crate::orders::body::OrderBody;
-use crate::customers::bodies::ContactBody;
-use crate::packages::renewal_body::RenewalBody;
-use crate::tickets::body::TicketDetailsBody;
-use crate::tickets::body::render_received_tickets;
-use crate::support::bodies::ExportedConversation;
 use marquee_http::responses::streaming;
 use marquee_http::responses::streaming::HeaderFooter;
-use crate::webhooks::bodies::EndpointBody;
-use futures_util::stream;
-use futures_util::stream::Stream;
-use futures_util::stream::StreamExt;
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
 use marquee_services::accounts::export;
 use marquee_services::accounts::export::AccountData;
-use marquee_services::organizations::branding::Branding;
 use marquee_services::catalog::hall::SeatIdPrefix;
 use marquee_services::orders::account_lists::OrderFilter;
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_texts::Language;
-use marquee_texts::Texts;
+use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::Problem;
+use marquee_texts::{Language, Texts};
 use parking_lot::Mutex;
 use serde::Serialize;
-use std::collections::BTreeSet;
-use std::sync::Arc;
 use utoipa::ToSchema;
+
+use crate::accounts::bodies::{AccountBody, EventListBody, FollowBody, SessionInfoBody, account_body};
+use crate::catalog::reviews::ReviewBody;
+use crate::customers::bodies::ContactBody;
+use crate::messaging::bodies::{AnnouncementBody, NotificationBody, ScheduledMessageBody};
+use crate::messaging::preferences::{EmailPreferencesBody, PhoneBody, PreferencesBody};
+use crate::orders::body::{OrderBody, OrderRenderer};
+use crate::packages::renewal_body::RenewalBody;
+use crate::support::bodies::ExportedConversation;
+use crate::tickets::body::{TicketDetailsBody, render_received_tickets};
+use crate::webhooks::bodies::EndpointBody;
 
 /// All personal data stored for an account.
 #[derive(Serialize, ToSchema)]

@@ -4,8 +4,7 @@ use axum::response::IntoResponse;
 use marquee_http::App;
 use marquee_services::organizations::branding::Branding;
 use marquee_state::accounts::EmailAddress;
-use marquee_state::accounts::second_factor::SecondFactorNotice;
-use marquee_state::accounts::second_factor::TotpSecret;
+use marquee_state::accounts::second_factor::{SecondFactorNotice, TotpSecret};
 
 /// Returns the `otpauth://` URL that adds an account to an authenticator app.
 #[must_use]

@@ -3,8 +3,7 @@
 use marquee_http::App;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::HoldId;
-use marquee_ledger::box_office::phone_orders::PhoneOrder;
-use marquee_ledger::box_office::phone_orders::link_token;
+use marquee_ledger::box_office::phone_orders::{PhoneOrder, link_token};
 use marquee_ledger::packages::Renewal;
 
 /// Returns the URL that opens the checkout for a reservation.

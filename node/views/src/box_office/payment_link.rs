@@ -1,19 +1,17 @@
 //! The e-mail with the payment link of a phone order.
 
-use marquee_services::box_office::queries::phone_orders::PhoneOrderQuery;
-use crate::catalog::display_text::format_seat_with_kind;
-use crate::catalog::display_text::format_venue;
-use crate::catalog::display_text::title_with_formats;
-use crate::catalog::start_text::format_start;
-use crate::box_office::links::payment_link_url;
 use marquee_http::App;
-use marquee_services::problem::Problem;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{Hold, HoldId};
+use marquee_services::box_office::queries::phone_orders::PhoneOrderQuery;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
+use crate::box_office::links::payment_link_url;
+use crate::catalog::display_text::{format_seat_with_kind, format_venue, title_with_formats};
+use crate::catalog::start_text::format_start;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::email_dates::{DateBlock, EmailDates, count_seats};
 use crate::messaging::emails::EmailContent;

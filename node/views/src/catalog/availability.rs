@@ -1,8 +1,8 @@
 //! The tickets that the public can buy, as the API, the waiting room and JSON-LD report them.
 
 use marquee_cluster::availability::PublicAvailability;
-use marquee_cluster::waiting_room::queue::RoomStatus;
 use marquee_cluster::replica::Replica;
+use marquee_cluster::waiting_room::queue::RoomStatus;
 use marquee_formats::jsonld::TicketsLeft;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{Currency, PerformanceId};

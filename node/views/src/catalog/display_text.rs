@@ -1,13 +1,11 @@
 //! Localized display text for seats, halls and refund policies, used on pages and in print.
 
-use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::catalog::layout::SeatKind;
+use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::{Order, OrderKind};
+use marquee_services::catalog::hall::{HallMap, SeatLabel};
 use marquee_services::organizations::seller_branding::Brand;
-use marquee_services::catalog::hall::HallMap;
-use marquee_services::catalog::hall::SeatLabel;
-use marquee_services::sales::LegalSeller;
-use marquee_services::sales::PerformanceDetails;
+use marquee_services::sales::{LegalSeller, PerformanceDetails};
 use marquee_state::catalog::entity::{Performance, TermsOfSale, VenueDetails};
 use marquee_texts::{FormattedTime, Language, Texts};
 

@@ -4,8 +4,7 @@ use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::EventId;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::reviews::entity::OrganizerReply;
-use marquee_state::reviews::entity::Review;
+use marquee_state::reviews::entity::{OrganizerReply, Review};
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -3,19 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::reports::campaigns::CAMPAIGN_CHARS_MAX;
-use marquee_ledger::reports::campaigns::CAMPAIGN_PARAMETERS;
-use marquee_ledger::reports::campaigns::Campaign;
-use marquee_ledger::checkout::input::Checkout;
-use marquee_ledger::checkout::input::HoldOptions;
+use marquee_ledger::checkout::input::{Checkout, HoldOptions};
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
-use marquee_services::sales::input::validate_text;
+use marquee_ledger::reports::campaigns::{CAMPAIGN_CHARS_MAX, CAMPAIGN_PARAMETERS, Campaign};
+use marquee_services::problem::Problem;
+use marquee_services::sales::input::{validate_line, validate_text};
 use marquee_state::sanitize::normalize_promo_code;
 use serde::Deserialize;
 use utoipa::ToSchema;
-
-use marquee_services::problem::Problem;
-use marquee_services::sales::input::validate_line;
 
 /// Maximum length of a promo code as the buyer enters it.
 pub const ENTERED_CODE_CHARS_MAX: usize = 64;

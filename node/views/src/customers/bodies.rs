@@ -1,16 +1,15 @@
 //! The JSON forms of a customer's details, and the parameters that find a customer.
 
-use axum::extract::FromRequestParts;
-use axum::extract::Path;
+use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
-use marquee_http::App;
-use marquee_services::problem::Problem;
 use marquee_formats::timestamps::format_timestamp;
+use marquee_http::App;
+use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_services::customers::actions;
+use marquee_services::problem::Problem;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -44,8 +43,7 @@ impl FromRequestParts<App> for CustomerReference {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let path = Path::<String>::from_request_parts(parts, app).await.ok();
-        let Some(CustomerRef::Record(record)) =
-            path.and_then(|Path(id)| actions::parse_reference(&id))
+        let Some(CustomerRef::Record(record)) = path.and_then(|Path(id)| actions::parse_reference(&id))
         else {
             return Err(Problem::not_found("customer"));
         };

@@ -1,16 +1,16 @@
 //! The e-mail that asks a customer to confirm an e-mail address. That may be mistyped, so it has no personal data.
 
 use marquee_http::App;
-use marquee_services::problem::Problem;
 use marquee_ledger::CustomerId;
-use marquee_services::organizations::branding::Branding;
 use marquee_services::customers::actions::pending_link;
+use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::EmailAddress;
 use marquee_texts::Texts;
 
+use crate::customers::links::confirmation_path;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::emails::EmailContent;
-use crate::customers::links::confirmation_path;
 
 /// Returns `None` if the e-mail address is no longer pending.
 pub(crate) async fn compose_email_confirmation(

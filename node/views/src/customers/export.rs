@@ -1,29 +1,26 @@
 //! The download of one customer's data. Staff hand it to the customer, so it has no ticket codes.
 
 use axum::http::header;
-use axum::response::IntoResponse;
-use axum::response::Response;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_formats::timestamps::format_timestamp;
-use crate::orders::body::OrderRenderer;
-use crate::orders::body::OrderBody;
-use crate::customers::bodies::ContactBody;
-use crate::accounting::documents::BillingDocumentBody;
-use crate::accounting::documents::render_document;
-use crate::packages::renewal_body::RenewalBody;
+use axum::response::{IntoResponse, Response};
 use marquee_compile_once::compile_once;
-use marquee_ledger::BookingNumber;
-use marquee_ledger::Order;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::App;
 use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_ledger::{BookingNumber, Order};
 use marquee_services::RequestContext;
+use marquee_services::catalog::hall::SeatIdPrefix;
 use marquee_services::customers::actions;
 use marquee_services::customers::actions::CustomerExport;
-use marquee_services::catalog::hall::SeatIdPrefix;
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::problem::Problem;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::accounting::documents::{BillingDocumentBody, render_document};
+use crate::customers::bodies::ContactBody;
+use crate::orders::body::{OrderBody, OrderRenderer};
+use crate::packages::renewal_body::RenewalBody;
 
 /// The data that a seller stores about one customer.
 #[derive(Serialize, ToSchema)]

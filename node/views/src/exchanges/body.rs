@@ -1,19 +1,15 @@
 //! The JSON form of an exchange, and the seats that a request selects for one.
 
 use marquee_http::App;
-use crate::references::MoneyBody;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
-use crate::holds::selection::SeatResolver;
-use crate::holds::selection::SeatSelectionBody;
-use marquee_ledger::Currency;
-use marquee_ledger::OrderId;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::TicketId;
 use marquee_ledger::command::Selection;
 use marquee_ledger::exchanges::Replacement;
+use marquee_ledger::{Currency, OrderId, PerformanceId, TicketId};
+use marquee_services::problem::{Problem, kinds};
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::holds::selection::{SeatResolver, SeatSelectionBody};
+use crate::references::MoneyBody;
 
 /// The tickets that a hold or order replaces, and the resulting payment or refund.
 #[derive(Debug, Serialize, ToSchema)]

@@ -1,20 +1,16 @@
 //! The sentences in e-mails about refunds to gift cards, passes and credit.
 
-use marquee_services::gift_cards::queries::cards::CardSelection;
-use marquee_services::problem::Problem;
-use crate::gift_cards::wording::describe_card_refund;
-use crate::gift_cards::wording::describe_credit;
-use marquee_ledger::gift_cards::Card;
-use marquee_ledger::gift_cards::CardRefund;
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::money::Purchase;
-use marquee_ledger::money::PurchaseState;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::gift_cards::{Card, CardRefund};
+use marquee_ledger::money::{Purchase, PurchaseState};
+use marquee_ledger::orders::order::{RefundId, RefundStatus};
 use marquee_ledger::{Currency, Order, OrderId};
+use marquee_services::gift_cards::queries::cards::CardSelection;
 use marquee_services::gift_cards::query_cards;
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
 
+use crate::gift_cards::wording::{describe_card_refund, describe_credit};
 use crate::messaging::emails::MessageComposer;
 
 /// Words a purchase's refunds to cards.

@@ -1,34 +1,25 @@
 //! Gift cards and passes as a booking's page and their PDFs show them.
 
 use axum::response::Response;
-use marquee_services::gift_cards::queries::sales::CardSale;
-use marquee_services::gift_cards::queries::sales::CardSalesQuery;
 use marquee_compile_once::compile_once;
 use marquee_formats::calendar::format_street_address;
-use marquee_ledger::gift_cards::Card;
-use marquee_ledger::gift_cards::CardOrigin;
-use marquee_ledger::gift_cards::CardStatus;
+use marquee_http::App;
+use marquee_ledger::gift_cards::{Card, CardOrigin, CardStatus};
 use marquee_ledger::{Order, OrderId, OrganizationId};
 use marquee_print::gift_card::{PrintableCard, render_cards_pdf};
 use marquee_services::RequestContext;
+use marquee_services::gift_cards::queries::sales::{CardSale, CardSalesQuery};
+use marquee_services::orders::access::load_authorized_order;
+use marquee_services::orders::permissions::{CallerCredentials, OrderRole};
 use marquee_services::organizations::branding::Branding;
 use marquee_services::organizations::storefronts::Shop;
-use marquee_services::orders::permissions::CallerCredentials;
-use marquee_services::orders::permissions::OrderRole;
-use marquee_services::orders::access::load_authorized_order;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::entity::Venue;
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
-use crate::tickets::pdf::branded_seller;
-use crate::tickets::pdf::named_pdf_response;
-use crate::tickets::pdf::printable_seller;
-use crate::tickets::pdf::run_render_job;
-use crate::catalog::display_text::format_legal_details;
-use crate::catalog::display_text::test_sale_notice;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use crate::catalog::display_text::{format_legal_details, test_sale_notice};
+use crate::tickets::pdf::{branded_seller, named_pdf_response, printable_seller, run_render_job};
 
 /// The name of the PDF file.
 pub(crate) const CARDS_FILE_NAME: &str = "gift-cards.pdf";

@@ -1,10 +1,7 @@
 //! The wording of the parts that gift cards and passes pay or get back.
 
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardRefund;
-use marquee_ledger::money::Purchase;
-use marquee_ledger::money::PurchaseView;
-use marquee_ledger::money::RefundPreview;
+use marquee_ledger::gift_cards::{CardCode, CardRefund};
+use marquee_ledger::money::{Purchase, PurchaseView, RefundPreview};
 use marquee_ledger::{Currency, Order};
 use marquee_texts::Texts;
 

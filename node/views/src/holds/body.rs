@@ -1,28 +1,19 @@
 //! The JSON form of a hold.
 
 use axum::response::IntoResponse;
-use crate::references::MoneyBody;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_services::problem::Problem;
-use crate::exchanges::body::ExchangeBody;
 use marquee_http::credentials::guest_tokens;
-use crate::orders::lines::OrderLineBody;
-use crate::orders::lines::PriceBreakdown;
-use crate::orders::lines::TaxTotalBody;
-use crate::holds::selection::SeatResolver;
-use marquee_ledger::Currency;
-use marquee_ledger::Hold;
-use marquee_ledger::HoldId;
-use marquee_ledger::Money;
-use marquee_ledger::OrderId;
-use marquee_ledger::PerformanceId;
-use marquee_ledger::command::PlacedHold;
-use marquee_ledger::command::PricedSeat;
-use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::command::Secret;
+use marquee_ledger::command::{PlacedHold, PricedSeat, SeatOrArea, Secret};
 use marquee_ledger::pricing::PricingRefusal;
+use marquee_ledger::{Currency, Hold, HoldId, Money, OrderId, PerformanceId};
+use marquee_services::problem::Problem;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::exchanges::body::ExchangeBody;
+use crate::holds::selection::SeatResolver;
+use crate::orders::lines::{OrderLineBody, PriceBreakdown, TaxTotalBody};
+use crate::references::MoneyBody;
 
 /// A hold.
 #[derive(Debug, Serialize, ToSchema)]

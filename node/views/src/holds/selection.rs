@@ -3,19 +3,17 @@
 use std::fmt;
 use std::sync::Arc;
 
+use marquee_http::App;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, Selection};
-use marquee_services::sales::SalesService;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::SalesService;
 use marquee_state::catalog::entity::Performance;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use utoipa::ToSchema;
-
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 
 /// Selections of up to this many seats are not checked against the seats-per-hold limit here. The ledger
 /// still enforces it.

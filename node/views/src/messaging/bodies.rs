@@ -1,22 +1,19 @@
 //! The JSON forms of notifications, announcements and scheduled messages.
 
-use marquee_http::App;
 use marquee_formats::timestamps::format_timestamp;
-use crate::messaging::notification_text::RenderedNotification;
-use crate::messaging::notification_text::render_notification;
+use marquee_http::App;
 use marquee_ledger::OrderId;
 use marquee_services::messaging::scheduled;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::messages::Announcement;
-use marquee_state::messages::MessageAudience;
-use marquee_state::messages::MessageId;
-use marquee_state::messages::MessageSubject;
-use marquee_state::messages::Notification;
-use marquee_state::messages::ScheduledMessage;
-use marquee_state::messages::ScheduledMessageSpec;
+use marquee_state::messages::{
+    Announcement, MessageAudience, MessageId, MessageSubject, Notification, ScheduledMessage,
+    ScheduledMessageSpec,
+};
 use marquee_texts::Texts;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::messaging::notification_text::{RenderedNotification, render_notification};
 
 /// An announcement that you sent.
 #[derive(Debug, Serialize, ToSchema)]

@@ -3,16 +3,14 @@
 //! A reply quotes the e-mail, so if it goes to a seller, the body must contain no token that is valid beyond that seller.
 
 use marquee_http::App;
-use crate::catalog::display_text::format_legal_seller;
-use crate::catalog::display_text::test_sale_notice;
 use marquee_ledger::Order;
-use marquee_services::organizations::branding::Branding;
-use marquee_services::organizations::branding::Color;
+use marquee_services::organizations::branding::{Branding, Color};
 use marquee_services::organizations::storefronts::storefront_path;
 use marquee_services::sales::PerformanceDetails;
 use marquee_texts::Texts;
 
 use super::labels::labeled_below;
+use crate::catalog::display_text::{format_legal_seller, test_sale_notice};
 
 const DEFAULT_COLOR: Color = Color([0x9c, 0x1c, 0x3c]);
 

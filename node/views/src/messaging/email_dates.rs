@@ -2,16 +2,12 @@
 
 use marquee_formats::calendar::format_street_address;
 use marquee_http::App;
-use crate::catalog::display_text::distinct_hall_name;
-use crate::catalog::display_text::format_door_time;
-use crate::catalog::display_text::format_venue;
-use crate::catalog::start_text::format_start;
-use crate::orders::purchase_details::ItemState;
-use crate::orders::purchase_details::PurchaseDetails;
-use crate::orders::purchase_details::PurchaseItem;
 use marquee_texts::Texts;
 
 use super::labels::labeled_below;
+use crate::catalog::display_text::{distinct_hall_name, format_door_time, format_venue};
+use crate::catalog::start_text::format_start;
+use crate::orders::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
 
 #[derive(Default)]
 pub(crate) struct EmailDates {

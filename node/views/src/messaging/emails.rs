@@ -6,29 +6,26 @@
 use askama::Template;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use marquee_services::orders::queries::order_records::OrderRecords;
-use marquee_services::orders::queries::order_records::OrderRecordsQuery;
 use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
-use marquee_services::support::queries::ConversationById;
 use marquee_cluster::replica::Failure;
-use crate::orders::purchase_details::PurchaseDetails;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::{BookingNumber, ConversationId, Money, Order, OrderId, PerformanceId, RequestKey};
 use marquee_mail::{Attachment, Email};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_services::context::quotas::Quotas;
+use marquee_services::imports::imported_buyers::find_imported_orders;
 use marquee_services::messaging::bounces::BounceToken;
 use marquee_services::messaging::email_delivery::{
     ComposeError, EmailComposer, EmailWithSender, POSTPONED_REASON,
 };
 use marquee_services::messaging::subjects::DecodedSubject;
-use marquee_services::context::quotas::Quotas;
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::imports::imported_buyers::find_imported_orders;
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::orders::queries::order_records::{OrderRecords, OrderRecordsQuery};
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::PerformanceDetails;
+use marquee_services::support::queries::ConversationById;
 use marquee_state::accounts::{EmailAddress, Roles};
 use marquee_state::messages::{
     DirectEmail, DirectSubject, Message, MessageDraft, MessageId, MessageSubject, has_email,
@@ -38,15 +35,15 @@ use marquee_state::partition::Partition;
 use marquee_state::support::Author;
 use marquee_texts::Texts;
 
+use crate::box_office::payment_link::compose_payment_link;
 use crate::customers::emails::compose_email_confirmation;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::email_dates::{EmailDates, format_date, format_item};
-use crate::tickets::embedded_tickets::EmbeddedTicket;
 use crate::messaging::labels::labeled_below;
-use crate::box_office::payment_link::compose_payment_link;
-use crate::orders::receipt::EmailArtwork;
-use crate::orders::receipt::EmailReceipt;
+use crate::orders::purchase_details::PurchaseDetails;
+use crate::orders::receipt::{EmailArtwork, EmailReceipt};
 use crate::packages::renewal_emails::compose_renewal;
+use crate::tickets::embedded_tickets::EmbeddedTicket;
 use crate::transfers::emails::tickets_transferred_to;
 
 /// Maximum number of bookings listed in an e-mail.

@@ -1,9 +1,10 @@
 //! Renders notifications as localized text.
 
 use marquee_formats::calendar::format_street_address;
+use marquee_http::App;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::change::{OrderNotice, TicketNotice, VenueChange};
 use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, OrderId, PerformanceId};
 use marquee_services::messaging::subjects::DecodedSubject;
 use marquee_services::sales::PerformanceDetails;
@@ -13,11 +14,10 @@ use marquee_state::messages::{MessageSubject, NotificationContent, RefundAlert};
 use marquee_state::organizations::OrganizationStatus;
 use marquee_texts::Texts;
 
-use marquee_http::App;
 use crate::catalog::display_text::format_venue;
 use crate::catalog::start_text::format_start;
-use crate::transfers::links::ticket_page_path;
 use crate::gift_cards::sold_cards::wording;
+use crate::transfers::links::ticket_page_path;
 use crate::waitlist::links::entry_path;
 
 /// A rendered notification.

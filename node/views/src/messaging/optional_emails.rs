@@ -1,18 +1,13 @@
 //! Optional e-mails: reminders, organizer announcements, updates for followers, and waitlist notifications.
 //! Each has an unsubscribe link that works without signing in.
 
-use crate::catalog::display_text::format_venue;
-use crate::catalog::start_text::format_program_day;
-use crate::catalog::start_text::format_start;
-use crate::messaging::notification_text::render_performance_line;
-use crate::orders::purchase_details::PurchaseDetails;
 use marquee_http::App;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::guest_tokens;
-use marquee_ledger::orders::order::Ticket;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::orders::order::Ticket;
 use marquee_ledger::{Order, OrganizationId, PerformanceId};
 use marquee_services::messaging::email_preferences::{UnsubscribeLink, resubscribe_link, seller_link};
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{
@@ -21,9 +16,13 @@ use marquee_state::messages::{
 };
 use marquee_texts::Texts;
 
+use crate::catalog::display_text::format_venue;
+use crate::catalog::start_text::{format_program_day, format_start};
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::email_dates::{DatesPurpose, EmailDates};
 use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer, buyer_credentials};
+use crate::messaging::notification_text::render_performance_line;
+use crate::orders::purchase_details::PurchaseDetails;
 use crate::transfers::emails::holder_credentials;
 
 impl MessageComposer {

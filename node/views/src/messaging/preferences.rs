@@ -1,22 +1,15 @@
 //! The JSON forms of an account's message preferences.
 
-use marquee_http::App;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_services::problem::Problem;
+use marquee_http::App;
 use marquee_services::messaging::preferences;
+use marquee_services::problem::Problem;
 use marquee_state::messages;
-use marquee_state::messages::OptOuts;
-use marquee_state::messages::Topic;
-use marquee_state::messages::preferences::Channel;
-use marquee_state::messages::preferences::NotificationKind;
-use marquee_state::messages::preferences::Preferences;
-use marquee_state::messages::preferences::ReminderLeadTime;
-use marquee_state::messages::sms_push::PhoneMessage;
-use marquee_state::messages::sms_push::PhoneMessageContent;
-use marquee_state::messages::sms_push::PhoneProfile;
+use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
+use marquee_state::messages::sms_push::{PhoneMessage, PhoneMessageContent, PhoneProfile};
+use marquee_state::messages::{OptOuts, Topic};
 use marquee_texts::Locale;
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// Your e-mail preferences. E-mails about your own purchases are always sent.
@@ -146,11 +139,7 @@ struct SmsOrPushBody {
 }
 
 impl PhoneBody {
-    pub fn new(
-        app: &App,
-        PhoneProfile { phone, .. }: &PhoneProfile,
-        written: &[PhoneMessage],
-    ) -> Self {
+    pub fn new(app: &App, PhoneProfile { phone, .. }: &PhoneProfile, written: &[PhoneMessage]) -> Self {
         let messages = written.iter().map(|message| SmsOrPushBody {
             at: format_timestamp(message.written_ms),
             channel: message.channel.name(),

@@ -1,14 +1,12 @@
 //! Composes SMS and push messages from the notification texts, truncated to fit.
 
-use marquee_services::problem::Problem;
-use crate::messaging::notification_text::RenderedNotification;
-use crate::messaging::notification_text::render_notification;
-use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_services::organizations::branding::Branding;
+use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_services::messaging::email_delivery::ComposeError;
 use marquee_services::messaging::preferences;
 use marquee_services::messaging::sms_and_push::SmsPushComposer;
+use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::Problem;
 use marquee_state::messages::preferences::Channel;
 use marquee_state::messages::sms_push::{PhoneMessage, PhoneMessageContent, PhoneProfile};
 use marquee_state::messages::{MessageSubject, NotificationContent};
@@ -16,6 +14,7 @@ use marquee_texts::Texts;
 use marquee_webhooks::RelayMessage;
 
 use crate::messaging::emails::MessageComposer;
+use crate::messaging::notification_text::{RenderedNotification, render_notification};
 
 const BRAND_CHARS_MAX: usize = 30;
 const TITLE_CHARS_MAX: usize = 80;

@@ -1,48 +1,34 @@
 //! JSON representations of orders and tickets.
 
-use marquee_ledger::tickets::attendees::Attendees;
+use marquee_formats::timestamps::{format_local_time, format_timestamp};
+use marquee_http::App;
+use marquee_http::credentials::guest_tokens;
+use marquee_ledger::catalog::terms::RefundPolicy;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::money::PurchaseView;
-use marquee_ledger::orders::order::Order;
 use marquee_ledger::orders::history::OrderAction;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::Ticket;
+use marquee_ledger::orders::order::{Order, PaymentStatus, Ticket};
 use marquee_ledger::orders::purchase::PurchaseRecord;
-use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::tickets::attendees::Attendees;
 use marquee_ledger::{AccountId, BookingNumber, EventId, OrderId, OrderKind, PerformanceId, TicketId};
-use marquee_services::door::order_status::DoorStatus;
 use marquee_services::catalog::hall::HallMap;
-use marquee_services::orders::view::OrderView;
-use marquee_services::orders::view::refund_status_name;
-use marquee_services::orders::view::order_status_name;
-use marquee_services::orders::view::ticket_status_name;
+use marquee_services::door::order_status::DoorStatus;
 use marquee_services::orders::lifecycle::OrderWithReceipt;
-use marquee_services::orders::permissions::CallerCredentials;
-use marquee_services::orders::permissions::OrderRole;
-use marquee_services::orders::permissions::TicketRole;
-use marquee_services::orders::permissions::transfer_token;
+use marquee_services::orders::permissions::{CallerCredentials, OrderRole, TicketRole, transfer_token};
 use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::sales::SalesService;
+use marquee_services::orders::view::{OrderView, order_status_name, refund_status_name, ticket_status_name};
+use marquee_services::problem::Problem;
+use marquee_services::sales::{PerformanceDetails, SalesService};
 use serde::Serialize;
 use serde_json::Number;
 use utoipa::ToSchema;
 
 use super::history::{HistoryEntryBody, action_name, name_api_keys, render_history};
-use super::purchase_body::ChargebackBalanceBody;
-use super::purchase_body::PurchaseBody;
-use marquee_http::App;
-use crate::references::MoneyBody;
-use marquee_formats::timestamps::format_local_time;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_services::problem::Problem;
+use super::purchase_body::{ChargebackBalanceBody, PurchaseBody};
 use crate::customers::bodies::MarketingConsentBody;
 use crate::exchanges::body::ExchangeBody;
-use marquee_http::credentials::guest_tokens;
-use crate::orders::lines::OrderAnswerBody;
-use crate::orders::lines::OrderLineBody;
-use crate::orders::lines::PriceBreakdown;
-use crate::orders::lines::TaxTotalBody;
+use crate::orders::lines::{OrderAnswerBody, OrderLineBody, PriceBreakdown, TaxTotalBody};
+use crate::references::MoneyBody;
 
 /// An order.
 #[derive(Debug, Serialize, ToSchema)]

@@ -2,8 +2,7 @@
 
 use marquee_http::App;
 use marquee_ledger::Order;
-use marquee_ledger::money::Item;
-use marquee_ledger::money::PurchaseView;
+use marquee_ledger::money::{Item, PurchaseView};
 use marquee_ledger::pricing::{LineKind, OrderLine};
 use marquee_texts::Texts;
 

@@ -1,22 +1,20 @@
 //! JSON representation of an order's history. It names staff and contains internal notes, so customers never
 //! see it.
 
-use marquee_ledger::orders::answers::AnswerChange;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::orders::history::AuditRemark;
-use marquee_ledger::orders::history::OrderAction;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::door::TicketAttendance;
+use marquee_ledger::orders::answers::AnswerChange;
+use marquee_ledger::orders::history::{Actor, AuditRemark, OrderAction};
 use marquee_ledger::orders::order::GatewayRefundState;
 use marquee_ledger::{AccountId, Order, OrderId, TicketId, TillId};
-use marquee_services::organizations::api_keys;
 use marquee_services::orders::history::OrderEvent;
 use marquee_services::orders::view::OrderView;
+use marquee_services::organizations::api_keys;
 use marquee_state::catalog::cache::CatalogIndex;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::references::MoneyBody;
-use marquee_formats::timestamps::format_timestamp;
 
 /// An event in an order's history. Fields that do not apply are omitted.
 #[derive(Debug, Default, Serialize, ToSchema)]

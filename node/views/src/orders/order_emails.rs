@@ -1,32 +1,28 @@
 //! The subject and text of e-mails to buyers and ticket holders.
 
 use marquee_http::App;
-use crate::catalog::display_text::format_order_refund_terms;
-use crate::catalog::start_text::format_start;
-use crate::messaging::notification_text::describe_venue_change;
-use crate::messaging::notification_text::kind_and_title_key;
-use crate::packages::pass_wording::pass_key;
-use crate::orders::purchase_details::PurchaseDetails;
-use crate::gift_cards::sold_cards::wording;
-use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::accounting::documents::BankDetails;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
-use marquee_ledger::orders::eligibility::Prohibition;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::change::{OrderNotice, TicketNotice};
+use marquee_ledger::orders::eligibility::{Action, Party, Prohibition};
+use marquee_ledger::orders::order::RefundStatus;
 use marquee_ledger::{BookingNumber, Order};
 use marquee_state::messages::RefundAlert;
 use marquee_texts::Texts;
 
+use crate::catalog::display_text::format_order_refund_terms;
+use crate::catalog::start_text::format_start;
+use crate::gift_cards::sold_cards::wording;
 use crate::messaging::email_dates::{DatesPurpose, EmailDates, format_item};
 use crate::messaging::emails::EmailContent;
-use crate::refunds::refund_text::describe_cancellation;
-use crate::refunds::refund_text::describe_exchange;
-use crate::refunds::refund_text::describe_owed_transfer;
-use crate::refunds::refund_text::describe_refund;
-use crate::refunds::refund_text::describe_transfer_request;
+use crate::messaging::notification_text::{describe_venue_change, kind_and_title_key};
+use crate::orders::purchase_details::PurchaseDetails;
+use crate::packages::pass_wording::pass_key;
 use crate::payments::failure_text::describe_payment_failure;
+use crate::refunds::refund_text::{
+    describe_cancellation, describe_exchange, describe_owed_transfer, describe_refund,
+    describe_transfer_request,
+};
 
 /// A request for a bank transfer that is sent later than this after the order is worded as a reminder.
 const FIRST_REQUEST_MS: u64 = 3_600_000;

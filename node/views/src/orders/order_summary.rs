@@ -1,7 +1,7 @@
 //! The amounts of a hold or order, as `order_summary.html` shows them.
 
-use marquee_ledger::money::PurchaseView;
 use marquee_ledger::accounting::documents::TaxDescription;
+use marquee_ledger::money::PurchaseView;
 use marquee_ledger::pricing::{LineKind, OrderLine, Percent, tax_totals};
 use marquee_ledger::{Currency, Order};
 use marquee_texts::Texts;
@@ -41,11 +41,7 @@ impl OrderSummary {
     }
 
     /// Summarizes an order as it was placed, and marks the extras that were refunded without the tickets.
-    pub fn for_purchase(
-        texts: Texts,
-        purchase: &PurchaseView<'_>,
-        descriptions: &[TaxDescription],
-    ) -> Self {
+    pub fn for_purchase(texts: Texts, purchase: &PurchaseView<'_>, descriptions: &[TaxDescription]) -> Self {
         let order = purchase.order();
         let refunded = |index: usize, line: &OrderLine| {
             let current = purchase.account().and_then(|account| account.lines.get(index));

@@ -1,9 +1,10 @@
 //! The names and terms of several performances that are bought together.
 
-use crate::catalog::display_text::title_with_formats;
-use crate::catalog::start_text::format_start;
 use marquee_services::sales::PerformanceDetails;
 use marquee_texts::Texts;
+
+use crate::catalog::display_text::title_with_formats;
+use crate::catalog::start_text::format_start;
 
 /// Returns the title and start of a performance, or the name of a card product.
 pub fn describe_performance(texts: Texts, details: &PerformanceDetails, now_ms: u64) -> String {

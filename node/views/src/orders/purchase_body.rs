@@ -1,15 +1,13 @@
 //! JSON representation of the purchase that an order belongs to.
 
-use marquee_ledger::money::Item;
-use marquee_ledger::money::OrderAccount;
-use marquee_ledger::money::Purchase;
 use marquee_ledger::ids::CardId;
+use marquee_ledger::money::{Item, OrderAccount, Purchase};
 use marquee_ledger::orders::purchase::PurchaseRecord;
 use marquee_ledger::{BookingNumber, Currency, Order, OrderId, OrderKind, PerformanceId, TicketId};
+use marquee_services::orders::view::order_status_name;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use marquee_services::orders::view::order_status_name;
 use crate::references::MoneyBody;
 
 /// The orders that exchanges link, and their payments.

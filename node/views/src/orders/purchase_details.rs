@@ -4,27 +4,26 @@
 
 use std::borrow::Cow;
 
-use marquee_services::packages::queries::SeriesBarcodesQuery;
 use marquee_compile_once::compile_once;
-use marquee_ledger::tickets::attendees::Attendees;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_http::App;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::tickets::attendees::Attendees;
 use marquee_ledger::{BookingNumber, Order, OrderId, OrderKind};
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::orders::view::OrderView;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::purchases::before_seat_moves;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::orders::view::OrderView;
+use marquee_services::packages::queries::SeriesBarcodesQuery;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::partition::Partition;
 use marquee_texts::{FormattedTime, Texts};
 
-use crate::packages::pass_wording::pass_key;
 use super::purchase_summary::PurchaseSummary;
-use crate::catalog::display_text::format_seat_with_kind;
-use crate::catalog::display_text::title_with_formats;
+use crate::catalog::display_text::{format_seat_with_kind, title_with_formats};
 use crate::catalog::start_text::format_start;
-use marquee_http::App;
-use marquee_services::problem::Problem;
+use crate::packages::pass_wording::pass_key;
 
 /// A purchase, worded in the reader's language.
 #[derive(Clone)]

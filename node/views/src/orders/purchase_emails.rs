@@ -4,40 +4,33 @@
 //! If several get the same notice, the message of the oldest becomes the e-mail about all of them.
 
 use marquee_cluster::replica::Failure;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::guest_tokens;
-use crate::orders::purchase_details::ItemState;
-use crate::orders::purchase_details::PurchaseDetails;
-use crate::gift_cards::sold_cards::render_sold_cards;
-use crate::tickets::pdf::render_orders_on_local_paper;
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::money::Item;
+use marquee_ledger::money::{Item, PurchaseState};
 use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
-use marquee_ledger::money::PurchaseState;
 use marquee_ledger::{Order, OrderId, PerformanceId};
 use marquee_mail::Attachment;
 use marquee_services::messaging::notice_scope::{concerned_orders, refunds_paid_together};
 use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{Message, has_email};
 use marquee_texts::Texts;
 
-use crate::messaging::email_branding::EmailBranding;
-use crate::messaging::emails::EmailContent;
-use crate::messaging::emails::MessageComposer;
-use crate::messaging::emails::buyer_credentials;
-use crate::messaging::emails::ticket_attachments;
-use crate::gift_cards::refund_text::possible_card_refund;
 use super::order_emails::{OrderEmailContext, has_blocked_tickets, is_outdated};
-use crate::refunds::split_refunds::add_other_refunds;
-use crate::refunds::split_refunds::is_stated_elsewhere;
-use crate::refunds::summed_refunds::describe_exchange_refunds;
-use crate::refunds::summed_refunds::describe_refunds;
-use crate::refunds::summed_refunds::describe_remaining_dates;
-use crate::refunds::summed_refunds::repeats_exchange;
 use crate::checkout::links::selection_path;
+use crate::gift_cards::refund_text::possible_card_refund;
+use crate::gift_cards::sold_cards::render_sold_cards;
+use crate::messaging::email_branding::EmailBranding;
+use crate::messaging::emails::{EmailContent, MessageComposer, buyer_credentials, ticket_attachments};
 use crate::orders::donations::donation_line;
+use crate::orders::purchase_details::{ItemState, PurchaseDetails};
+use crate::refunds::split_refunds::{add_other_refunds, is_stated_elsewhere};
+use crate::refunds::summed_refunds::{
+    describe_exchange_refunds, describe_refunds, describe_remaining_dates, repeats_exchange,
+};
 use crate::tickets::calendar::render_orders_calendar;
+use crate::tickets::pdf::render_orders_on_local_paper;
 
 /// Delay before a declined-payment e-mail, in milliseconds. The buyer may be about to pay another way.
 const DECLINED_EMAIL_DELAY_MS: u64 = 60_000;

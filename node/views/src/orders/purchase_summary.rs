@@ -2,28 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::money::Purchase;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::orders::history::OrderAction;
+use marquee_http::App;
 use marquee_ledger::ids::CardId;
+use marquee_ledger::money::Purchase;
 use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::orders::history::{Actor, OrderAction};
 use marquee_ledger::orders::purchase::TillMethod;
 use marquee_ledger::{BookingNumber, Order, OrderId};
-use marquee_services::orders::history::is_dispute_posting;
-use marquee_services::orders::history::sum;
+use marquee_services::orders::history::{is_dispute_posting, sum};
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::gift_cards::wording::card_label;
-use crate::gift_cards::wording::refund_label;
-use crate::packages::pass_wording::pass_key;
 use super::purchase_details::{ItemState, PurchaseDetails};
-use crate::catalog::display_text::format_seat_with_kind;
-use crate::catalog::display_text::title_with_formats;
+use crate::catalog::display_text::{format_seat_with_kind, title_with_formats};
 use crate::catalog::start_text::format_start;
-use marquee_http::App;
-use marquee_services::problem::Problem;
+use crate::gift_cards::wording::{card_label, refund_label};
+use crate::packages::pass_wording::pass_key;
 
 /// The current tickets and the money of a purchase, worded in the request's language.
 #[derive(Debug, Serialize, ToSchema)]

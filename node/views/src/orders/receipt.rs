@@ -3,30 +3,26 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::catalog::display_text::format_line_item;
-use crate::catalog::display_text::format_order_refund_terms;
-use crate::orders::purchase_details::PurchaseDetails;
-use crate::orders::purchase_details::PurchaseItem;
 use marquee_http::App;
-use marquee_services::problem::Problem;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::pricing::LineKind;
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::presentation::ImageRole;
 use marquee_texts::Texts;
 
+use crate::catalog::display_text::{format_line_item, format_order_refund_terms};
 use crate::messaging::email_dates::format_item;
 use crate::messaging::emails::MessageComposer;
 use crate::messaging::labels::{labeled, labeled_below};
+use crate::orders::donations::donation_note_lines;
+use crate::orders::order_summary::{OrderSummary, SummaryRow, shown_lines};
+use crate::orders::performance_text::merge_terms;
+use crate::orders::purchase_details::{PurchaseDetails, PurchaseItem};
 use crate::orders::purchase_emails::main_order;
 use crate::payments::status_text::describe_payment;
-use crate::orders::donations::donation_note_lines;
-use crate::orders::order_summary::OrderSummary;
-use crate::orders::order_summary::SummaryRow;
-use crate::orders::order_summary::shown_lines;
-use crate::orders::performance_text::merge_terms;
 
 /// The displayed widths of a portrait and of a landscape image, in CSS pixels.
 const POSTER_WIDTH: u32 = 160;

@@ -1,12 +1,11 @@
 //! The query parameters of an audit log search.
 
-use marquee_services::problem::Problem;
-use marquee_http::extract::Query;
-use marquee_services::problem::kinds;
 use jiff::Timestamp;
 use jiff::civil::Date;
+use marquee_http::extract::Query;
 use marquee_ledger::AccountId;
 use marquee_services::organizations::api_keys::parse_id;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::audit::AuditFilter;
 use serde::Deserialize;
 

@@ -1,10 +1,9 @@
 //! Parses the fields of an organization that the API and the pages both accept.
 
 use axum::extract::FromRequestParts;
-use marquee_services::problem::Problem;
 use marquee_ledger::VenueId;
-use marquee_state::organizations::MemberRole;
-use marquee_state::organizations::Membership;
+use marquee_services::problem::Problem;
+use marquee_state::organizations::{MemberRole, Membership};
 
 /// Parses a color such as `#1a2b3c`. An empty text means no color.
 ///

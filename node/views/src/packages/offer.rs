@@ -1,21 +1,20 @@
 //! A package and a renewal as the shop and the e-mails offer them.
 
+use std::collections::BTreeSet;
+
 use askama::Template;
-use crate::orders::performance_text::describe_performance;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use crate::catalog::display_text::format_seat_with_kind;
-use crate::pricing::price_text::order_fee_notice;
-use crate::packages::pass_wording::is_pass;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::packages::PackageOffer;
-use marquee_ledger::packages::Renewal;
-use marquee_ledger::packages::RenewalStatus;
-use marquee_ledger::pricing::FeeScope;
-use marquee_ledger::pricing::SaleKind;
+use marquee_ledger::packages::{PackageOffer, Renewal, RenewalStatus};
+use marquee_ledger::pricing::{FeeScope, SaleKind};
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_texts::Texts;
-use std::collections::BTreeSet;
+
+use crate::catalog::display_text::format_seat_with_kind;
+use crate::orders::performance_text::describe_performance;
+use crate::packages::pass_wording::is_pass;
+use crate::pricing::price_text::order_fee_notice;
 
 /// A public package with its catalog data.
 pub struct ShopPackage {
@@ -33,8 +32,6 @@ impl ShopPackage {
         let is_pass = is_pass(&app.selling, &offer.package);
         (!dates.is_empty()).then_some(Self { offer, dates, is_pass })
     }
-
-    
 
     pub fn name(&self) -> String {
         self.offer.package.definition.name.clone()
@@ -96,8 +93,6 @@ pub struct RenewalOffer {
 }
 
 impl RenewalOffer {
-    
-
     pub fn is_open(&self, app: &App) -> bool {
         self.renewal.status == RenewalStatus::Open
             && self.package.offer.package.accepts_renewals(app.now_ms())
@@ -147,10 +142,4 @@ impl RenewalOffer {
         }
         Ok(seats)
     }
-
-    
-
-    
-
-    
 }

@@ -1,15 +1,13 @@
 //! The JSON form of a renewal.
 
-use crate::customers::bodies::ContactBody;
-use marquee_ledger::OrderId;
-use marquee_ledger::PackageId;
-use marquee_ledger::RenewalId;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::packages::Renewal;
-use marquee_ledger::packages::RenewalStatus;
+use marquee_ledger::packages::{Renewal, RenewalStatus};
+use marquee_ledger::{OrderId, PackageId, RenewalId};
 use marquee_services::catalog::hall::SeatIdPrefix;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::customers::bodies::ContactBody;
 
 /// A subscriber's right to buy their seats again.
 #[derive(Debug, Serialize, ToSchema)]

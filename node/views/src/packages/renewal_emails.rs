@@ -1,27 +1,24 @@
 //! The invitation to renew a season ticket, and its reminder.
 
-use marquee_services::packages::queries::RenewalsQuery;
-use crate::catalog::display_text::format_venue;
-use crate::catalog::display_text::title_with_formats;
-use crate::catalog::start_text::format_start;
 use marquee_http::App;
-use marquee_services::problem::Problem;
 use marquee_ledger::{PackageId, RenewalId, RequestKey};
 use marquee_services::context::quotas::Quotas;
 use marquee_services::packages;
+use marquee_services::packages::queries::RenewalsQuery;
+use marquee_services::problem::Problem;
 use marquee_state::messages::{DirectEmail, DirectSubject, has_email};
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
+use crate::box_office::links::renewal_path;
+use crate::catalog::display_text::{format_venue, title_with_formats};
+use crate::catalog::start_text::format_start;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::email_dates::{DateBlock, EmailDates};
 use crate::messaging::emails::EmailContent;
 use crate::orders::order_emails::is_plain_name;
 use crate::orders::receipt::EmailArtwork;
-use crate::packages::offer::RenewalOffer;
-use crate::box_office::links::renewal_path;
-use crate::packages::offer::ShopPackage;
-use crate::packages::offer::highest_order_fees;
+use crate::packages::offer::{RenewalOffer, ShopPackage, highest_order_fees};
 
 /// Returns `None` if the renewal has ended or was erased. While the series has no public performance, an error
 /// postpones the e-mail.

@@ -1,16 +1,15 @@
 //! The request and the errors of moving a subscriber, which the API, the till and the back office share.
 
+use marquee_http::App;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::packages::SeatMoveRefusal;
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::Texts;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::catalog::display_text::format_seat;
 use crate::catalog::start_text::format_start;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 
 /// A subscriber's new seats.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -1,19 +1,19 @@
 //! The one barcode of each seat of a series, for PDFs.
 
-use marquee_services::packages::queries::SeriesBarcodesQuery;
 use marquee_compile_once::compile_once;
+use marquee_http::App;
 use marquee_ledger::Order;
 use marquee_print::ticket::PrintableBooking;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::packages::queries::SeriesBarcodesQuery;
+use marquee_services::problem::Problem;
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
 use super::pass_wording::pass_key;
 use crate::orders::purchase_details::PurchaseDetails;
 use crate::tickets::pdf::build_ticket_sheet;
-use marquee_http::App;
-use marquee_services::problem::Problem;
 
 /// A seat of a series.
 pub(crate) struct SeriesCode {

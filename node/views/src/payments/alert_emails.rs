@@ -1,14 +1,13 @@
 //! E-mails that notify organizers of payment disputes, and of refunds that need a decision.
 
-use marquee_services::problem::Problem;
-use crate::messaging::notification_text::refund_alert_title_key;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::order::{GatewayRefundState, RefundStatus};
 use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_services::problem::Problem;
 use marquee_state::messages::RefundAlert;
 use marquee_texts::Texts;
 
 use crate::messaging::emails::{EmailContent, MessageComposer};
+use crate::messaging::notification_text::refund_alert_title_key;
 use crate::refunds::refund_text::describe_dispute_effects;
 
 impl MessageComposer {

@@ -6,8 +6,7 @@
 use std::borrow::Cow;
 
 use marquee_ledger::Order;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::PaymentStatus;
+use marquee_ledger::orders::order::{OrderStatus, PaymentStatus};
 use marquee_texts::Texts;
 
 /// Returns whether the order's payment has failed. One that fails after its hold has expired leaves the order lapsed.

@@ -1,10 +1,11 @@
 //! The status of an order's payment in words.
 
-use crate::gift_cards::wording::with_card_part;
-use crate::orders::purchase_summary::till_payment_key;
 use marquee_ledger::Order;
 use marquee_ledger::orders::order::PaymentStatus;
 use marquee_texts::Texts;
+
+use crate::gift_cards::wording::with_card_part;
+use crate::orders::purchase_summary::till_payment_key;
 
 /// Describes how an order was paid, or the state of its payment.
 pub fn describe_payment(texts: Texts, order: &Order) -> String {

@@ -3,16 +3,12 @@
 //! They describe the order at send time, so a refund that has failed since it was granted is reported as failed.
 
 use marquee_ledger::Order;
-use marquee_ledger::money::OrderAccount;
-use marquee_ledger::money::PurchaseState;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::orders::history::OrderAction;
 use marquee_ledger::box_office::till::INVOICE_METHOD;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
 use marquee_ledger::money::quote::Payout;
+use marquee_ledger::money::{OrderAccount, PurchaseState};
 use marquee_ledger::orders::eligibility::DisputeState;
+use marquee_ledger::orders::history::{Actor, OrderAction};
+use marquee_ledger::orders::order::{GatewayRefundState, RefundId, RefundStatus};
 use marquee_texts::Texts;
 
 use crate::orders::order_emails::has_blocked_tickets;
@@ -86,11 +82,9 @@ pub(super) fn describe_refund_with_amount(
     id: RefundId,
     amount: i64,
 ) -> Option<String> {
-    use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
-use marquee_ledger::orders::order::GatewayRefundState::RefundFailed;
-use marquee_ledger::orders::order::GatewayRefundState::Refunded;
+    use marquee_ledger::orders::order::GatewayRefundState::{
+        DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded,
+    };
     let refund = order.refunds.get(usize::from(id.0))?;
     let amount = texts.money(amount, order.currency);
     // Below feature level 9, an invoice was recorded as paid whether or not it was.
@@ -180,22 +174,14 @@ pub(crate) fn describe_dispute_effects(
 
 #[cfg(test)]
 mod tests {
+    use marquee_ledger::box_office::till::COUNTER_GATEWAY;
+    use marquee_ledger::catalog::terms::RefundPolicy;
     use marquee_ledger::command::{PaymentChoice, PricedSeat, SeatOrArea, Secret};
     use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::money::currency::PostingAccount::Bank;
-use marquee_ledger::money::currency::PostingAccount::Chargebacks;
-use marquee_ledger::money::currency::PostingAccount::Gateway;
-use marquee_ledger::money::currency::PostingAccount::Receivable;
-use marquee_ledger::money::currency::PostingAccount::Sales;
-    use marquee_ledger::box_office::till::COUNTER_GATEWAY;
-    use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::Posting;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
-    use marquee_ledger::catalog::terms::RefundPolicy;
+    use marquee_ledger::money::currency::PostingAccount::{Bank, Chargebacks, Gateway, Receivable, Sales};
+    use marquee_ledger::orders::order::{
+        Buyer, OrderStatus, PaymentStatus, Posting, Refund, Ticket, TicketStatus,
+    };
     use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId};
     use marquee_state::messages::{order_recipients, reminder_recipients};
     use marquee_texts::Language;

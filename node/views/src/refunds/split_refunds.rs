@@ -3,18 +3,14 @@
 //! The ledger sends a notice for each payment. The cancellation's e-mail lists them all, and the others are skipped.
 
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::orders::history::OrderAction;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::history::{Actor, OrderAction};
+use marquee_ledger::orders::order::{Refund, RefundId, RefundStatus};
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::orders::history::sum;
 use marquee_texts::Texts;
 
-use crate::gift_cards::refund_text::CardRefundTexts;
-use crate::gift_cards::refund_text::possible_card_refund;
+use crate::gift_cards::refund_text::{CardRefundTexts, possible_card_refund};
 use crate::refunds::refund_text::describe_refund;
 
 /// A refund from the payment of another order.

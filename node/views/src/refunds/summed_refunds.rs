@@ -2,22 +2,19 @@
 //! together. The ledger grants a refund for each payment or date, and the e-mail adds up those that reach the buyer the
 //! same way.
 
-use marquee_ledger::gift_cards::CardRefund;
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::money::EXCHANGE_REFUND_REASON;
-use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
-use marquee_ledger::money::PurchaseState;
-use marquee_ledger::money::granting_orders;
-use marquee_ledger::orders::history::OrderAction;
+use marquee_ledger::gift_cards::CardRefund;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::money::{EXCHANGE_REFUND_REASON, PurchaseState, granting_orders};
+use marquee_ledger::orders::history::OrderAction;
+use marquee_ledger::orders::order::{RefundId, RefundStatus};
+use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
 use marquee_ledger::{Currency, Order, OrderId};
 use marquee_services::orders::history::sum;
 use marquee_texts::Texts;
 
-use crate::gift_cards::refund_text::CardRefundTexts;
 use super::refund_text::describe_refund_with_amount;
+use crate::gift_cards::refund_text::CardRefundTexts;
 
 /// Returns the paragraphs of the e-mail about canceling all remaining dates.
 pub(crate) fn describe_remaining_dates(

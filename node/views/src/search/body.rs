@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use jiff::tz::TimeZone;
+use marquee_formats::timestamps::{format_local_time, format_timestamp};
+use marquee_http::App;
 use marquee_ledger::{EventId, VenueId};
 use marquee_search::document::{Currency, EntityClass, Kind, PriceRange};
 use marquee_search::places::Point;
@@ -18,12 +20,9 @@ use marquee_state::catalog::entity::Performance;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use marquee_http::App;
 use crate::catalog::availability::AvailabilityBody;
-use crate::references::VenueReference;
-use marquee_formats::timestamps::format_local_time;
-use marquee_formats::timestamps::format_timestamp;
 use crate::catalog::reviews::RatingBody;
+use crate::references::VenueReference;
 
 /// A page of results.
 #[derive(Debug, Serialize, ToSchema)]

@@ -1,13 +1,12 @@
 //! Parses coordinates and times in query parameters.
 
 use axum::response::IntoResponse;
-use marquee_services::reports::params::invalid_param;
-use marquee_services::reports::params::non_empty_param;
-use marquee_services::problem::Problem;
 use jiff::Timestamp;
 use marquee_formats::datetime;
 use marquee_formats::datetime::ParseDateTimeError;
 use marquee_search::places::Point;
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::{invalid_param, non_empty_param};
 use marquee_state::catalog::query::TimeBound;
 
 pub fn parse_time_param(parameter: &str, text: &Option<String>) -> Result<Option<TimeBound>, Problem> {

@@ -1,13 +1,12 @@
 //! Resolves the locations in requests, and reports unknown ones.
 
 use marquee_search::places::{Country, PlaceResolver, Point, ResolvedPlace, UnknownPlace, VenueLocations};
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::reports::params::non_empty_param;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
 use super::params::parse_near;
-use marquee_services::reports::params::non_empty_param;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 
 /// The location parameters of search, the feed, and the lists of events and venues.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]

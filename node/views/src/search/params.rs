@@ -4,6 +4,7 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::amount::parse_amount_with_code;
+use marquee_http::App;
 use marquee_search::document::{Accessibility, Currency, Kind};
 use marquee_search::places::{
     Country, LocalitySource, PlaceResolver, Point, ResolvedPlace, VenueLocations as _,
@@ -12,18 +13,15 @@ use marquee_search::query::{
     Audience, ExtractedPlace, LocationConstraint, Money, PAGE_SIZE_MAX, Query, RADIUS_KM_DEFAULT, Sort,
     TimeOfDay, parse_amount,
 };
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::{invalid_param, non_empty_param};
 use marquee_services::search::documents::{accessibility_flag_for, timestamp_from_ms};
 use marquee_services::search::use_cases::{InferredLocation, Search};
 use marquee_state::catalog::entity::Aid;
 use marquee_state::catalog::query::TimeBound;
 use serde::Deserialize;
 
-use marquee_http::App;
-use crate::search::coordinates_and_times::parse_time_param;
-use marquee_services::reports::params::invalid_param;
-use marquee_services::reports::params::non_empty_param;
-use crate::search::coordinates_and_times::parse_point;
-use marquee_services::problem::Problem;
+use crate::search::coordinates_and_times::{parse_point, parse_time_param};
 use crate::search::locations::{LocationParams, RequestedLocation};
 
 /// Default number of results per page.

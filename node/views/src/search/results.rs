@@ -4,24 +4,19 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::request::Parts;
 use axum::response::Response;
-use marquee_http::App;
+use marquee_http::caches::shared_cache::{ListCache, private_response};
 use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
-use crate::search::body;
-use crate::search::body::SearchOutcomeBody;
-use crate::search::locations::LocationParams;
-use crate::search::params;
-use crate::search::params::CallerLocation;
-use crate::search::params::ConditionParams;
-use crate::search::params::SearchParams;
-use crate::search::params::SearchRequest;
-use marquee_http::caches::shared_cache::ListCache;
-use marquee_http::caches::shared_cache::private_response;
+use marquee_http::{App, routes};
 use marquee_services::RequestContext;
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::Problem;
 use marquee_services::search::use_cases;
 use marquee_services::search::use_cases::Search;
+
+use crate::search::body::SearchOutcomeBody;
+use crate::search::locations::LocationParams;
+use crate::search::params::{CallerLocation, ConditionParams, SearchParams, SearchRequest};
+use crate::search::{body, params};
 
 /// Search
 ///

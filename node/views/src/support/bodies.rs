@@ -2,16 +2,14 @@
 
 use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_services::problem::Problem;
-use marquee_services::support::queries::ConversationThread;
 use marquee_ledger::ConversationId;
 use marquee_services::RequestContext;
+use marquee_services::problem::Problem;
 use marquee_services::support::identity::RequesterIdentity;
+use marquee_services::support::queries::ConversationThread;
 use marquee_services::support::use_cases;
 use marquee_services::support::use_cases::Side;
-use marquee_state::support::Author;
-use marquee_state::support::Conversation;
-use marquee_state::support::SupportMessage;
+use marquee_state::support::{Author, Conversation, SupportMessage};
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -1,8 +1,8 @@
 //! The e-mail that notifies support agents of a new question.
 
-use marquee_services::support::queries::ConversationById;
-use marquee_services::problem::Problem;
 use marquee_ledger::ConversationId;
+use marquee_services::problem::Problem;
+use marquee_services::support::queries::ConversationById;
 use marquee_state::partition::Partition;
 use marquee_state::support::ConversationStatus;
 use marquee_texts::Texts;

@@ -1,23 +1,20 @@
 //! The JSON form of a ticket with its performance.
 
 use axum::response::IntoResponse;
+use marquee_formats::timestamps::{format_local_time, format_timestamp};
 use marquee_http::App;
-use marquee_formats::timestamps::format_local_time;
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::VerifiedClaims;
-use marquee_services::problem::Problem;
-use crate::orders::body::OrderRenderer;
-use crate::orders::body::TicketBody;
-use marquee_ledger::EventId;
-use marquee_ledger::OrderId;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::orders::order::Order;
-use marquee_services::orders::view::OrderView;
+use marquee_ledger::{EventId, OrderId, PerformanceId};
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::orders::view::OrderView;
+use marquee_services::problem::Problem;
 use marquee_services::transfers::offers::tickets_transferred_to;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::orders::body::{OrderRenderer, TicketBody};
 
 /// A single ticket with its performance.
 #[derive(Debug, Serialize, ToSchema)]

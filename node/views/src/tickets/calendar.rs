@@ -1,20 +1,16 @@
 //! Calendar entries for tickets.
 
 use axum::response::IntoResponse;
-use icalendar::Calendar;
-use icalendar::Component;
-use icalendar::EventStatus;
+use icalendar::{Calendar, Component, EventStatus};
 use marquee_formats::calendar;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use crate::catalog::display_text::format_seat_with_kind;
-use marquee_ledger::BookingNumber;
-use marquee_ledger::Order;
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{Ticket, TicketStatus};
+use marquee_ledger::{BookingNumber, Order};
 use marquee_services::organizations::branding::Branding;
-use marquee_texts::Language;
-use marquee_texts::Texts;
+use marquee_services::problem::Problem;
+use marquee_texts::{Language, Texts};
+
+use crate::catalog::display_text::format_seat_with_kind;
 
 /// Calendar entries are not translated.
 const ENGLISH_TEXTS: Texts = Texts::for_language(Language::English);

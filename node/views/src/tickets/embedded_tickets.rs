@@ -1,16 +1,15 @@
 //! The QR codes in the body of an e-mail, with which a visitor gets in without opening a link or an attachment.
 
-use marquee_services::problem::Problem;
-use crate::catalog::display_text::format_line_item;
-use crate::orders::purchase_details::PurchaseDetails;
-use crate::orders::purchase_details::PurchaseItem;
 use marquee_mail::Attachment;
 use marquee_print::qr_code::QrMatrix;
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
 
+use crate::catalog::display_text::format_line_item;
 use crate::messaging::email_dates::format_item;
 use crate::messaging::emails::MessageComposer;
+use crate::orders::purchase_details::{PurchaseDetails, PurchaseItem};
 
 /// An e-mail with more codes shows none, because some of them could be mistaken for all.
 const EMBEDDED_TICKETS_MAX: usize = 8;

@@ -6,35 +6,28 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use marquee_compile_once::compile_once;
 use marquee_formats::calendar;
-use marquee_ledger::BookingNumber;
-use marquee_ledger::Order;
-use marquee_ledger::tickets::attendees::Attendees;
+use marquee_http::App;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::orders::order::Ticket;
+use marquee_ledger::tickets::attendees::Attendees;
+use marquee_ledger::{BookingNumber, Order};
 use marquee_print::PrintError;
 use marquee_print::ticket::{self, PaperFormat, PrintableBooking, PrintableSeller};
-use marquee_services::organizations::branding::Branding;
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::catalog::hall::HallMap;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::PerformanceDetails;
 use marquee_texts::Texts;
 use serde::Deserialize;
 use tokio::sync::Semaphore;
 
-use crate::catalog::display_text::distinct_hall_name;
-use crate::catalog::display_text::format_door_time;
-use crate::catalog::display_text::format_legal_seller;
-use crate::catalog::display_text::format_line_item;
-use crate::catalog::display_text::format_order_refund_terms;
-use crate::catalog::display_text::format_venue;
-use crate::catalog::display_text::seat_label_parts;
-use crate::catalog::display_text::test_sale_notice;
-use crate::catalog::start_text::format_program_day;
-use crate::catalog::start_text::late_show_label;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use crate::catalog::display_text::{
+    distinct_hall_name, format_door_time, format_legal_seller, format_line_item, format_order_refund_terms,
+    format_venue, seat_label_parts, test_sale_notice,
+};
+use crate::catalog::start_text::{format_program_day, late_show_label};
 
 /// Limits the PDFs rendered concurrently to one per core, but allows at least four.
 static RENDER_PERMITS: LazyLock<Semaphore> =

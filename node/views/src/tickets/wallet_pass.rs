@@ -2,33 +2,29 @@
 //! a ticket transfer the previous holder's phone still receives updates to the voided pass.
 
 use std::sync::Arc;
+
 use marquee_cluster::replica::Failure;
 use marquee_formats::calendar;
+use marquee_http::App;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order, PerformanceId};
+use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::sales::PerformanceDetails;
-use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_services::tickets::wallets::series::SeriesPass;
 use marquee_services::tickets::wallets;
-use marquee_services::tickets::wallets::PassComposer;
-use marquee_services::tickets::wallets::timestamp_from_ms;
+use marquee_services::tickets::wallets::series::SeriesPass;
+use marquee_services::tickets::wallets::{PassComposer, timestamp_from_ms};
 use marquee_state::wallets::PassId;
 use marquee_texts::Texts;
 use marquee_wallets::{Pass, PassField, PassPerformance};
 
-use marquee_http::App;
-use crate::catalog::display_text::distinct_hall_name;
-use crate::catalog::display_text::format_door_time;
-use crate::catalog::display_text::format_line_item;
-use crate::catalog::display_text::format_venue;
-use crate::catalog::display_text::presentation_formats_text;
-use crate::catalog::display_text::seat_label_parts;
-use crate::catalog::display_text::test_sale_notice;
-use crate::catalog::start_text::format_program_day;
-use crate::catalog::start_text::late_show_label;
+use crate::catalog::display_text::{
+    distinct_hall_name, format_door_time, format_line_item, format_venue, presentation_formats_text,
+    seat_label_parts, test_sale_notice,
+};
+use crate::catalog::start_text::{format_program_day, late_show_label};
 use crate::packages::pass_wording::pass_key;
 
 /// Returns the builder of a node's wallet passes.

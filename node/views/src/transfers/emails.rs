@@ -1,28 +1,24 @@
 //! E-mails to the recipient or holder of a transferred ticket. They reveal nothing else about the booking.
 
-use crate::orders::body;
-use crate::catalog::display_text::format_seat_with_kind;
-use crate::orders::purchase_details::PurchaseDetails;
-use crate::tickets::pdf::render_orders_on_local_paper;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::change::{OrderNotice, TicketNotice};
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::orders::order::TicketTransfer;
+use marquee_ledger::orders::order::{Ticket, TicketStatus, TicketTransfer};
 use marquee_ledger::{Order, TicketId};
 use marquee_mail::Attachment;
-use marquee_services::orders::permissions::CallerCredentials;
-use marquee_services::orders::permissions::transfer_token;
+use marquee_services::orders::permissions::{CallerCredentials, transfer_token};
+use marquee_services::problem::Problem;
 use marquee_state::accounts::{EmailAddress, Roles};
 use marquee_state::messages::{Message, has_email};
 use marquee_texts::Texts;
 
+use crate::catalog::display_text::format_seat_with_kind;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer, ticket_attachments};
-use crate::orders::order_emails::OrderEmailContext;
-use crate::orders::order_emails::has_blocked_tickets;
+use crate::orders::body;
+use crate::orders::order_emails::{OrderEmailContext, has_blocked_tickets};
+use crate::orders::purchase_details::PurchaseDetails;
 use crate::tickets::calendar::render_calendar_entry;
+use crate::tickets::pdf::render_orders_on_local_paper;
 
 /// Returns the valid tickets of an order that were transferred to an e-mail address.
 pub(crate) fn tickets_transferred_to<'o>(

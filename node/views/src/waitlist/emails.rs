@@ -1,11 +1,7 @@
 //! E-mails to parties on a waitlist.
 
 use marquee_services::problem::Problem;
-use crate::waitlist::links::acceptance_path;
-use crate::waitlist::links::confirmation_path;
-use crate::waitlist::links::entry_path;
-use marquee_services::waitlist::offers::ConfirmationToken;
-use marquee_services::waitlist::offers::fetch_entry;
+use marquee_services::waitlist::offers::{ConfirmationToken, fetch_entry};
 use marquee_state::accounts::shard_of;
 use marquee_state::messages::MessageDraft;
 use marquee_state::messages::waitlist_notice::WaitlistNotice;
@@ -13,9 +9,8 @@ use marquee_texts::Texts;
 
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer};
-use crate::waitlist::wording::describe_offer;
-use crate::waitlist::wording::describe_party;
-use crate::waitlist::wording::describe_performance;
+use crate::waitlist::links::{acceptance_path, confirmation_path, entry_path};
+use crate::waitlist::wording::{describe_offer, describe_party, describe_performance};
 
 impl MessageComposer {
     /// Composes an e-mail to a party. Returns `None` if its entry or offer has ended.

@@ -1,17 +1,16 @@
 //! Describes a waiting party, its performance and its offer.
 
 use askama::Template;
-use crate::messaging::email_dates::count_seats;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use crate::catalog::display_text::format_seat_with_kind;
-use crate::catalog::display_text::format_venue;
-use crate::catalog::start_text::format_start;
 use marquee_ledger::Hold;
-use marquee_ledger::waitlist::Party;
-use marquee_ledger::waitlist::offer_deadline_ms;
+use marquee_ledger::waitlist::{Party, offer_deadline_ms};
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_texts::Texts;
+
+use crate::catalog::display_text::{format_seat_with_kind, format_venue};
+use crate::catalog::start_text::format_start;
+use crate::messaging::email_dates::count_seats;
 
 /// Returns the lines that name a performance's time and venue.
 pub fn describe_performance(texts: Texts, details: &PerformanceDetails) -> Vec<String> {

@@ -35,12 +35,7 @@ pub(super) use self::replica::{ActiveReplica, Replica};
 pub(super) use self::stateless_replica::StatelessReplica;
 use super::stalls::StallTracker;
 use crate::identity::{GroupId, NodeId};
-use crate::transport::Dispatcher;
-use crate::transport::TrafficKind;
-use crate::transport::Transport;
-use crate::transport::TransportError;
-use crate::transport::call;
-use crate::transport::call;
+use crate::transport::{Dispatcher, TrafficKind, Transport, TransportError, call};
 
 type UnknownGroupCallback = Arc<dyn Fn(GroupId, NodeId) + Send + Sync>;
 

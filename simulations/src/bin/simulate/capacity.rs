@@ -12,9 +12,9 @@ use clap::{Args, value_parser};
 use indicatif::{ProgressBar, ProgressStyle};
 use marquee_ledger::Command;
 use marquee_ledger::audit::audit;
-use marquee_state::keys::KeyFolder;
 use marquee_simulations::pipeline::{KeySource, Pipeline, STADIUM_SEATS, Stadium, propose};
 use marquee_simulations::{chain, node, past_sales};
+use marquee_state::keys::KeyFolder;
 use serde::Serialize;
 use tokio::task::JoinSet;
 

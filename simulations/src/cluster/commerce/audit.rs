@@ -20,19 +20,15 @@ use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::accounting::JournalRow;
+use marquee_ledger::accounting::documents::{Document, DocumentKind, DocumentNumber};
 use marquee_ledger::command::{CancellingParty, Secret};
 use marquee_ledger::money::Tender;
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentKind;
-use marquee_ledger::accounting::documents::DocumentNumber;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::waitlist::PartyEntry;
 use marquee_ledger::{FatalError, Order, OrderId, PerformanceId};
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
 use marquee_services::box_office::read_ledger;
 use parking_lot::Mutex;
 

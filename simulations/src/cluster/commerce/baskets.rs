@@ -1,8 +1,6 @@
 //! The [cases](super::cases) in which one payment covers both of the guest's performances.
 
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::BasketOrder;
-use marquee_ledger::checkout::basket::PlacedBasket;
+use marquee_ledger::checkout::basket::{BasketHold, BasketOrder, PlacedBasket};
 use marquee_ledger::command::{HoldRequest, Selection};
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId};

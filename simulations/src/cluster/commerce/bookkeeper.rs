@@ -1,15 +1,13 @@
 //! The bookkeeper, who records sellers and statement items, and closes each seller's periods.
 
-use marquee_ledger::money::Initiator;
-use marquee_ledger::accounting::statement::StatementCommand;
-use marquee_ledger::accounting::statement::StatementItem;
-use marquee_ledger::accounting::statement::StatementItemKind;
-use marquee_ledger::accounting::statement::StatementRefusal;
-use marquee_ledger::money::Tender;
-use marquee_ledger::{Command, Money, OrganizationId, Refusal};
-use marquee_state::partition::Partition;
 use marquee_cluster::replica::Replica;
+use marquee_ledger::accounting::statement::{
+    StatementCommand, StatementItem, StatementItemKind, StatementRefusal,
+};
+use marquee_ledger::money::{Initiator, Tender};
+use marquee_ledger::{Command, Money, OrganizationId, Refusal};
 use marquee_services::box_office::read_ledger;
+use marquee_state::partition::Partition;
 
 use super::buyers::Shopper;
 use super::venue::{GUEST, GUEST_EVENT, HOST, HOST_EVENT};

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::accounting::{Account, AccountingPeriod};
-use marquee_ledger::money::Tender;
 use marquee_ledger::ids::CardId;
+use marquee_ledger::money::Tender;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{EventId, FatalError, OrderId, OrganizationId, PerformanceId};
 

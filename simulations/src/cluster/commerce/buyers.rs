@@ -1,20 +1,14 @@
 //! The actions of buyers. Each returns `None` if it had no target or the ledger rejected it.
 
 use marquee_ledger::accounting::PeriodClosing;
-use marquee_ledger::checkout::input::Checkout;
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::Repricing;
+use marquee_ledger::accounting::documents::{DocumentCommand, DocumentHeading, DocumentRequest, TicketLabel};
+use marquee_ledger::checkout::input::{Checkout, HoldOptions, Repricing};
 use marquee_ledger::command::{
     BestAvailable, CancellingParty, HoldRequest, Holder, OrderRequest, PaymentChoice, PlacedHold, Secret,
     Selection,
 };
-use marquee_ledger::accounting::documents::DocumentCommand;
-use marquee_ledger::accounting::documents::DocumentHeading;
-use marquee_ledger::accounting::documents::DocumentRequest;
-use marquee_ledger::accounting::documents::TicketLabel;
 use marquee_ledger::exchanges::ExchangeRequest;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::pricing::promo_codes::PromoRefusal;
 use marquee_ledger::{Command, HoldId, Order, OrderId, OrganizationId, Outcome, PerformanceId, Refusal};
 

@@ -3,21 +3,15 @@
 //! Each case has two seats that nobody else selects, so its result is known exactly, whatever faults interrupt it. Only
 //! the purchase may fail. The rejection of any later step is a violation.
 
-use marquee_ledger::payments::bank_transfer::BankPayment;
-use marquee_ledger::command::{Cancellation, CancellingParty, HoldRequest, PaymentChoice, Selection};
-use marquee_ledger::refunds::command::RefundCommand;
-use marquee_ledger::money::Tender;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
 use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::command::{Cancellation, CancellingParty, HoldRequest, PaymentChoice, Selection};
+use marquee_ledger::door::{DoorCommand, Scan};
+use marquee_ledger::money::Tender;
+use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed};
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, GatewayRefundState, RefundId};
+use marquee_ledger::payments::bank_transfer::BankPayment;
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
+use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::{Command, Order, OrderId, Outcome};
 
 use super::baskets::BasketCase;

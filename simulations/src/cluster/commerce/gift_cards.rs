@@ -1,20 +1,17 @@
 //! The [cases](super::cases) in which a gift card or pass is sold and spent. Each has its own product and card.
 
+use marquee_cluster::replica::Replica;
 use marquee_ledger::accounting::Account;
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::PlacedBasket;
-use marquee_ledger::gift_cards::products::CardHoldRequest;
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
-use marquee_ledger::gift_cards::Card;
+use marquee_ledger::checkout::basket::{BasketHold, PlacedBasket};
 use marquee_ledger::command::{Holder, Secret};
-use marquee_ledger::money::Tender;
+use marquee_ledger::gift_cards::Card;
+use marquee_ledger::gift_cards::products::{CardHoldRequest, CardProduct, CardProductKind};
 use marquee_ledger::ids::CardId;
+use marquee_ledger::money::Tender;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Command, EventId, FatalError, Order, OrderId, Outcome, PerformanceId};
-use marquee_state::partition::Partition;
-use marquee_cluster::replica::Replica;
 use marquee_services::box_office::read_ledger;
+use marquee_state::partition::Partition;
 
 use super::baskets::basket_order;
 use super::books::FinalState;

@@ -1,22 +1,15 @@
 //! The [cases](super::cases) of orders that another system sold. Each import is sent twice under different ids, so only
 //! its rows can prevent a duplicate.
 
-use marquee_ledger::command::{CancellingParty, SeatOrArea, Secret};
-use marquee_ledger::money::Tender;
-use marquee_ledger::imports::RowVerdict;
-use marquee_ledger::imports::RowVerdict::AlreadyImported;
-use marquee_ledger::imports::RowVerdict::Canceled;
-use marquee_ledger::imports::RowVerdict::Imported;
-use marquee_ledger::imports::RowVerdict::Skipped;
-use marquee_ledger::imports::ImportBatch;
-use marquee_ledger::ids::ImportId;
-use marquee_ledger::imports::ImportKey;
-use marquee_ledger::imports::ImportedOrder;
-use marquee_ledger::imports::ImportedTicket;
-use marquee_ledger::{Command, OrderId, Outcome, TicketId};
-use marquee_state::partition::Partition;
 use marquee_cluster::replica::Replica;
+use marquee_ledger::command::{CancellingParty, SeatOrArea, Secret};
+use marquee_ledger::ids::ImportId;
+use marquee_ledger::imports::RowVerdict::{AlreadyImported, Canceled, Imported, Skipped};
+use marquee_ledger::imports::{ImportBatch, ImportKey, ImportedOrder, ImportedTicket, RowVerdict};
+use marquee_ledger::money::Tender;
+use marquee_ledger::{Command, OrderId, Outcome, TicketId};
 use marquee_services::box_office::read_ledger;
+use marquee_state::partition::Partition;
 
 use super::books::FinalState;
 use super::buyers::{Shopper, guest};

@@ -2,16 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::accounting::{JournalRow, TaxClass};
-use marquee_ledger::money::ChargeKind;
-use marquee_ledger::money::Item;
-use marquee_ledger::money::Line;
-use marquee_ledger::money::OrderAccount;
-use marquee_ledger::money::TransactionCause;
 use marquee_ledger::accounting::documents::Document;
+use marquee_ledger::accounting::{JournalRow, TaxClass};
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::money::{ChargeKind, Item, Line, OrderAccount, TransactionCause};
+use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::pricing::{LineKind, Percent};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Order, OrderId};

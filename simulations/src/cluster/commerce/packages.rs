@@ -1,25 +1,21 @@
 //! The [cases](super::cases) in which the guest's performances are sold as a series. Each has its own package.
 
+use marquee_cluster::replica::Replica;
+use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::till::{Receipt, Tender};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
 use marquee_ledger::checkout::basket::BasketHold;
 use marquee_ledger::command::{
     Cancellation, CancellingParty, HoldRequest, Holder, SeatOrArea, Secret, Selection,
 };
 use marquee_ledger::ids::{PackageId, RenewalId};
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketSale;
-use marquee_ledger::box_office::till_basket::BasketTrade;
-use marquee_ledger::box_office::till_basket::TillBasket;
 use marquee_ledger::packages::{
     PackageAction, PackageCommand, PackageDefinition, PackageHoldRequest, PackageKind, PackagePrice,
     RenewalTerms, Subscriber,
 };
 use marquee_ledger::{Command, OrderId, Outcome, TillId};
-use marquee_state::partition::Partition;
-use marquee_cluster::replica::Replica;
 use marquee_services::box_office::read_ledger;
+use marquee_state::partition::Partition;
 
 use super::baskets::basket_order;
 use super::books::FinalState;

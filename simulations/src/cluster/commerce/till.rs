@@ -1,19 +1,11 @@
 //! The [cases](super::cases) at the host's tills. Each has a session of its own, which closes only if no card is open.
 
-use marquee_ledger::command::{Secret, Selection};
-use marquee_ledger::money::Tender::Cash;
-use marquee_ledger::money::Tender::Safe;
-use marquee_ledger::money::Tender::Terminal;
 use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
+use marquee_ledger::box_office::till::{
+    Operation, Receipt, ReceiptEvent, RequestedSeats, Return, Sale, Tender, TillCommand, TillTransaction,
+};
+use marquee_ledger::command::{Secret, Selection};
+use marquee_ledger::money::Tender::{Cash, Safe, Terminal};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{Command, OrderId, TillId};
 

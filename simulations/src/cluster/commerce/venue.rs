@@ -2,14 +2,11 @@
 
 use std::sync::Arc;
 
+use marquee_ledger::pricing::promo_codes::{PromoAction, PromoCode, PromoCommand, UnlimitedCodes};
 use marquee_ledger::pricing::{
     AddOn, Fee, FeeScope, LineRefund, PayLater, Percent, Reduction, SalesRules, Tax, TaxRounding, Tier,
     TierEnd,
 };
-use marquee_ledger::pricing::promo_codes::PromoAction;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::PromoCommand;
-use marquee_ledger::pricing::promo_codes::UnlimitedCodes;
 use marquee_ledger::{Command, EventId, HallId, OrganizationId, PerformanceId, VenueId};
 use marquee_replication::GroupId;
 

@@ -8,10 +8,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use marquee_cluster::replica::Replica;
 use marquee_ledger::box_office::allotment::AllotmentStatus;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AllotmentId, FatalError};
-use marquee_cluster::replica::Replica;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::box_office::read_ledger;

@@ -17,8 +17,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::money::Tender;
-use marquee_ledger::operations::migration::ConflictVerdict;
 use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::operations::migration::ConflictVerdict;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Order, TillId};

@@ -1,20 +1,15 @@
 //! The operator's cleanup after the fault phase: recalling every allotment and resolving each conflict.
 
-use marquee_state::catalog::migration;
-use marquee_ledger::operations::migration::Conflict;
-use marquee_ledger::operations::migration::ConflictCause;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationStep;
 use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::AllotmentStatus;
+use marquee_ledger::box_office::allotment::{AllotmentCommand, AllotmentStatus};
+use marquee_ledger::operations::migration::{
+    Conflict, ConflictCause, ConflictVerdict, MigrationAction, MigrationPhase, MigrationStep,
+};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Request};
-use marquee_state::catalog::Action;
-use marquee_state::machine::Command;
 use marquee_services::box_office::read_ledger;
+use marquee_state::catalog::{Action, migration};
+use marquee_state::machine::Command;
 
 use super::{BOX_OFFICE_GROUP, VenueWithBranch};
 use crate::cluster::admin::organizer_identity;
@@ -103,9 +98,14 @@ fn verdict_commands(ledger: &Reader<'_>, venue: u32) -> Result<Vec<Command>, Fat
             manifest: None,
             answers: Vec::new(),
         };
-        let command =
-            marquee_state::catalog::ActionRequest { by: organizer_identity(), action: Action::Transfer(Box::new(step)) };
-        return Ok(vec![Command::Catalog { key: None, command: marquee_state::catalog::Command::Act(command) }]);
+        let command = marquee_state::catalog::ActionRequest {
+            by: organizer_identity(),
+            action: Action::Transfer(Box::new(step)),
+        };
+        return Ok(vec![Command::Catalog {
+            key: None,
+            command: marquee_state::catalog::Command::Act(command),
+        }]);
     }
     let judge = |conflict: &Conflict| {
         let verdict = match conflict.origin {

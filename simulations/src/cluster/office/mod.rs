@@ -35,18 +35,15 @@ pub(super) mod switches;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use marquee_ledger::box_office::allotment::{
+    AllotmentCommand, AllotmentSeats, Branch, BranchCommand, SeatShare,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::AllotmentSeats;
-use marquee_ledger::box_office::allotment::Branch;
-use marquee_ledger::box_office::allotment::BranchCommand;
-use marquee_ledger::box_office::allotment::SeatShare;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::{HallId, OfficeId, PerformanceId, TillId};
-use marquee_state::directory::GroupKind;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::box_office::read_ledger;
+use marquee_state::directory::GroupKind;
 use parking_lot::Mutex;
 
 use self::allotment_crashes::{CrashInjector, FIRST_CRASH_PER_MILLE};

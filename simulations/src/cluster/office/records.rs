@@ -3,12 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::operations::migration::Conflict;
 use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::door::Denial;
-use marquee_ledger::door::Scan;
 use marquee_ledger::box_office::till::ReceiptLines;
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::door::{Denial, Scan};
+use marquee_ledger::operations::migration::Conflict;
 use marquee_ledger::{AllotmentId, OrderId, TicketId, TillId};
 use marquee_replication::testing::SeededRng;
 

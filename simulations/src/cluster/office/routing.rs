@@ -3,29 +3,17 @@
 
 use std::time::Duration;
 
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::rpc::{HttpReply, HttpRequest, Reply, RpcRequest, handlers};
 use marquee_ledger::box_office::member::MemberCommand;
 use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::AccountId;
-use marquee_ledger::OfficeId;
-use marquee_ledger::Outcome;
-use marquee_ledger::Refusal;
-use marquee_ledger::Request;
-use marquee_ledger::RequestKey;
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::store::record;
-use marquee_state::partition::Partition;
-use marquee_cluster::rpc::HttpReply;
-use marquee_cluster::rpc::HttpRequest;
-use marquee_cluster::rpc::Reply;
-use marquee_cluster::rpc::RpcRequest;
-use marquee_cluster::rpc::handlers;
-use marquee_state::machine::Answer;
-use marquee_state::machine::Command;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
+use marquee_ledger::{AccountId, OfficeId, Outcome, Refusal, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_services::box_office::read_ledger;
+use marquee_state::machine::{Answer, Command};
+use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 

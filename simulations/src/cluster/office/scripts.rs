@@ -2,24 +2,18 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::command::{SeatOrArea, Selection};
-use marquee_ledger::operations::migration::Conflict;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::member::MemberCommand;
-use marquee_ledger::box_office::member::OfficeRole;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::{AllotmentId, OfficeId, OrderId, Request, TillId};
 use marquee_cluster::migration::pending_cancellations;
-use marquee_state::directory::Placement;
-use marquee_state::machine::Command;
 use marquee_cluster::replica::Replica;
+use marquee_ledger::box_office::allotment::AllotmentCommand;
+use marquee_ledger::box_office::member::{ClerkPermissions, MemberCommand, OfficeRole};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::command::{SeatOrArea, Selection};
+use marquee_ledger::operations::migration::{Conflict, ConflictVerdict, MigrationAction, MigrationStep};
+use marquee_ledger::{AllotmentId, OfficeId, OrderId, Request, TillId};
 use marquee_replication::GroupId;
 use marquee_services::box_office::read_ledger;
+use marquee_state::directory::Placement;
+use marquee_state::machine::Command;
 
 use super::routing::MEMBER_CREATOR;
 use super::staff::{Staff, best_seats};

@@ -3,22 +3,14 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::command::{BestAvailable, Secret, Selection};
 use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::till::{
+    DeviceJob, Operation, ReceiptEvent, RequestedSeats, Return, Sale, Tender, TillCommand, TillTransaction,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::command::{BestAvailable, Secret, Selection};
+use marquee_ledger::door::{DoorCommand, Scan};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{OrderId, TillId};
 use parking_lot::Mutex;

@@ -6,16 +6,15 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MoveDecision;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::{HallId, PerformanceId, TillId};
 use marquee_cluster::box_office::assignments;
 use marquee_cluster::box_office::assignments::AssignmentError;
-use marquee_state::directory::Placement;
 use marquee_cluster::replica::Replica;
+use marquee_ledger::box_office::till::Operation;
+use marquee_ledger::operations::migration::{MigrationPhase, MoveDecision};
+use marquee_ledger::{HallId, PerformanceId, TillId};
 use marquee_replication::GroupId;
 use marquee_services::box_office::read_ledger;
+use marquee_state::directory::Placement;
 use parking_lot::Mutex;
 
 use super::records::OfficeRecords;

@@ -8,11 +8,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use marquee_ledger::box_office::till::COUNTER_GATEWAY;
 use marquee_ledger::money::Tender;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::box_office::till::COUNTER_GATEWAY;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{Order, OrderId};
 
 use super::PRICE;

@@ -3,27 +3,23 @@
 //! The production code selects the snapshots, reads and writes the rows, resolves venue moves and builds the
 //! rollback entry. A peer's rows are read directly, without the network.
 
-use marquee_server::backup::selection;
-use marquee_server::backup::restore;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use anyhow::ensure;
 use bytes::Bytes;
-use marquee_ledger::FatalError;
-use marquee_ledger::store::read::Reader;
-use marquee_ledger::recovery::rollback::RollbackCause;
-use marquee_server::backup::group_copy::CopyInfo;
-use marquee_server::backup::selection::Selector;
-use marquee_server::backup::selection::SnapshotOpener;
 use marquee_cluster::context::NodeContext;
-use marquee_cluster::placement::check::ACCOUNT_SAMPLE_SIZE;
-use marquee_cluster::placement::check::GroupHoldings;
-use marquee_cluster::placement::check::check_placements;
-use marquee_state::rollback;
+use marquee_cluster::placement::check::{ACCOUNT_SAMPLE_SIZE, GroupHoldings, check_placements};
+use marquee_ledger::FatalError;
+use marquee_ledger::recovery::rollback::RollbackCause;
+use marquee_ledger::store::read::Reader;
 use marquee_replication::testing::{PowerSupply, SimulatedDisk};
 use marquee_replication::{BackupHeader, GroupId, NodeId, Restoration, StoreOptions, SurvivingNode};
+use marquee_server::backup::group_copy::CopyInfo;
+use marquee_server::backup::selection::{Selector, SnapshotOpener};
+use marquee_server::backup::{restore, selection};
+use marquee_state::rollback;
 use parking_lot::Mutex;
 
 use crate::cluster::sim_node::node_name;

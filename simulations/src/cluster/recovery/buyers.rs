@@ -2,15 +2,11 @@
 
 use std::sync::Arc;
 
+use marquee_ledger::box_office::till::{
+    Operation, ReceiptEvent, RequestedSeats, Sale, Tender, TillTransaction,
+};
 use marquee_ledger::command::{CancellingParty, Secret};
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::{BookingNumber, Command, OrderId, Outcome, PerformanceId, TillId};
 use parking_lot::Mutex;
 

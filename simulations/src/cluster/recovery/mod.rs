@@ -39,9 +39,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use marquee_cluster::replica::Replica;
 use marquee_ledger::recovery::discarded::DiscardedChange;
 use marquee_ledger::{HallId, Order, OrderId, PerformanceId, Request};
-use marquee_cluster::replica::Replica;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::box_office::read_ledger;
 use parking_lot::Mutex;

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use marquee_cluster::recovery::paused_sales;
-use marquee_services::outbox::Outbox;
-use marquee_services::recovery::lost_payments::RecoveryOutcome;
 use marquee_cluster::replica::Replica;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::{GroupId, NodeId};
+use marquee_services::outbox::Outbox;
+use marquee_services::recovery::lost_payments::RecoveryOutcome;
 use tokio::sync::oneshot;
 
 use crate::cluster::trace::{Trace, note};

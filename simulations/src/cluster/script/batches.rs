@@ -3,20 +3,17 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::pricing::{Tax, TaxRounding};
 use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::pricing::{Tax, TaxRounding};
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PriceListId, VenueId};
 use marquee_replication::GroupId;
 use marquee_services::catalog::CatalogWriter;
-use marquee_state::catalog::terms::TermsLayer;
-use marquee_state::catalog::terms::TermsPrice;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsScope;
 use marquee_services::pricing::terms::run_terms_update_worker;
 use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{EventDetails, HoldTimeouts, Schedule, VenueDetails};
 use marquee_state::catalog::example::small_map;
 use marquee_state::catalog::rules::TaxSetting;
+use marquee_state::catalog::terms::{TermsLayer, TermsPrice, TermsRequest, TermsScope};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::catalog::{self, Action};
 use marquee_state::organizations::{Edit, Organizations};

@@ -1,8 +1,8 @@
 //! A script for an organization's status, share terms and credentials, which each node enforces from its catalog copy.
 
 use marquee_ledger::{AccountId, EventId, OrganizationId};
-use marquee_state::accounts::EmailAddress;
 use marquee_replication::{GroupId, NodeId};
+use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::{
     Capability, Command, Edit, Membership, OrganizationStatus, Resource, TillConsent, VenueShare, share_terms,
 };

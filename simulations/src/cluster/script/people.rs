@@ -2,16 +2,13 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::orders::answers::AnswerCorrection;
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::HoldResize;
-use marquee_ledger::command::{AreaRequest, CancellingParty, Secret, Selection};
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::pricing::{Question, SalesRules};
 use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::checkout::input::{HoldOptions, HoldResize};
+use marquee_ledger::command::{AreaRequest, CancellingParty, Secret, Selection};
+use marquee_ledger::orders::answers::AnswerCorrection;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
+use marquee_ledger::pricing::{Question, SalesRules};
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::{Command, HallId, Order, OrderId, Outcome, PerformanceId, Refusal};
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::box_office::read_ledger;

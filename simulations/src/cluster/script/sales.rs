@@ -2,10 +2,9 @@
 
 use marquee_ledger::operations::migration::MigrationPhase;
 use marquee_ledger::{EventId, OrderId, OrganizationId};
-use marquee_state::directory::Command;
-use marquee_state::directory::NodeStatus;
 use marquee_replication::GroupId;
 use marquee_services::box_office::read_ledger;
+use marquee_state::directory::{Command, NodeStatus};
 
 use super::steps::{Admission, FIRST_NODE, FOLLOWER, LEADER};
 use crate::cluster::admin::{OperatorAction, START_MS, organizer_identity};

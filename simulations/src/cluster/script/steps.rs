@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use marquee_ledger::command::Selection;
-use marquee_ledger::catalog::layout::SeatIndex;
-use marquee_ledger::{Command, HoldId, OrderId, Outcome, Request, RequestKey};
 use marquee_cluster::replica::Replica;
+use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::command::Selection;
+use marquee_ledger::{Command, HoldId, OrderId, Outcome, Request, RequestKey};
 use marquee_replication::{GroupId, GroupMetrics, NodeId};
 use marquee_services::box_office::read_ledger;
 use marquee_state::partition::Partition;

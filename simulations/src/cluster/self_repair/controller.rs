@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use marquee_cluster::placement::self_repair::{
+    RepairMessage, RepairReportQuery, pin_manual_changes, set_paused,
+};
 use marquee_cluster::queries::ReadQuery as _;
-use marquee_cluster::placement::self_repair::RepairMessage;
-use marquee_cluster::placement::self_repair::RepairReportQuery;
-use marquee_cluster::placement::self_repair::pin_manual_changes;
-use marquee_cluster::placement::self_repair::set_paused;
 use marquee_cluster::replica::Failure;
 use marquee_replication::GroupId;
 use marquee_state::directory::{Command, DIRECTORY_GROUP, DirectoryView, NodeStatus, SHARD_COUNT};

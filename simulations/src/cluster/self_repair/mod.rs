@@ -32,9 +32,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use marquee_ledger::AccountId;
-use marquee_state::accounts::EmailAddress;
 use marquee_replication::NodeId;
 use marquee_replication::testing::SeededRng;
+use marquee_state::accounts::EmailAddress;
 use parking_lot::Mutex;
 use tempfile::TempDir;
 

@@ -9,13 +9,11 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use futures_util::future::join;
-use marquee_config::{Settings, SettingsSource, SharedSettings};
 use marquee_cluster::membership::net::PeerLiveness as _;
-use marquee_cluster::settings::SettingsError;
-use marquee_cluster::settings::SettingsFile;
-use marquee_cluster::settings::SettingsStore;
-use marquee_state::keys::SecretKey;
+use marquee_cluster::settings::{SettingsError, SettingsFile, SettingsStore};
+use marquee_config::{Settings, SettingsSource, SharedSettings};
 use marquee_replication::NodeId;
+use marquee_state::keys::SecretKey;
 use tempfile::TempDir;
 
 use super::Scenario;

@@ -7,10 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use marquee_ledger::{Command as LedgerCommand, Request};
-use marquee_state::machine::Command;
 use marquee_replication::{GroupId, NodeId};
-use marquee_services::operations::DETECTION_TIME;
-use marquee_services::operations::check_group_commits;
+use marquee_services::operations::{DETECTION_TIME, check_group_commits};
+use marquee_state::machine::Command;
 
 use super::Scenario;
 use super::node::NodeServices;

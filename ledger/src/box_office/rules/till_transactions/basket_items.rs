@@ -2,31 +2,25 @@
 
 use super::SeatSource;
 use super::baskets::OpenTill;
-use crate::pricing::rules::hold_prices::PriceRequest;
-use crate::pricing::rules::promo_codes::code_use;
+use crate::apply::{ApplyError, LedgerEntry};
+use crate::box_office::counter_pricing::PricedSale;
 use crate::box_office::rules::check_same_venue;
 use crate::box_office::rules::tills::check_currency;
-use crate::packages::rules::CheckedPackage;
-use crate::apply::{ApplyError, LedgerEntry};
-use crate::checkout::basket::BasketRefusal;
-use crate::checkout::basket::MAX_HOLDS;
-use crate::checkout::basket::MAX_TICKETS;
-use crate::gift_cards::CardCredential;
-use crate::gift_cards::CardRefusal;
-use crate::gift_cards::CardStatus;
+use crate::box_office::till::{RequestedSeats, Sale, Tender};
+use crate::box_office::till_basket::BasketItem;
+use crate::catalog::terms::Terms;
+use crate::checkout::basket::{BasketRefusal, MAX_HOLDS, MAX_TICKETS};
 use crate::checkout::input::HoldOptions;
 use crate::command::PricedSeat;
+use crate::gift_cards::{CardCredential, CardRefusal, CardStatus};
 use crate::ids::PerformanceId;
-use crate::box_office::counter_pricing::PricedSale;
-use crate::box_office::till::RequestedSeats;
-use crate::box_office::till::Sale;
-use crate::box_office::till::Tender;
-use crate::box_office::till_basket::BasketItem;
 use crate::orders::order::Buyer;
-use crate::pricing::{Pricing, SaleKind};
+use crate::packages::rules::CheckedPackage;
 use crate::pricing::promo_codes::PromoRefusal;
+use crate::pricing::rules::hold_prices::PriceRequest;
+use crate::pricing::rules::promo_codes::code_use;
+use crate::pricing::{Pricing, SaleKind};
 use crate::refusal::Refusal;
-use crate::catalog::terms::Terms;
 
 /// The seats or the card that become one order.
 pub(super) struct OrderDraft {

@@ -1,23 +1,19 @@
 //! Reserving a till's basket for a caller, who pays all of it through one payment link.
 
 use super::baskets::OpenTill;
-use crate::customers::rules::CustomerEntry;
-use crate::holds::rules::lifecycle::ValidatedHold;
-use crate::box_office::rules::service_desk::pickup_deadline;
-use crate::box_office::rules::RESERVATION_HOLDER;
-use crate::box_office::rules::invalid_refusal;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::box_office::OfficeOutcome;
+use crate::box_office::payments::PaymentTotals;
+use crate::box_office::phone_orders::{PaymentLink, link_deadline};
+use crate::box_office::rules::service_desk::pickup_deadline;
+use crate::box_office::rules::{RESERVATION_HOLDER, invalid_refusal};
+use crate::box_office::till::{RequestedSeats, Reservation};
+use crate::box_office::till_basket::{BasketItem, BasketSale};
 use crate::command::{HoldRequest, Selection};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::CustomerRows;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::payments::PaymentTotals;
-use crate::box_office::phone_orders::PaymentLink;
-use crate::box_office::phone_orders::link_deadline;
-use crate::box_office::till::RequestedSeats;
-use crate::box_office::till::Reservation;
-use crate::box_office::till_basket::BasketItem;
-use crate::box_office::till_basket::BasketSale;
+use crate::customers::rules::CustomerEntry;
+use crate::holds::rules::lifecycle::ValidatedHold;
 use crate::pricing::SaleKind;
 
 impl LedgerEntry<'_> {

@@ -2,27 +2,21 @@
 
 use super::baskets::{OpenTill, ReceiptPart};
 use super::{CheckedReturn, ReturnTarget};
-use crate::orders::rules::history::Cause;
-use crate::refunds::rules::cancellations::resolve_ticket_indices;
-use crate::box_office::rules::tills::check_currency;
-use crate::box_office::rules::check_same_venue;
-use crate::box_office::rules::not_found_refusal;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::command::Outcome;
-use crate::ids::CardId;
 use crate::box_office::member::ClerkPermission;
 use crate::box_office::payments::SPLIT_METHOD;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::INVOICE_METHOD;
-use crate::box_office::till::PendingCardPayment;
-use crate::box_office::till::Receipt;
-use crate::box_office::till::Return;
-use crate::box_office::till::Tender;
-use crate::box_office::till_basket::BasketAmounts;
-use crate::box_office::till_basket::ReceiptExtension;
+use crate::box_office::rules::tills::check_currency;
+use crate::box_office::rules::{check_same_venue, not_found_refusal};
+use crate::box_office::till::{INVOICE_METHOD, PendingCardPayment, Receipt, Return, Tender};
+use crate::box_office::till_basket::{BasketAmounts, ReceiptExtension};
 use crate::box_office::till_exchange::PricedReturn;
+use crate::command::Outcome;
+use crate::ids::CardId;
 use crate::orders::order::Order;
+use crate::orders::rules::history::Cause;
+use crate::refunds::rules::cancellations::resolve_ticket_indices;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 
 /// Stands for the new credit until all checks have passed.
 const NEW_CREDIT: CardId = CardId(0);

@@ -2,22 +2,13 @@
 
 use super::check_cash;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::orders::history::Actor;
-use crate::ids::CardId;
 use crate::box_office::payments::PaymentTotals;
+use crate::box_office::till::{DeviceJob, Receipt, ReceiptEvent, ReceiptLines, Session, Tender, Till};
+use crate::box_office::till_basket::{BasketTrade, ReceiptExtension, TillBasket};
+use crate::box_office::{OfficeOutcome, OfficeRefusal};
+use crate::ids::CardId;
+use crate::orders::history::Actor;
 use crate::store::rows::OfficeRows;
-use crate::box_office::till::DeviceJob;
-use crate::box_office::till::Receipt;
-use crate::box_office::till::ReceiptEvent;
-use crate::box_office::till::ReceiptLines;
-use crate::box_office::till::Session;
-use crate::box_office::till::Tender;
-use crate::box_office::till::Till;
-use crate::box_office::till_basket::BasketTrade;
-use crate::box_office::till_basket::ReceiptExtension;
-use crate::box_office::till_basket::TillBasket;
-use crate::box_office::OfficeOutcome;
-use crate::box_office::OfficeRefusal;
 
 /// A request with the state of its till.
 pub(super) struct OpenTill<'r> {

@@ -2,25 +2,19 @@
 
 use super::{CheckedReturn, CheckedSale, ReturnTarget, SeatSource};
 use crate::apply::LedgerEntry;
-use crate::orders::rules::history::Cause;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
-use crate::error::FatalError;
-use crate::exchanges::ReplacedTicket;
-use crate::exchanges::Replacement;
-use crate::orders::history::Actor;
-use crate::ids::{OrderId, TillId};
 use crate::box_office::allotment::CounterSale;
 use crate::box_office::pending_exchange::PendingExchange;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::PendingCardPayment;
-use crate::box_office::till::Receipt;
-use crate::box_office::till::ReceiptEvent;
-use crate::box_office::till::ReceiptLines;
-use crate::box_office::till::Tender;
-use crate::box_office::till::Till;
+use crate::box_office::till::{PendingCardPayment, Receipt, ReceiptEvent, ReceiptLines, Tender, Till};
 use crate::box_office::till_exchange::PricedReturn;
 use crate::box_office::till_tax::TaxShares;
+use crate::error::FatalError;
+use crate::exchanges::{ReplacedTicket, Replacement};
+use crate::ids::{OrderId, TillId};
+use crate::orders::history::Actor;
 use crate::orders::order::Order;
+use crate::orders::rules::history::Cause;
+use crate::store::rows::OfficeRows;
 
 /// A trade by card pays out no cash, so nothing is rounded.
 const NO_ROUNDING: i64 = 0;

@@ -3,49 +3,35 @@
 use super::{
     CheckedReturn, CheckedSale, ReturnTarget, SeatSource, check_counter_sale_window, validate_tender,
 };
-use crate::holds::rules::lifecycle::ValidatedHold;
-use crate::holds::rules::seat_selection;
-use crate::box_office::rules::tills::Clerk;
-use crate::box_office::rules::RESERVATION_HOLDER;
-use crate::box_office::rules::check_same_venue;
-use crate::box_office::rules::invalid_refusal;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use crate::apply::{ApplyError, LedgerEntry};
-use crate::gift_cards::CardPayment;
-use crate::gift_cards::CardSplit;
-use crate::gift_cards::ReservedCards;
-use crate::change::SeatStatus;
-use crate::command::{HoldRequest, Selection};
-use crate::error::FatalError;
-use crate::exchanges::ExchangeRefusal;
-use crate::exchanges::Replacement;
-use crate::holds::hold::Hold;
-use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TillId};
-use crate::holds::inventory::SeatOwner;
-use crate::money::currency::PostingAccount::Exchange;
-use crate::money::currency::PostingAccount::Gateway;
-use crate::money::currency::PostingAccount::Sales;
 use crate::box_office::OfficeRefusal;
 use crate::box_office::allotment::CounterSale;
 use crate::box_office::pending_exchange::PendingExchange;
-use crate::store::rows::OfficeRows;
-use crate::box_office::till::PendingCardPayment;
-use crate::box_office::till::ReceiptEvent;
-use crate::box_office::till::ReceiptLines;
-use crate::box_office::till::RequestedSeats;
-use crate::box_office::till::Session;
-use crate::box_office::till::Till;
-use crate::box_office::till::TillTransaction;
-use crate::box_office::till_exchange::PricedExchange;
-use crate::box_office::till_exchange::TillExchangeTerms;
+use crate::box_office::rules::tills::Clerk;
+use crate::box_office::rules::{RESERVATION_HOLDER, check_same_venue, invalid_refusal};
+use crate::box_office::till::{
+    PendingCardPayment, ReceiptEvent, ReceiptLines, RequestedSeats, Session, Till, TillTransaction,
+};
+use crate::box_office::till_exchange::{PricedExchange, TillExchangeTerms};
 use crate::box_office::till_tax::TaxShares;
-use crate::orders::order::Buyer;
-use crate::orders::order::Order;
-use crate::orders::order::PaymentStatus;
-use crate::refusal::Refusal;
-use crate::orders::eligibility::Party;
-use crate::store::tables;
 use crate::catalog::terms::PerformanceStatus;
+use crate::change::SeatStatus;
+use crate::command::{HoldRequest, Selection};
+use crate::error::FatalError;
+use crate::exchanges::{ExchangeRefusal, Replacement};
+use crate::gift_cards::{CardPayment, CardSplit, ReservedCards};
+use crate::holds::hold::Hold;
+use crate::holds::inventory::SeatOwner;
+use crate::holds::rules::lifecycle::ValidatedHold;
+use crate::holds::rules::seat_selection;
+use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TillId};
+use crate::money::currency::PostingAccount::{Exchange, Gateway, Sales};
+use crate::orders::eligibility::Party;
+use crate::orders::order::{Buyer, Order, PaymentStatus};
+use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
+use crate::store::tables;
 
 /// An exchange that has passed all checks except those of its tender.
 pub(super) struct CheckedExchange<'t> {
@@ -318,11 +304,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns whether booking `new` would journal the tax that its receipt shows. The receipt may be signed already.
-    pub(super) fn has_receipt_tax(
-        &self,
-        pending: &PendingExchange,
-        new: Order,
-    ) -> Result<bool, FatalError> {
+    pub(super) fn has_receipt_tax(&self, pending: &PendingExchange, new: Order) -> Result<bool, FatalError> {
         let old = self.load_linked_order(pending.replacement.order)?;
         let state = self.load_purchase(&old)?;
         let imported_rate = self.imported_rate(&old)?;

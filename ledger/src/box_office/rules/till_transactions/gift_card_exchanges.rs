@@ -2,19 +2,13 @@
 
 use super::baskets::OpenTill;
 use super::validate_tender;
-use crate::box_office::rules::tills::Clerk;
 use crate::apply::{CommandResult, LedgerEntry};
-use crate::gift_cards::CardCredential;
-use crate::gift_cards::CardRefusal;
-use crate::gift_cards::SaleItem;
-use crate::gift_cards::SplitRules;
+use crate::box_office::rules::tills::Clerk;
+use crate::box_office::till::{Return, Sale, TillTransaction};
+use crate::box_office::till_basket::{BasketAmounts, ReceiptExtension};
 use crate::command::Outcome;
+use crate::gift_cards::{CardCredential, CardRefusal, SaleItem, SplitRules};
 use crate::levels;
-use crate::box_office::till::Return;
-use crate::box_office::till::Sale;
-use crate::box_office::till::TillTransaction;
-use crate::box_office::till_basket::BasketAmounts;
-use crate::box_office::till_basket::ReceiptExtension;
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {

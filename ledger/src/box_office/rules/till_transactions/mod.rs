@@ -1,11 +1,11 @@
 //! Sales, returns and exchanges at a till. Both halves of an exchange are validated before either is applied.
 
-mod deferred;
 mod basket_items;
 mod basket_links;
 mod basket_returns;
 mod basket_sales;
 mod baskets;
+mod deferred;
 mod exchanges;
 mod gift_card_exchanges;
 
@@ -14,50 +14,36 @@ use marquee_schema::Level;
 use super::branches::ConsignmentStock;
 use super::tills::{Clerk, check_currency, check_drawer_balance};
 use super::{check_same_venue, invalid_refusal};
-use crate::orders::rules::history::Cause;
-use crate::refunds::rules::cancellations::resolve_ticket_indices;
-use crate::holds::rules::seat_selection;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use crate::apply::{ApplyError, LedgerEntry};
-use crate::gift_cards::CardSplit;
-use crate::change::OrderNotice;
-use crate::error::FatalError;
-use crate::orders::history::Actor;
-use crate::holds::hold::Hold;
-use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TillId};
-use crate::money::currency::Currency;
 use crate::box_office::OfficeRefusal;
-use crate::box_office::allotment::Consignment;
-use crate::box_office::allotment::CounterSale;
+use crate::box_office::allotment::{Consignment, CounterSale};
 use crate::box_office::counter_pricing::PricedSale;
-use crate::box_office::member::ClerkPermission;
-use crate::box_office::member::ClerkPermissions;
+use crate::box_office::member::{ClerkPermission, ClerkPermissions};
 use crate::box_office::payments::PaymentTotals;
 use crate::box_office::pending_exchange::PendingExchange;
-use crate::store::rows::BranchOrder;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::ReturnedUnpaidSale;
-use crate::store::rows::UnconfirmedSale;
-use crate::box_office::till::MAX_PENDING_CARD_PAYMENTS;
-use crate::box_office::till::PendingCardPayment;
-use crate::box_office::till::ReceiptEvent;
-use crate::box_office::till::ReceiptLines;
-use crate::box_office::till::RequestedSeats;
-use crate::box_office::till::Return;
-use crate::box_office::till::Sale;
-use crate::box_office::till::Session;
-use crate::box_office::till::Tender;
-use crate::box_office::till::Till;
-use crate::box_office::till::TillTransaction;
+use crate::box_office::till::{
+    MAX_PENDING_CARD_PAYMENTS, PendingCardPayment, ReceiptEvent, ReceiptLines, RequestedSeats, Return, Sale,
+    Session, Tender, Till, TillTransaction,
+};
 use crate::box_office::till_exchange::PricedReturn;
+use crate::catalog::terms::{PRICE_MAX, Terms};
+use crate::change::OrderNotice;
+use crate::error::FatalError;
+use crate::gift_cards::CardSplit;
+use crate::holds::hold::Hold;
+use crate::holds::rules::seat_selection;
+use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TillId};
+use crate::money::currency::Currency;
+use crate::orders::eligibility::{Action, Party};
+use crate::orders::history::Actor;
 use crate::orders::order::Order;
 use crate::orders::purchase::TillPayment;
+use crate::orders::rules::history::Cause;
+use crate::refunds::rules::cancellations::resolve_ticket_indices;
 use crate::refusal::Refusal;
-use crate::orders::eligibility::Action;
-use crate::orders::eligibility::Party;
+use crate::store::rows::{BranchOrder, OfficeRows, ReturnedUnpaidSale, UnconfirmedSale};
 use crate::store::tables::order_key;
-use crate::catalog::terms::PRICE_MAX;
-use crate::catalog::terms::Terms;
 
 /// A validated sale.
 struct CheckedSale<'s> {
@@ -285,11 +271,7 @@ impl LedgerEntry<'_> {
         Ok(order)
     }
 
-    pub(super) fn mark_unconfirmed(
-        &mut self,
-        till: TillId,
-        order: OrderId,
-    ) -> Result<(), FatalError> {
+    pub(super) fn mark_unconfirmed(&mut self, till: TillId, order: OrderId) -> Result<(), FatalError> {
         self.tables.offices.put_record(till.office().0, order.0, &UnconfirmedSale)
     }
 

@@ -3,27 +3,18 @@
 use redb::ReadableTable;
 
 use crate::apply::LedgerEntry;
-use crate::privacy::rules::erased_tables::Erased;
 use crate::change::OutboxTask;
 use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::holds::hold::CustomerKey;
 use crate::ids::{OrderId, PerformanceId};
 use crate::levels;
-use crate::operations::migration::CleanupCursors;
-use crate::operations::migration::MigrationPhase;
-use crate::operations::migration::MigrationState;
-use crate::operations::migration::TrackedTable;
-use crate::operations::migration::venue_from_key;
-use crate::store::tables::PairKey;
-use crate::store::tables::SeatsKey;
-use crate::store::tables::block_key;
-use crate::store::tables::customer_key;
-use crate::store::tables::id_key;
-use crate::store::tables::order_key;
-use crate::store::tables::split_pair;
-use crate::store::record;
-use crate::store::rows_read;
+use crate::operations::migration::{
+    CleanupCursors, MigrationPhase, MigrationState, TrackedTable, venue_from_key,
+};
+use crate::privacy::rules::erased_tables::Erased;
+use crate::store::tables::{PairKey, SeatsKey, block_key, customer_key, id_key, order_key, split_pair};
+use crate::store::{record, rows_read};
 
 /// The work that is left to one step.
 struct Budget {

@@ -5,19 +5,11 @@ use redb::ReadableTable;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::error::FatalError;
-use crate::operations::migration::Cutover;
-use crate::operations::migration::MigrationPhase;
-use crate::operations::migration::MigrationState;
-use crate::operations::migration::MoveDecision;
+use crate::operations::migration::{Cutover, MigrationPhase, MigrationState, MoveDecision};
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
-    pub(crate) fn decide_move(
-        &mut self,
-        venue: u32,
-        epoch: u64,
-        proposed: MoveDecision,
-    ) -> CommandResult {
+    pub(crate) fn decide_move(&mut self, venue: u32, epoch: u64, proposed: MoveDecision) -> CommandResult {
         if proposed == MoveDecision::Cancel && self.migration_state(venue).stage == MigrationPhase::Owned {
             // The coordinator has not started yet. If this step succeeds, so do the checks below.
             self.start_migration_attempt(venue, epoch)?;

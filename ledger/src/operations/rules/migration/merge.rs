@@ -1,14 +1,13 @@
 //! Applying a [`MergeStep`] at a venue's new owner.
 
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::command::Outcome;
-use crate::exchanges::ExchangeRefusal;
-use crate::operations::migration::MergeStep;
-use crate::operations::migration::RemainingRecords;
-use crate::door::MAX_PASSAGES_PER_TICKET;
-use crate::store::rows::OfficeRows;
 use crate::box_office::till::DoorNote;
+use crate::command::Outcome;
+use crate::door::MAX_PASSAGES_PER_TICKET;
+use crate::exchanges::ExchangeRefusal;
+use crate::operations::migration::{MergeStep, RemainingRecords};
+use crate::privacy::rules::erased_tables::Erased;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 
 impl LedgerEntry<'_> {

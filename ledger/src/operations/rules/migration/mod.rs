@@ -11,27 +11,19 @@ mod takeover;
 
 use redb::ReadableTable;
 
-use crate::apply::CommandResult;
-use crate::apply::LedgerEntry;
+use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::Change;
 use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::HoldId;
-use crate::operations::migration::Cutover;
-use crate::operations::migration::DestinationProgress;
-use crate::operations::migration::MigrationAction;
-use crate::operations::migration::MigrationPhase;
-use crate::operations::migration::MigrationState;
-use crate::operations::migration::MigrationStep;
-use crate::operations::migration::MoveDecision;
-use crate::operations::migration::RowBatch;
-use crate::operations::migration::SourceProgress;
-use crate::operations::migration::venue_from_key;
-use crate::store::record;
+use crate::operations::migration::{
+    Cutover, DestinationProgress, MigrationAction, MigrationPhase, MigrationState, MigrationStep,
+    MoveDecision, RowBatch, SourceProgress, venue_from_key,
+};
 use crate::refusal::Refusal;
-use crate::store::tables;
 use crate::store::tables::SeatsKey;
+use crate::store::{record, tables};
 
 impl LedgerEntry<'_> {
     pub(crate) fn apply_migration_step(&mut self, step: &MigrationStep) -> CommandResult {

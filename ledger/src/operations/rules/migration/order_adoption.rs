@@ -2,24 +2,22 @@
 
 use std::collections::BTreeSet;
 
-use crate::recovery::rules::purchase_import::check_imported_record;
-use crate::recovery::rules::seat_check::SeatCheck;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::terms::PerformanceStatus;
 use crate::change::OutboxTask;
 use crate::command::{Outcome, PricedSeat};
-use crate::money::Purchase;
 use crate::exchanges::ExchangeRefusal;
+use crate::money::Purchase;
 use crate::operations::migration::OrderImport;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::ReportedOrder;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
+use crate::orders::order::{Order, OrderStatus};
 use crate::orders::rows::OrderRows;
+use crate::recovery::rules::purchase_import::check_imported_record;
+use crate::recovery::rules::seat_check::SeatCheck;
 use crate::refusal::Refusal;
+use crate::store::rows::{OfficeRows, ReportedOrder};
 use crate::store::tables;
 use crate::store::tables::order_key;
-use crate::catalog::terms::PerformanceStatus;
 
 impl LedgerEntry<'_> {
     /// Imports an order and books its seats. An order that already exists here is left unchanged, unless a

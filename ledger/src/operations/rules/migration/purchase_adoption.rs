@@ -6,25 +6,21 @@
 use std::collections::BTreeSet;
 
 use super::order_adoption::valid_seats;
-use crate::recovery::rules::purchase_import::check_imported_record;
-use crate::recovery::rules::seat_check::SeatCheck;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{Outcome, SeatOrArea};
-use crate::money::Purchase;
 use crate::error::FatalError;
 use crate::exchanges::ExchangeRefusal;
 use crate::ids::OrderId;
-use crate::operations::migration::OrderImport;
+use crate::money::Purchase;
 use crate::money::currency::PostingAccount;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::ReportedOrder;
-use crate::orders::order::Order;
-use crate::orders::order::Ticket;
-use crate::orders::order::TicketStatus;
+use crate::operations::migration::OrderImport;
+use crate::orders::order::{Order, Ticket, TicketStatus};
+use crate::orders::purchase::{MAX_BASKET_ORDERS, MAX_ORDERS};
 use crate::orders::rows::OrderRows;
-use crate::orders::purchase::MAX_BASKET_ORDERS;
-use crate::orders::purchase::MAX_ORDERS;
+use crate::recovery::rules::purchase_import::check_imported_record;
+use crate::recovery::rules::seat_check::SeatCheck;
 use crate::refusal::Refusal;
+use crate::store::rows::{OfficeRows, ReportedOrder};
 use crate::store::tables;
 
 impl LedgerEntry<'_> {

@@ -4,30 +4,21 @@ use std::collections::BTreeSet;
 
 use redb::ReadableTable;
 
-use crate::privacy::rules::erased_tables::Erased;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
-use crate::store::command_log::KeyLookup;
 use crate::levels;
-use crate::operations::migration::DestinationProgress;
-use crate::operations::migration::Digest;
-use crate::operations::migration::RowBatch;
-use crate::operations::migration::RowKey;
-use crate::operations::migration::RowUpdate;
-use crate::operations::migration::StoredAnswer;
-use crate::operations::migration::TableKind;
-use crate::operations::migration::TrackedTable;
-use crate::operations::migration::encode_order_for_transfer;
-use crate::operations::migration::venue_from_key;
+use crate::operations::migration::{
+    DestinationProgress, Digest, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind, TrackedTable,
+    encode_order_for_transfer, venue_from_key,
+};
 use crate::orders::order::Order;
-use crate::store::record;
+use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
-use crate::store::tables;
-use crate::store::tables::PerformanceRecord;
-use crate::store::tables::id_key;
-use crate::store::tables::order_key;
+use crate::store::command_log::KeyLookup;
+use crate::store::tables::{PerformanceRecord, id_key, order_key};
+use crate::store::{record, tables};
 
 impl LedgerEntry<'_> {
     /// Returns the value that `digest` will have once `rows` are written.

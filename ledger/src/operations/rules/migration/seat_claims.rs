@@ -3,23 +3,20 @@
 //! A claim kills the order's numbered seats and counts its admissions as held. It takes a contested seat at the end of
 //! the command that frees it, before the waitlist or another buyer can.
 
-use crate::catalog::rules::setup::killed_by;
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::catalog::rules::setup::killed_by;
 use crate::change::SeatStatus;
 use crate::command::{Outcome, PricedSeat, SeatOrArea};
 use crate::error::FatalError;
 use crate::exchanges::ExchangeRefusal;
+use crate::holds::inventory::{NO_OWNER, SeatOwner};
 use crate::ids::{OfficeId, OrderId, PerformanceId};
-use crate::holds::inventory::NO_OWNER;
-use crate::holds::inventory::SeatOwner;
 use crate::levels;
-use crate::operations::migration::ClaimRecord;
-use crate::operations::migration::SEAT_CLAIMS_MAX;
-use crate::operations::migration::SeatClaim;
-use crate::store::rows::OfficeRows;
+use crate::operations::migration::{ClaimRecord, SEAT_CLAIMS_MAX, SeatClaim};
 use crate::orders::order::Order;
 use crate::refusal::Refusal;
+use crate::store::rows::OfficeRows;
 use crate::store::tables;
 use crate::store::tables::KillRecord;
 

@@ -2,35 +2,25 @@
 
 use redb::ReadableTable;
 
-use crate::orders::rules::history::Cause;
-use crate::payments::rules::gateway_updates::GatewayUpdate;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::payments::debts::Debt;
-use crate::payments::debts::DebtKind;
+use crate::door::TicketAttendance;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, TicketId};
-use crate::operations::migration::Conflict;
-use crate::operations::migration::ConflictCause;
-use crate::operations::migration::ConflictOutcome;
-use crate::operations::migration::ConflictVerdict;
-use crate::operations::migration::GatewayResult;
-use crate::operations::migration::HandoverPoint;
-use crate::operations::migration::MigrationPhase;
-use crate::operations::migration::MigrationState;
-use crate::door::TicketAttendance;
-use crate::store::rows::OfficeRows;
-use crate::store::rows::ReportedOrder;
-use crate::orders::order::Order;
-use crate::orders::order::OrderStatus;
-use crate::orders::supplement::OrderExtension;
-use crate::refusal::Refusal;
-use crate::store::tables;
-use crate::store::tables::PairKey;
-use crate::store::tables::order_key;
-use crate::store::tables::split_pair;
 use crate::levels;
-use crate::store::record;
+use crate::operations::migration::{
+    Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, GatewayResult, HandoverPoint, MigrationPhase,
+    MigrationState,
+};
+use crate::orders::order::{Order, OrderStatus};
+use crate::orders::rules::history::Cause;
+use crate::orders::supplement::OrderExtension;
+use crate::payments::debts::{Debt, DebtKind};
+use crate::payments::rules::gateway_updates::GatewayUpdate;
+use crate::refusal::Refusal;
+use crate::store::rows::{OfficeRows, ReportedOrder};
+use crate::store::tables::{PairKey, order_key, split_pair};
+use crate::store::{record, tables};
 
 /// Cancellation reason shown to the buyer when a takeover conflict is resolved with a refund.
 const CANCELLATION_REASON: &str =

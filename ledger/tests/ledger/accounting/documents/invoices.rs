@@ -1,11 +1,9 @@
 //! The content check, automatic invoices, reissues and amounts from feature level 15 on.
 
+use marquee_ledger::accounting::documents::{
+    InvoiceRequest, InvoiceSettings, IssueMode, MissingContent, TaxDescription,
+};
 use marquee_ledger::money::Tender;
-use marquee_ledger::accounting::documents::InvoiceRequest;
-use marquee_ledger::accounting::documents::InvoiceSettings;
-use marquee_ledger::accounting::documents::IssueMode;
-use marquee_ledger::accounting::documents::MissingContent;
-use marquee_ledger::accounting::documents::TaxDescription;
 use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{Command, Outcome, Refusal};
 

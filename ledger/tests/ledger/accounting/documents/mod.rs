@@ -6,23 +6,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use marquee_ledger::accounting::JournalAccount;
+use marquee_ledger::accounting::documents::DocumentKind::{CreditNote, Invoice, Receipt};
+use marquee_ledger::accounting::documents::{
+    Document, DocumentCommand, DocumentHeading, DocumentKind, DocumentRequest, MAX_CORRECTIONS, TicketLabel,
+};
 use marquee_ledger::checkout::input::Checkout;
 use marquee_ledger::command::{BuyerChange, CancellingParty, OrderRequest, PaymentChoice, Secret};
-use marquee_ledger::accounting::documents::DocumentKind::CreditNote;
-use marquee_ledger::accounting::documents::DocumentKind::Invoice;
-use marquee_ledger::accounting::documents::DocumentKind::Receipt;
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentCommand;
-use marquee_ledger::accounting::documents::DocumentHeading;
-use marquee_ledger::accounting::documents::DocumentKind;
-use marquee_ledger::accounting::documents::DocumentRequest;
-use marquee_ledger::accounting::documents::MAX_CORRECTIONS;
-use marquee_ledger::accounting::documents::TicketLabel;
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::pricing::{Fee, FeeScope, LineRefund, PayLater, Percent, SalesRules, Tax, TaxRounding};
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::{AccountId, Command, OrderId, OrganizationId, Outcome, Refusal, levels};
 

@@ -2,26 +2,18 @@
 
 use std::ops::ControlFlow;
 
+use marquee_ledger::accounting::documents::{DocumentCommand, DocumentPaymentMethod};
 use marquee_ledger::accounting::{JournalSelection, Method};
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{BuyerChange, HoldRequest, Secret};
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::recovery::discarded::DiscardedCommand;
-use marquee_ledger::accounting::documents::DocumentCommand;
-use marquee_ledger::accounting::documents::DocumentPaymentMethod;
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::recovery::lost_payments::RecoveryCommand;
 use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::orders::order::OrderStatus::Booked;
-use marquee_ledger::orders::order::OrderStatus::Cancelled;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::pricing::promo_codes::PromoAction;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::PromoCommand;
+use marquee_ledger::orders::order::OrderStatus::{Booked, Cancelled};
+use marquee_ledger::orders::order::{GatewayRefundState, RefundId};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
+use marquee_ledger::pricing::promo_codes::{PromoAction, PromoCode, PromoCommand};
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
+use marquee_ledger::recovery::discarded::DiscardedCommand;
+use marquee_ledger::recovery::lost_payments::{GatewayRefund, RecoveryCommand};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::{AccountId, Command, Order, OrderId, VenueId};
 

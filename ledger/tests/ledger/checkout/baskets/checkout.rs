@@ -1,22 +1,18 @@
 //! Joining, ordering and paying. `mixed_features::baskets` covers declines, late payments and canceled performances.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::checkout::basket::BasketRefusal;
 use marquee_ledger::checkout::input::Checkout;
 use marquee_ledger::command::{AreaRequest, HoldRequest, Holder, PaymentResult, Selection};
-use marquee_ledger::payments::connected_charge::ConnectedCharge;
-use marquee_ledger::orders::order::OrderStatus::AwaitingPayment;
-use marquee_ledger::orders::order::OrderStatus::Booked;
-use marquee_ledger::orders::order::OrderStatus::Declined;
-use marquee_ledger::orders::order::OrderStatus::Unfulfilled;
+use marquee_ledger::orders::order::OrderStatus::{AwaitingPayment, Booked, Declined, Unfulfilled};
 use marquee_ledger::orders::order::PaymentStatus;
+use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_ledger::pricing::{PricingRefusal, QuantityLimits, Question};
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, HoldId, Options, OrganizationId, Refusal};
 
 use super::{DAY_MS, MINUTE_MS, Shop, basket, by_transfer, performance, seat_request, terms};
 use crate::fixture::{self, START_MS, VENUE};
-use crate::pricing::order_lines::sale::off;
-use crate::pricing::order_lines::sale::sale;
+use crate::pricing::order_lines::sale::{off, sale};
 
 fn standing(index: usize, quantity: u16) -> HoldRequest {
     let selection = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity }]);

@@ -13,28 +13,21 @@ mod own_money;
 
 use std::sync::Arc;
 
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::BasketOrder;
-use marquee_ledger::checkout::basket::PlacedBasket;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::OutboxTask;
+use marquee_ledger::checkout::basket::{BasketHold, BasketOrder, PlacedBasket};
 use marquee_ledger::command::{CancellingParty, HoldRequest, OrderRequest, PaymentChoice, PaymentResult};
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
 use marquee_ledger::exchanges::ExchangeRequest;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer, GatewayRefundState, OrderStatus};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::pricing::{FeeScope, PayLater, SalesRules};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{
     AccountId, Command, EventId, HoldId, Options, Order, OrderId, Outcome, PerformanceId, Refusal, levels,
 };
 
 use crate::fixture::{self, HALL, TestLedger, VENUE};
-use crate::pricing::order_lines::sale::cancel;
-use crate::pricing::order_lines::sale::sale;
+use crate::pricing::order_lines::sale::{cancel, sale};
 
 pub(crate) const PRICES: [i64; 4] = [1_000, 2_000, 3_000, 0];
 pub(crate) const MINUTE_MS: u64 = 60_000;

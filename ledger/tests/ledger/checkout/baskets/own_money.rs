@@ -1,23 +1,19 @@
 //! The money of each invoice and performance of a basket. `mixed_features::till_invoices` covers the sequences of
 //! payments.
 
+use marquee_ledger::accounting::documents::{InvoiceRequest, InvoiceSettings, IssueMode};
+use marquee_ledger::box_office::till::Tender;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::money::PaymentReversal;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::accounting::documents::InvoiceRequest;
-use marquee_ledger::accounting::documents::InvoiceSettings;
-use marquee_ledger::accounting::documents::IssueMode;
-use marquee_ledger::box_office::till::Tender;
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::pricing::FeeScope;
 use marquee_ledger::{AccountId, Command, Order, OrderId, Refusal, levels};
 
 use super::{Shop, basket, by_transfer, performance, seat_request, terms};
 use crate::accounting::documents::document_request;
+use crate::box_office::basket_till::{BasketTill, tickets};
 use crate::gift_cards::cancellation;
-use crate::box_office::basket_till::BasketTill;
-use crate::box_office::basket_till::tickets;
 use crate::pricing::order_lines::sale::sale;
 
 impl Shop {

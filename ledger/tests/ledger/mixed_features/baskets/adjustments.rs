@@ -1,9 +1,6 @@
 //! Corrections and payouts by staff, some of which the ledger must refuse.
 
-use marquee_ledger::gift_cards::BalanceCorrection;
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardCommand;
-use marquee_ledger::gift_cards::CardPayout;
+use marquee_ledger::gift_cards::{BalanceCorrection, CardAction, CardCommand, CardPayout};
 use marquee_ledger::{AccountId, Command, levels};
 
 use super::model::{Model, VISIT_VALUE};

@@ -1,22 +1,15 @@
 //! The actions of buyers, staff and banks after a sale.
 
-use marquee_ledger::gift_cards::CardAction;
-use marquee_ledger::gift_cards::CardCommand;
-use marquee_ledger::gift_cards::CardTerms;
-use marquee_ledger::gift_cards::CreditSource;
 use marquee_ledger::command::{CancellingParty, Secret};
+use marquee_ledger::gift_cards::{CardAction, CardCommand, CardTerms, CreditSource};
 use marquee_ledger::ids::CardId;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
-use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::operations::sandbox::SandboxSales;
+use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed};
+use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::{AccountId, Command, Outcome};
 
 use super::model::{Basket, CARD_PRICE, Channel, Line, Model, SEATS};
-use crate::checkout::baskets::PRICES;
-use crate::checkout::baskets::seat_request;
-use crate::checkout::baskets::terms;
+use crate::checkout::baskets::{PRICES, seat_request, terms};
 use crate::fixture::VENUE;
 use crate::gift_cards::{SELLER, cancellation};
 

@@ -1,29 +1,19 @@
 //! The actions that fill, order and pay baskets.
 
-use marquee_ledger::checkout::basket::BasketRefusal;
-use marquee_ledger::gift_cards::products::CardHoldRequest;
-use marquee_ledger::gift_cards::CardCredential;
-use marquee_ledger::command::Holder;
-use marquee_ledger::ids::CardId;
 use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketSale;
-use marquee_ledger::box_office::till_basket::BasketTrade;
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade};
+use marquee_ledger::checkout::basket::BasketRefusal;
+use marquee_ledger::command::Holder;
+use marquee_ledger::gift_cards::CardCredential;
+use marquee_ledger::gift_cards::products::CardHoldRequest;
+use marquee_ledger::ids::CardId;
 use marquee_ledger::packages::PackageRefusal;
 use marquee_ledger::{Command, HoldId, Outcome, Refusal, levels};
 
 use super::model::{Basket, CARD_PRICE, Channel, GIFT_CARD, Line, Model, PASS, SEATS, VISIT_VALUE};
-use crate::checkout::baskets::MINUTE_MS;
-use crate::checkout::baskets::PRICES;
-use crate::checkout::baskets::basket;
-use crate::checkout::baskets::by_transfer;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::box_office::basket_till::{CASH, SERIES, seat, tickets};
+use crate::checkout::baskets::{MINUTE_MS, PRICES, basket, by_transfer, performance, seat_request};
 use crate::fixture::{capture_command, guest_buyer, secret_for};
-use crate::box_office::basket_till::CASH;
-use crate::box_office::basket_till::SERIES;
-use crate::box_office::basket_till::seat;
-use crate::box_office::basket_till::tickets;
 use crate::packages;
 
 /// The performances of the series, with their shares of its price.

@@ -20,8 +20,7 @@ use marquee_ledger::orders::order::RefundStatus;
 use self::model::{Channel, Model};
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
-use crate::checkout::baskets::PRICES;
-use crate::checkout::baskets::performance;
+use crate::checkout::baskets::{PRICES, performance};
 use crate::fixture::NEWEST_LEVEL;
 
 const STEPS: usize = 60;

@@ -2,24 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::products::CardProductKind;
 use marquee_ledger::gift_cards::CardState;
+use marquee_ledger::gift_cards::products::{CardProduct, CardProductKind};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::Command;
-use marquee_ledger::EventId;
-use marquee_ledger::HoldId;
+use marquee_ledger::{Command, EventId, HoldId, OrderId};
 use marquee_schema::Level;
-use marquee_ledger::OrderId;
 
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::terms;
+use crate::box_office::basket_till::BasketTill;
+use crate::checkout::baskets::{Shop, performance, terms};
 use crate::fixture::{TestLedger, VENUE};
 use crate::gift_cards::SELLER;
 use crate::mixed_features::transactions::final_level;
-use crate::box_office::basket_till::BasketTill;
 
 pub(super) const SEATS: u32 = 7;
 /// The indices of the card products' performances.

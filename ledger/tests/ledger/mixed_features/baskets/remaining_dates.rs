@@ -1,7 +1,7 @@
 //! Refunding all remaining dates of a basket, which must cost the same as canceling them one by one.
 
-use marquee_ledger::gift_cards::CreditSource;
 use marquee_ledger::command::Secret;
+use marquee_ledger::gift_cards::CreditSource;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{Command, OrderId, Refusal, levels};
 

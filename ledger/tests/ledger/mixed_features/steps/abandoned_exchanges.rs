@@ -8,10 +8,8 @@ use std::collections::BTreeMap;
 
 use marquee_ledger::OrderId;
 
-use crate::mixed_features::books::Books;
-use crate::mixed_features::books::LineBooks;
-use crate::mixed_features::books::OrderBooks;
 use super::gateway::ItemKind;
+use crate::mixed_features::books::{Books, LineBooks, OrderBooks};
 use crate::mixed_features::world::World;
 
 /// The money of a chain's exchanges when the ledger requested a refund.

@@ -3,27 +3,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use marquee_ledger::box_office::till::DeskCommand;
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::checkout::basket::PlacedBasket;
 use marquee_ledger::command::{CancellingParty, SeatOrArea};
-use marquee_ledger::box_office::till::DeskCommand;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::packages::{AddedDateStatus, PackageAction};
 use marquee_ledger::{Command, HoldId, OrderId, Outcome};
 
-use crate::mixed_features::coverage::Seeds;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
-use crate::mixed_features::selected_seeds;
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::basket;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::seat_request;
+use crate::checkout::baskets::{Shop, basket, performance, seat_request};
+use crate::checkout::phone_orders::link_command;
 use crate::fixture::NEWEST_LEVEL;
-use crate::pricing::order_lines::sale::cancel;
+use crate::mixed_features::coverage::Seeds;
+use crate::mixed_features::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::packages::added_dates::{ADDED, ADDED_SHARE};
 use crate::packages::remaining_dates::remaining;
 use crate::packages::{SERIES, request};
-use crate::checkout::phone_orders::link_command;
+use crate::pricing::order_lines::sale::cancel;
 
 const STEPS: usize = 32;
 const ADDITION_STEP: usize = 9;

@@ -4,20 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use marquee_ledger::orders::answers::AnswerCorrection;
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::pricing::Question;
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::{Command, OrderId};
 
 use super::online::ORGANIZER;
+use crate::fixture::PERFORMANCE;
 use crate::mixed_features::transactions::final_level;
 use crate::mixed_features::world::World;
-use crate::mixed_features::Action;
-use crate::mixed_features::STEPS;
-use crate::mixed_features::selected_seeds;
-use crate::mixed_features::take_steps;
-use crate::fixture::PERFORMANCE;
+use crate::mixed_features::{Action, STEPS, selected_seeds, take_steps};
 
 const ACTIONS: &[(u32, Action)] = &[
     (8, World::buy_online),

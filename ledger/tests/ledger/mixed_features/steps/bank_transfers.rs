@@ -1,17 +1,14 @@
 //! Web orders that are paid later, by bank transfer.
 
 use marquee_ledger::command::{CancellingParty, HoldRequest, PaymentChoice};
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, OrderStatus};
 use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{Command, Order, OrderId, Outcome};
 
-use crate::mixed_features::oracle::Invariant;
 use super::staff::bank_payment;
-use crate::mixed_features::world::Method;
-use crate::mixed_features::world::Purchase;
-use crate::mixed_features::world::World;
 use crate::fixture::{guest_buyer, hold_seats, sandbox_payment};
+use crate::mixed_features::oracle::Invariant;
+use crate::mixed_features::world::{Method, Purchase, World};
 
 impl World {
     pub(crate) fn order_by_transfer(&mut self) -> Option<()> {

@@ -3,38 +3,21 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::checkout::basket::BasketHold;
-use marquee_ledger::checkout::basket::BasketOrder;
-use marquee_ledger::checkout::basket::PlacedBasket;
+use marquee_ledger::box_office::till::{DeskCommand, RequestedSeats};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::checkout::basket::{BasketHold, BasketOrder, PlacedBasket};
 use marquee_ledger::command::Secret;
 use marquee_ledger::customers::contact::ContactInput;
-use marquee_ledger::box_office::till::DeskCommand;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketSale;
-use marquee_ledger::box_office::till_basket::BasketTrade;
-use marquee_ledger::box_office::till_basket::TillBasket;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, HoldId, Outcome, Refusal};
 
-use crate::mixed_features::coverage::Seeds;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
-use crate::mixed_features::selected_seeds;
-use crate::checkout::baskets::MINUTE_MS;
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::performance;
-use crate::checkout::baskets::terms;
-use crate::fixture::{self, guest_buyer, secret_for};
-use crate::box_office::basket_till::BasketTill;
-use crate::box_office::basket_till::CASH;
-use crate::box_office::basket_till::GIFT_CARD;
-use crate::box_office::basket_till::SERIES;
-use crate::box_office::basket_till::seat;
-use crate::box_office::basket_till::tickets;
-use crate::box_office::basket_till::till_id;
+use crate::box_office::basket_till::{BasketTill, CASH, GIFT_CARD, SERIES, seat, tickets, till_id};
+use crate::checkout::baskets::{MINUTE_MS, Shop, performance, terms};
 use crate::checkout::phone_orders::link_command;
+use crate::fixture::{self, guest_buyer, secret_for};
+use crate::mixed_features::coverage::Seeds;
+use crate::mixed_features::{SEARCH_SEQUENCES_MAX, selected_seeds};
 
 const STEPS: usize = 24;
 const PHONE: &str = "312 555 0188";

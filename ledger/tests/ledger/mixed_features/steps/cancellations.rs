@@ -4,17 +4,13 @@ use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
 
 use marquee_ledger::OrderId;
-use marquee_ledger::money::ChargeKind;
-use marquee_ledger::money::Item;
-use marquee_ledger::money::Transaction;
-use marquee_ledger::money::TransactionCause;
+use marquee_ledger::money::{ChargeKind, Item, Transaction, TransactionCause};
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::pricing::LineKind;
 
 use super::abandoned_exchanges::ExchangeFunds;
 use crate::mixed_features::books::OrderBooks;
-use crate::mixed_features::policy::Intent;
-use crate::mixed_features::policy::ended_tickets;
+use crate::mixed_features::policy::{Intent, ended_tickets};
 use crate::mixed_features::world::World;
 
 #[derive(Clone, Debug, Default)]

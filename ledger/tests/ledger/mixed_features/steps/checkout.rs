@@ -4,35 +4,29 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use marquee_ledger::accounting::AccountingPeriod;
-use marquee_ledger::checkout::input::Checkout;
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::Repricing;
-use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Secret};
-use marquee_ledger::checkout::comps::CompRequest;
-use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::catalog::layout::SeatIndex;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::checkout::comps::CompRequest;
+use marquee_ledger::checkout::input::{Checkout, HoldOptions, Repricing};
+use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Secret};
+use marquee_ledger::exchanges::ExchangeRequest;
+use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
+use marquee_ledger::pricing::promo_codes::{CodeUsage, PromoRefusal};
 use marquee_ledger::pricing::{
     AddOn, Donation, Fee, FeeScope, GroupDiscount, LineKind, LineRefund, PayLater, Percent, PricingRefusal,
     Reduction, SalesRules, Tax, TaxRounding, Tier, TierEnd, tax_totals,
 };
-use marquee_ledger::pricing::promo_codes::CodeUsage;
-use marquee_ledger::pricing::promo_codes::PromoRefusal;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::waitlist::Party;
 use marquee_ledger::{Command, HoldId, Order, Outcome, Refusal, VenueId};
 
 use super::online::ORGANIZER;
-use crate::mixed_features::oracle::Invariant;
 use super::performances::locate;
+use crate::fixture::{PERFORMANCE, START_MS, VENUE, guest_buyer, hold_seats, secret_for};
+use crate::mixed_features::oracle::Invariant;
 use crate::mixed_features::prices::Quote;
 use crate::mixed_features::quotes::QuoteKey;
 use crate::mixed_features::sale_prices::TicketType;
-use crate::mixed_features::world::Method;
-use crate::mixed_features::world::Purchase;
-use crate::mixed_features::world::World;
-use crate::fixture::{PERFORMANCE, START_MS, VENUE, guest_buyer, hold_seats, secret_for};
+use crate::mixed_features::world::{Method, Purchase, World};
 
 pub(crate) const VENUE_ID: VenueId = VenueId::from_parts(1, VENUE, 1);
 pub(crate) const TIER_DISCOUNT: i64 = 111;

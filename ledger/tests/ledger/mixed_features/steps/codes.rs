@@ -1,28 +1,20 @@
 //! Promo codes and their limits.
 
 use marquee_ledger::holds::hold::Hold;
+use marquee_ledger::pricing::promo_codes::{CodeEdit, CodeUsage, PromoAction, PromoCode, PromoCommand};
 use marquee_ledger::pricing::{CodeUse, LineKind, Percent, Reduction};
-use marquee_ledger::pricing::promo_codes::CodeEdit;
-use marquee_ledger::pricing::promo_codes::CodeUsage;
-use marquee_ledger::pricing::promo_codes::PromoAction;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::PromoCommand;
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::Command;
-use marquee_ledger::Currency;
-use marquee_ledger::Order;
-use marquee_ledger::OrderId;
 use marquee_ledger::store::record;
+use marquee_ledger::{Command, Currency, Order, OrderId};
 use redb::{ReadableTable, TableDefinition};
 
 use super::checkout::VENUE_ID;
+use crate::fixture::{NAMESPACE, TestLedger, VENUE, default_terms};
 use crate::mixed_features::oracle::Invariant;
 use crate::mixed_features::policy::Intent;
 use crate::mixed_features::prices::ticket_lines;
 use crate::mixed_features::quotes::quote_key;
-use crate::mixed_features::world::Purchase;
-use crate::mixed_features::world::World;
-use crate::fixture::{NAMESPACE, TestLedger, VENUE, default_terms};
+use crate::mixed_features::world::{Purchase, World};
 
 const CODES: [&str; 3] = ["FEW", "BUDGET", "ANY"];
 /// Number of tickets that the code `FEW` discounts.

@@ -3,18 +3,15 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::customers::contact::ContactInput;
-use marquee_ledger::customers::contact_records::ContactCorrection;
-use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
+use marquee_ledger::customers::contact_records::{ContactCorrection, CustomerRecord};
 use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::{Command, Order, OrderId, levels};
 
 use super::staff::SELLER;
-use crate::mixed_features::world::World;
-use crate::mixed_features::Action;
-use crate::mixed_features::take_steps;
 use crate::fixture::VENUE;
+use crate::mixed_features::world::World;
+use crate::mixed_features::{Action, take_steps};
 
 const ACTIONS: &[(u32, Action)] = &[
     (8, World::buy_online),

@@ -1,28 +1,22 @@
 //! Refunds of single lines, payment reversals, and balances that a till settles.
 
-use marquee_ledger::change::SeatStatus;
-use marquee_ledger::money::PaymentReversal;
-use marquee_ledger::refunds::command::RefundCommand;
-use marquee_ledger::money::TillSettlement;
-use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::box_office::member::ClerkPermissions;
 use marquee_ledger::box_office::till::Tender;
+use marquee_ledger::change::SeatStatus;
+use marquee_ledger::exchanges::ExchangeRequest;
+use marquee_ledger::money::{PaymentReversal, TillSettlement};
 use marquee_ledger::pricing::LineKind;
+use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::{Command, OrderId};
 
-use crate::mixed_features::books::OrderBooks;
 use super::counter::BRANCH_TILL;
-use crate::mixed_features::coverage::Seeds;
 use super::online::ORGANIZER;
+use crate::mixed_features::books::OrderBooks;
+use crate::mixed_features::coverage::Seeds;
 use crate::mixed_features::oracle::Invariant;
 use crate::mixed_features::transactions::run_sequence_with;
-use crate::mixed_features::world::Method;
-use crate::mixed_features::world::Purchase;
-use crate::mixed_features::world::SEAT_COUNT;
-use crate::mixed_features::world::World;
-use crate::mixed_features::Action;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
-use crate::mixed_features::selected_seeds;
+use crate::mixed_features::world::{Method, Purchase, SEAT_COUNT, World};
+use crate::mixed_features::{Action, SEARCH_SEQUENCES_MAX, selected_seeds};
 
 const ACTIONS: &[(u32, Action)] = &[
     (12, World::refund_line),

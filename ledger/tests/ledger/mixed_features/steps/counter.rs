@@ -2,50 +2,28 @@
 
 use std::ops::Range;
 
-use marquee_ledger::command::Selection;
-use marquee_ledger::catalog::layout::SeatIndex;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::AllotmentSeats;
-use marquee_ledger::box_office::allotment::Branch;
-use marquee_ledger::box_office::allotment::BranchCommand;
-use marquee_ledger::box_office::allotment::BranchRequest;
-use marquee_ledger::box_office::allotment::RecoveredSales;
-use marquee_ledger::box_office::allotment::SalesLogEntry;
-use marquee_ledger::door::Denial;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
-use marquee_ledger::door::ScanUndo;
+use marquee_ledger::box_office::allotment::{
+    AllotmentCommand, AllotmentSeats, Branch, BranchCommand, BranchRequest, RecoveredSales, SalesLogEntry,
+};
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Session;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::till::{
+    DeviceJob, Operation, Receipt, RequestedSeats, Return, Sale, Session, Tender, TillCommand,
+    TillTransaction,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::command::Selection;
+use marquee_ledger::door::{Denial, DoorCommand, Scan, ScanUndo};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::{AllotmentId, Command, Currency, OfficeId, OrderId, Outcome, TillId, levels};
 
-use crate::mixed_features::coverage::Seeds;
-use crate::mixed_features::oracle::Identifier;
-use crate::mixed_features::oracle::Invariant;
 use super::performances::locate;
+use crate::fixture::{NEWEST_LEVEL, PERFORMANCE, TestLedger, VENUE, guest_buyer, secret_for};
+use crate::mixed_features::coverage::Seeds;
+use crate::mixed_features::oracle::{Identifier, Invariant};
 use crate::mixed_features::tills::CardExchange;
-use crate::mixed_features::world::Admission;
-use crate::mixed_features::world::Incident;
-use crate::mixed_features::world::Message;
-use crate::mixed_features::world::Method;
-use crate::mixed_features::world::Purchase;
-use crate::mixed_features::world::World;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
-use crate::mixed_features::take_steps;
-use crate::fixture::NEWEST_LEVEL;
-use crate::fixture::{PERFORMANCE, TestLedger, VENUE, guest_buyer, secret_for};
+use crate::mixed_features::world::{Admission, Incident, Message, Method, Purchase, World};
+use crate::mixed_features::{SEARCH_SEQUENCES_MAX, take_steps};
 
 pub(crate) const BRANCH_SEATS: Range<SeatIndex> = 5..9;
 pub(crate) const OPENING_FLOAT: i64 = 100_000;

@@ -1,18 +1,13 @@
 //! The payment gateway. It records what happens to the money at once, and sends events that may arrive at any time.
 
 use marquee_ledger::Command;
+use marquee_ledger::orders::order::{GatewayRefundState, RefundId, RefundStatus};
 use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
 use marquee_ledger::recovery::lost_payments::PurchaseHistory;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
 
 use super::cancellations::Cancellations;
 use crate::mixed_features::oracle::Identifier;
-use crate::mixed_features::world::Incident;
-use crate::mixed_features::world::Message;
-use crate::mixed_features::world::Method;
-use crate::mixed_features::world::World;
+use crate::mixed_features::world::{Incident, Message, Method, World};
 
 /// A refund or dispute at the gateway.
 pub(crate) struct GatewayItem {

@@ -1,20 +1,15 @@
 //! The removal of sandbox sales at the end of a sequence.
 
 use marquee_ledger::change::SeatStatus;
-use marquee_ledger::operations::sandbox::RemovalStep;
-use marquee_ledger::operations::sandbox::SandboxSales;
-use marquee_ledger::Command;
+use marquee_ledger::operations::sandbox::{RemovalStep, SandboxSales};
+use marquee_ledger::{Command, Order, OrderId};
 use marquee_schema::Level;
-use marquee_ledger::Order;
-use marquee_ledger::OrderId;
 
-use crate::mixed_features::coverage::Seeds;
-use crate::mixed_features::transactions::run_sequence;
-use crate::mixed_features::transactions::run_sequence_with;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
 use super::imports;
-use crate::mixed_features::selected_seeds;
 use crate::fixture::{HALL, PERFORMANCE, TestLedger, default_terms, hold_seats, parse_layout};
+use crate::mixed_features::coverage::Seeds;
+use crate::mixed_features::transactions::{run_sequence, run_sequence_with};
+use crate::mixed_features::{SEARCH_SEQUENCES_MAX, selected_seeds};
 
 const LEVEL: Level = Level(18);
 

@@ -4,33 +4,24 @@
 
 use std::collections::BTreeSet;
 
+use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::exchanges::Replacement;
-use marquee_ledger::imports::ImportedOrder;
-use marquee_ledger::imports::ImportedTicket;
-use marquee_ledger::imports::RowVerdict;
-use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::imports::{ImportedOrder, ImportedTicket, RowVerdict};
 use marquee_ledger::pricing::Pricing;
 use marquee_ledger::{Command, OrderId, Outcome, TicketId};
 
-use crate::mixed_features::coverage::Seeds;
 use super::online::ORGANIZER;
+use crate::fixture::PERFORMANCE;
+use crate::imports::imported_orders::{batch, import_key, order};
+use crate::mixed_features::coverage::Seeds;
 use crate::mixed_features::oracle::Invariant;
 use crate::mixed_features::policy::Intent;
 use crate::mixed_features::prices::Quote;
 use crate::mixed_features::transactions::run_sequence_with;
-use crate::mixed_features::world::Method;
-use crate::mixed_features::world::Purchase;
-use crate::mixed_features::world::World;
-use crate::mixed_features::world::seat_price;
-use crate::mixed_features::Action;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
-use crate::mixed_features::selected_seeds;
-use crate::fixture::PERFORMANCE;
-use crate::imports::imported_orders::batch;
-use crate::imports::imported_orders::import_key;
-use crate::imports::imported_orders::order;
+use crate::mixed_features::world::{Method, Purchase, World, seat_price};
+use crate::mixed_features::{Action, SEARCH_SEQUENCES_MAX, selected_seeds};
 
 pub(super) const ACTIONS: &[(u32, Action)] =
     &[(24, World::import_order), (10, World::import_later_export), (5, World::undo_import)];

@@ -1,25 +1,17 @@
 //! Actions of buyers, ticket holders and the organizer on the website.
 
-use marquee_ledger::command::{Cancellation, CancellingParty, HoldRequest, PaymentChoice};
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::catalog::layout::SeatIndex;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::Order;
+use marquee_ledger::catalog::terms::{HallOccupancy, Rescheduling};
+use marquee_ledger::command::{Cancellation, CancellingParty, HoldRequest, PaymentChoice};
+use marquee_ledger::orders::order::{Buyer, Order};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::pricing::{LineRefund, OrderLine};
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::Rescheduling;
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope};
 use marquee_ledger::{AccountId, Command, OrderId, Outcome, levels};
 
-use crate::mixed_features::oracle::Invariant;
-use crate::mixed_features::world::Incident;
-use crate::mixed_features::world::Message;
-use crate::mixed_features::world::Method;
-use crate::mixed_features::world::Purchase;
-use crate::mixed_features::world::World;
 use crate::fixture::{PERFORMANCE, guest_buyer, hold_seats, secret_for};
+use crate::mixed_features::oracle::Invariant;
+use crate::mixed_features::world::{Incident, Message, Method, Purchase, World};
 
 pub(crate) const ORGANIZER: AccountId = AccountId::from_parts(1, 0, 1);
 const HOUR_MS: u64 = 3_600_000;

@@ -8,22 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use marquee_ledger::checkout::basket::PlacedBasket;
 use marquee_ledger::command::OrderRequest;
 use marquee_ledger::packages::{PackageAction, PackageRefusal, Renewal, RenewalStatus};
-use marquee_ledger::Command;
-use marquee_ledger::HoldId;
+use marquee_ledger::{Command, HoldId, OrderId, Refusal, levels};
 use marquee_schema::Level;
-use marquee_ledger::OrderId;
-use marquee_ledger::Refusal;
-use marquee_ledger::levels;
 
+use crate::checkout::baskets::{MINUTE_MS, Shop, basket, seat_request};
+use crate::fixture;
 use crate::mixed_features::coverage::Seeds;
 use crate::mixed_features::transactions::final_level;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
-use crate::mixed_features::selected_seeds;
-use crate::checkout::baskets::MINUTE_MS;
-use crate::checkout::baskets::Shop;
-use crate::checkout::baskets::basket;
-use crate::checkout::baskets::seat_request;
-use crate::fixture;
+use crate::mixed_features::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::packages::remaining_dates::remaining;
 use crate::packages::{CHOICE, DEADLINE_MS, NEXT, SERIES, SHARES, renewal_request, request};
 

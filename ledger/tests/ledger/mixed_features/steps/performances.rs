@@ -2,19 +2,17 @@
 
 use std::sync::Arc;
 
-use marquee_ledger::change::SeatStatus;
 use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::change::SeatStatus;
 use marquee_ledger::pricing::SalesRules;
 use marquee_ledger::reports::sales_totals::UtcOffsets;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, PerformanceId};
 
 use super::checkout::pick_tax;
-use crate::mixed_features::reports::UTC_OFFSET_S;
-use crate::mixed_features::world::Purchase;
-use crate::mixed_features::world::SEAT_COUNT;
-use crate::mixed_features::world::World;
 use crate::fixture::{PERFORMANCE, VENUE};
+use crate::mixed_features::reports::UTC_OFFSET_S;
+use crate::mixed_features::world::{Purchase, SEAT_COUNT, World};
 
 const LATER: PerformanceId = PerformanceId::from_parts(2, VENUE, 3);
 

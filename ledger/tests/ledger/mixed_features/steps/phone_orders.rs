@@ -4,26 +4,19 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Sale;
+use marquee_ledger::box_office::till::{Operation, RequestedSeats, Sale};
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::{Command, levels};
 
 use super::checkout::OpenHold;
 use super::counter::sale;
+use crate::checkout::phone_orders::{link_command, reserve_command};
+use crate::fixture::{PERFORMANCE, hold_seats, secret_for};
 use crate::mixed_features::coverage::Seeds;
 use crate::mixed_features::quotes::quote_key;
-use crate::mixed_features::world::Method;
-use crate::mixed_features::world::World;
-use crate::mixed_features::Action;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
-use crate::mixed_features::selected_seeds;
-use crate::mixed_features::take_steps;
-use crate::fixture::{PERFORMANCE, hold_seats, secret_for};
-use crate::checkout::phone_orders::link_command;
-use crate::checkout::phone_orders::reserve_command;
+use crate::mixed_features::world::{Method, World};
+use crate::mixed_features::{Action, SEARCH_SEQUENCES_MAX, selected_seeds, take_steps};
 
 const ACTIONS: &[(u32, Action)] = &[
     (10, World::order_by_phone),

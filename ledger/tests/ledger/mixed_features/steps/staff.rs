@@ -1,22 +1,18 @@
 //! The seller's commands that need feature level 15.
 
-use marquee_ledger::payments::bank_transfer::BankPayment;
+use marquee_ledger::accounting::statement::{StatementCommand, StatementItem, StatementItemKind};
 use marquee_ledger::command::{Cancellation, CancellingParty};
-use marquee_ledger::money::Initiator;
-use marquee_ledger::money::PurchaseView;
-use marquee_ledger::refunds::command::RefundCommand;
-use marquee_ledger::accounting::statement::StatementCommand;
-use marquee_ledger::accounting::statement::StatementItem;
-use marquee_ledger::accounting::statement::StatementItemKind;
-use marquee_ledger::payments::debts::DebtAction;
+use marquee_ledger::money::{Initiator, PurchaseView};
 use marquee_ledger::orders::order::GatewayRefundState;
+use marquee_ledger::payments::bank_transfer::BankPayment;
+use marquee_ledger::payments::debts::DebtAction;
+use marquee_ledger::refunds::command::RefundCommand;
 use marquee_ledger::{Command, Money, OrderId, OrganizationId, Outcome, TicketId};
 
 use super::online::ORGANIZER;
-use crate::mixed_features::oracle::Invariant;
-use crate::mixed_features::world::Purchase;
-use crate::mixed_features::world::World;
 use crate::fixture::{START_MS, VENUE};
+use crate::mixed_features::oracle::Invariant;
+use crate::mixed_features::world::{Purchase, World};
 
 pub(crate) const SELLER: OrganizationId = OrganizationId(1);
 

@@ -6,25 +6,18 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketTrade;
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketTrade};
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::packages::{PackageAction, PackageKind, PackageRefusal};
 
-use crate::mixed_features::coverage::Seeds;
-use crate::mixed_features::transactions::final_level;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
-use crate::mixed_features::selected_seeds;
+use crate::box_office::basket_till::{
+    BasketTill, CASH, SERIES, Slip, seat, series_definition, tickets, whole,
+};
 use crate::checkout::baskets::performance;
 use crate::gift_cards::SELLER;
-use crate::box_office::basket_till::BasketTill;
-use crate::box_office::basket_till::CASH;
-use crate::box_office::basket_till::SERIES;
-use crate::box_office::basket_till::Slip;
-use crate::box_office::basket_till::seat;
-use crate::box_office::basket_till::series_definition;
-use crate::box_office::basket_till::tickets;
-use crate::box_office::basket_till::whole;
+use crate::mixed_features::coverage::Seeds;
+use crate::mixed_features::transactions::final_level;
+use crate::mixed_features::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::packages::CHOICE;
 
 const SALES: u32 = 5;

@@ -5,34 +5,19 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::command::{CancellingParty, Secret};
-use marquee_ledger::money::PaymentReversal;
-use marquee_ledger::money::TillSettlement;
-use marquee_ledger::money::owed_refunds;
-use marquee_ledger::money::owed_refunds;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::PaymentStatus;
+use marquee_ledger::box_office::till::{Operation, RequestedSeats, Sale, Tender, TillTransaction};
+use marquee_ledger::command::{CancellingParty, Secret};
+use marquee_ledger::money::{PaymentReversal, TillSettlement, owed_refunds};
+use marquee_ledger::orders::order::{Buyer, PaymentStatus};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::{AccountId, Command, Order, OrderId, Refusal};
 
-use crate::mixed_features::coverage::Seeds;
-use crate::mixed_features::SEARCH_SEQUENCES_MAX;
-use crate::mixed_features::selected_seeds;
+use crate::box_office::basket_till::{BasketTill, CASH, seat, tickets, till_id, whole};
 use crate::checkout::baskets::performance;
 use crate::gift_cards::cancellation;
-use crate::box_office::basket_till::BasketTill;
-use crate::box_office::basket_till::CASH;
-use crate::box_office::basket_till::seat;
-use crate::box_office::basket_till::tickets;
-use crate::box_office::basket_till::till_id;
-use crate::box_office::basket_till::whole;
+use crate::mixed_features::coverage::Seeds;
+use crate::mixed_features::{SEARCH_SEQUENCES_MAX, selected_seeds};
 
 const STEPS: usize = 20;
 const STAFF: AccountId = AccountId(9);

@@ -5,9 +5,9 @@ use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::waiting_room::{RoomCommand, RoomPass, RoomSettings};
 use marquee_ledger::{Command, Refusal, levels};
 
+use crate::fixture::{PERFORMANCE, TestLedger};
 use crate::mixed_features::oracle::Invariant;
 use crate::mixed_features::world::World;
-use crate::fixture::{PERFORMANCE, TestLedger};
 
 pub(crate) fn schedule_room(ledger: &mut TestLedger) {
     let settings = RoomSettings { admissions_per_minute: None, require_account: false };

@@ -8,12 +8,10 @@ use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::waitlist::{Party, PartyEntry, WaitlistCommand};
 
 use super::checkout::OpenHold;
-use crate::mixed_features::oracle::Invariant;
-use crate::mixed_features::world::LAYOUT;
-use crate::mixed_features::world::World;
 use crate::fixture::{PERFORMANCE, guest_buyer, hold_seats, parse_layout, secret_for};
-use crate::waitlist::fits;
-use crate::waitlist::seat_statuses;
+use crate::mixed_features::oracle::Invariant;
+use crate::mixed_features::world::{LAYOUT, World};
+use crate::waitlist::{fits, seat_statuses};
 
 impl World {
     pub(crate) fn join_waitlist(&mut self) -> Option<()> {

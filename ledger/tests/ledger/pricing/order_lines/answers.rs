@@ -1,9 +1,7 @@
 //! Corrections of answers.
 
-use marquee_ledger::orders::answers::AnswerCorrection;
-use marquee_ledger::orders::answers::MAX_ANSWER_CHANGES;
-use marquee_ledger::checkout::input::Checkout;
-use marquee_ledger::checkout::input::MAX_ANSWER_CHARS;
+use marquee_ledger::checkout::input::{Checkout, MAX_ANSWER_CHARS};
+use marquee_ledger::orders::answers::{AnswerCorrection, MAX_ANSWER_CHANGES};
 use marquee_ledger::pricing::{PricingRefusal, Question};
 use marquee_ledger::{AccountId, Command, OrderId, Refusal, levels};
 

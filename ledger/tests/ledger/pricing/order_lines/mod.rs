@@ -4,17 +4,12 @@ mod answers;
 pub(crate) mod sale;
 mod worked_examples;
 
-use marquee_ledger::checkout::input::Checkout;
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::Repricing;
+use marquee_ledger::catalog::terms::{PRICE_MAX, Terms};
+use marquee_ledger::checkout::input::{Checkout, HoldOptions, Repricing};
 use marquee_ledger::command::{CancellingParty, OrderRequest, PaymentChoice, PlacedHold};
-use marquee_ledger::recovery::lost_payments::GatewayRefund;
-use marquee_ledger::recovery::lost_payments::PaymentRecovery;
-use marquee_ledger::recovery::lost_payments::Purchase;
 use marquee_ledger::pricing::{FeeScope, PricingRefusal, Question, Reduction, tax_totals};
+use marquee_ledger::recovery::lost_payments::{GatewayRefund, PaymentRecovery, Purchase};
 use marquee_ledger::recovery::rollback::RollbackCause;
-use marquee_ledger::catalog::terms::PRICE_MAX;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{Command, HoldId, Money, Order, OrderId, Outcome, Refusal, levels};
 use sale::{cancel, off, sale};
 

@@ -1,20 +1,14 @@
 //! A builder for sales, which are priced directly or bought in a ledger.
 
+use marquee_ledger::catalog::terms::{Price, Terms};
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{CancellingParty, HoldRequest, PricedSeat, SeatOrArea, Selection};
 use marquee_ledger::pricing::{
     AddOn, Basket, CodeDiscount, Donation, Fee, FeeScope, GroupDiscount, LineRefund, Percent, Pricing,
     PricingRefusal, Reduction, SaleKind, SalesRules, Tax, TaxRounding, Tier, TierEnd,
 };
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::Terms;
-use marquee_ledger::Command;
-use marquee_ledger::Currency;
+use marquee_ledger::{Command, Currency, OrderId, Outcome, Refusal, levels};
 use marquee_schema::Level;
-use marquee_ledger::OrderId;
-use marquee_ledger::Outcome;
-use marquee_ledger::Refusal;
-use marquee_ledger::levels;
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger};
 

@@ -3,9 +3,9 @@
 use marquee_ledger::Command;
 use marquee_ledger::command::{OrderRequest, PaymentResult};
 use marquee_ledger::exchanges::ExchangeRequest;
-use marquee_ledger::pricing::{Fee, FeeScope, GroupDiscount, LineRefund};
-use marquee_ledger::pricing::promo_codes::CodeEdit;
 use marquee_ledger::operations::sandbox::SandboxSales;
+use marquee_ledger::pricing::promo_codes::CodeEdit;
+use marquee_ledger::pricing::{Fee, FeeScope, GroupDiscount, LineRefund};
 
 use super::*;
 

@@ -4,25 +4,18 @@ mod benefits;
 
 use std::sync::Arc;
 
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::checkout::input::Repricing;
+use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::checkout::input::{HoldOptions, Repricing};
 use marquee_ledger::command::{
     BestAvailable, CancellingParty, HoldRequest, PaymentChoice, PlacedHold, Selection,
 };
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
 use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, OrderStatus};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
+use marquee_ledger::pricing::promo_codes::{
+    CodeChange, CodeUsage, PromoAction, PromoCode, PromoCommand, PromoRefusal, UnlimitedCodes,
+};
 use marquee_ledger::pricing::{PayLater, Percent, Reduction, SalesRules};
-use marquee_ledger::pricing::promo_codes::CodeChange;
-use marquee_ledger::pricing::promo_codes::CodeUsage;
-use marquee_ledger::pricing::promo_codes::PromoAction;
-use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::pricing::promo_codes::PromoCommand;
-use marquee_ledger::pricing::promo_codes::PromoRefusal;
-use marquee_ledger::pricing::promo_codes::UnlimitedCodes;
-use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::waiting_room::{RoomCommand, RoomSettings};
 use marquee_ledger::{AccountId, Command, HoldId, OrderId, Outcome, Refusal, VenueId, levels};
 

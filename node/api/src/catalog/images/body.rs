@@ -1,12 +1,11 @@
 //! JSON request and response types for images.
 
 use data_encoding::BASE64;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::images::ImageMetadataEdit;
 use marquee_state::catalog::presentation::{CatalogImage, CropFocus, IMAGE_WIDTHS, ImageRole};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
-
-use marquee_services::problem::Problem;
 
 /// API names of the image roles.
 pub(crate) const IMAGE_ROLES: [&str; 4] = ["poster", "hero", "gallery", "portrait"];

@@ -9,26 +9,16 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 pub(crate) use body::{IMAGE_ROLES, ImageBody};
 use body::{ImageImportForm, ImageOrderForm, ImagePatch, ImageUploadQuery};
+use marquee_http::extract::{Access, IdempotencyKey, Json, PagedList, Query, RawBody};
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::routing::{RouteFlag, Routes};
+use marquee_http::{App, routes, routing};
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::catalog::images::Album;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::images::ImageOwner;
 use marquee_state::catalog::presentation::{CatalogImage, ImageHash};
 pub(crate) use serving::serve_image;
-
-use marquee_http::extract::Access;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::Json;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Query;
-use marquee_http::extract::RawBody;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::routing;
-use marquee_http::routing::RouteFlag;
-use marquee_http::routing::Routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(crate) fn router(app: &App) -> Routes {
     let all = [

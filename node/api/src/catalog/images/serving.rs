@@ -5,18 +5,14 @@ use axum::extract::{Path, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use marquee_http::App;
+use marquee_http::extract::{DraftAccess, ETag, IfNoneMatch};
+use marquee_http::routing::visibility;
 use marquee_images::Encoding;
 use marquee_services::catalog::images::RETRY_AFTER;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::presentation::IMAGE_WIDTHS;
 use marquee_state::organizations::Resource;
-
-use marquee_http::extract::DraftAccess;
-use marquee_http::extract::ETag;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::routing::visibility;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 
 pub(crate) async fn serve_image(
     State(app): State<App>,

@@ -3,26 +3,19 @@
 //! Its *version* is a hash of all that the document is built from, so a URL with the version can be cached forever.
 //! Any node serves it from its catalog copy.
 
-use marquee_views::holds::geometry_version::geometry_version_for;
 use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
+use marquee_http::extract::{DraftAccess, Id, IfNoneMatch, Query};
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
+use marquee_views::holds::geometry_version::geometry_version_for;
 use serde::Deserialize;
-
-use marquee_http::extract::DraftAccess;
-use marquee_http::extract::Id;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::App;
-use marquee_http::routes;
-
-
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct GeometryQuery {
@@ -36,8 +29,6 @@ pub fn geometry_version(performance: &Performance) -> String {
     let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
     geometry_version_for(performance, &performance.price_table(now_ms, &[]))
 }
-
-
 
 /// Returns the performance without its sold-out tiers, if the caller may see it.
 pub(super) fn visible_performance(

@@ -8,29 +8,20 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
 pub use geometry::geometry_version;
-use marquee_views::holds::geometry_version::geometry_version_for;
-use marquee_ledger::{EventId, PerformanceId};
-use marquee_state::catalog::EventKind;
-use marquee_state::catalog::query::TimeBound;
-use serde::Serialize;
-use utoipa::ToSchema;
-
-use marquee_views::catalog::availability::AvailabilityBody;
-use marquee_views::references::HallReference;
-use marquee_views::references::MoneyBody;
-use marquee_views::references::VenueReference;
-use marquee_formats::timestamps::format_local_time;
-use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::DraftAccess;
-use marquee_http::extract::Id;
-use marquee_http::extract::IfNoneMatch;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_services::problem::Problem;
+use marquee_formats::timestamps::{format_local_time, format_timestamp};
+use marquee_http::extract::{DraftAccess, Id, IfNoneMatch, PagedList, Pagination};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_http::routes;
+use marquee_http::{App, routes};
+use marquee_ledger::{EventId, PerformanceId};
+use marquee_services::problem::Problem;
+use marquee_state::catalog::EventKind;
+use marquee_state::catalog::query::TimeBound;
+use marquee_views::catalog::availability::AvailabilityBody;
+use marquee_views::holds::geometry_version::geometry_version_for;
+use marquee_views::references::{HallReference, MoneyBody, VenueReference};
+use serde::Serialize;
+use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,48 +1,32 @@
 //! The status document: at most two bits per seat. Any node serves it without contacting a quorum.
 
-use marquee_http::holds::status_cache::EncodedStatus;
-use marquee_http::holds::status_cache::StatusBody;
-use marquee_http::holds::status_cache::encode_runs;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
+use marquee_http::extract::{DraftAccess, ETag, Id, IfNoneMatch};
+use marquee_http::holds::seat_map_cache::LARGE_HALL_SEATS_MIN;
+use marquee_http::holds::seat_map_json::pack_statuses;
+use marquee_http::holds::seat_source::SeatSource;
+use marquee_http::holds::status_cache::{EncodedStatus, StatusBody, encode_runs};
+use marquee_http::responses::precompressed::CachedBody;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::store::read::Availability;
+use marquee_services::problem::Problem;
+use marquee_views::holds::geometry_version::geometry_version_for;
 use moka::sync::Cache;
 use serde::Serialize;
 use tokio::time::Instant;
 use utoipa::ToSchema;
 
-use marquee_http::holds::seat_map_cache::LARGE_HALL_SEATS_MIN;
-use marquee_views::holds::geometry_version::geometry_version_for;
 use super::geometry::visible_performance;
-use marquee_http::holds::seat_map_json::pack_statuses;
-use marquee_http::holds::seat_source::SeatSource;
-use marquee_http::extract::DraftAccess;
-use marquee_http::extract::ETag;
-use marquee_http::extract::Id;
-use marquee_http::extract::IfNoneMatch;
-use marquee_services::problem::Problem;
-use marquee_http::responses::precompressed::CachedBody;
-use marquee_http::App;
-use marquee_http::routes;
 
 /// A CDN may keep the document for a second. Browsers revalidate it, so that a reload shows the buyer's own hold.
 const CACHE_CONTROL: HeaderValue = HeaderValue::from_static("public, max-age=0, s-maxage=1");
-
-
-
-
-
-
-
-
-
-
 
 /// Get a performance's seat status
 ///
@@ -65,14 +49,6 @@ pub(crate) async fn read_seat_status(
     let status = app.seat_maps.statuses.get(&app, id, version).await?;
     Ok(own.prevent_caching(status.json.respond(&has, &headers, CACHE_CONTROL).await?))
 }
-
-
-
-
-
-
-
-
 
 #[cfg(test)]
 mod tests {

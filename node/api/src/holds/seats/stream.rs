@@ -10,28 +10,20 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use marquee_http::extract::{ClientIp, DraftAccess, Id, Query};
+use marquee_http::holds::seat_map_json;
+use marquee_http::holds::seat_source::SeatSource;
+use marquee_http::limits::concurrency_limits::ConcurrencyPermit;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
-use marquee_services::holds::live::SeatSnapshot;
-use marquee_services::holds::live::SeatStreamItem;
-use marquee_services::holds::live::SeatWatch;
-use marquee_services::holds::live::StreamPacer;
+use marquee_services::holds::live::{SeatSnapshot, SeatStreamItem, SeatWatch, StreamPacer};
+use marquee_services::problem::{Problem, kinds};
+use marquee_views::holds::geometry_version::geometry_version_for;
 use serde::Deserialize;
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
-use marquee_views::holds::geometry_version::geometry_version_for;
 use super::geometry::visible_performance;
-use marquee_http::holds::seat_map_json;
-use marquee_http::holds::seat_source::SeatSource;
-use marquee_http::extract::ClientIp;
-use marquee_http::extract::DraftAccess;
-use marquee_http::extract::Id;
-use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_http::limits::concurrency_limits::ConcurrencyPermit;
-use marquee_http::App;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 /// Server-sent event field that sets the browser's reconnection delay to one second.

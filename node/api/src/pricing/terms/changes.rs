@@ -5,36 +5,25 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 use marquee_compile_once::compile_once;
 use marquee_formats::forms::PartialTermsForm;
+use marquee_formats::timestamps::format_timestamp;
+use marquee_http::extract::{Access, IdempotencyKey, PagedList, Pagination, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{RequestKey, VenueId};
 use marquee_services::RequestContext;
-use marquee_services::pricing::terms::AffectedPerformance;
-use marquee_services::pricing::terms::LayerChange;
-use marquee_services::pricing::terms::ReportPage;
-use marquee_state::catalog::terms::TermsLayer;
-use marquee_services::pricing::terms::TermsReport;
-use marquee_state::catalog::terms::TermsScope;
-use marquee_services::pricing::terms::outdated_performances;
-use marquee_services::pricing::terms::preview_change;
-use marquee_services::pricing::terms::save_change;
-use marquee_services::pricing::terms::update_outdated;
+use marquee_services::pricing::terms::{
+    AffectedPerformance, LayerChange, ReportPage, TermsReport, outdated_performances, preview_change,
+    save_change, update_outdated,
+};
+use marquee_services::problem::{Problem, kinds};
+use marquee_state::catalog::terms::{TermsLayer, TermsScope};
 use marquee_state::catalog::validation::FieldFault;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::warnings::{ENGLISH, WarningBody};
-use marquee_formats::timestamps::format_timestamp;
 use crate::catalog::organizer_access::{created_response, updated_response};
-use marquee_http::extract::Access;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::PagedList;
-use marquee_http::extract::Pagination;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -2,29 +2,20 @@
 
 use axum::response::Response;
 use marquee_formats::forms::PartialTermsForm;
+use marquee_http::extract::{Access, Id, IdempotencyKey, IfMatch, Json, Pagination};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::{EventId, OrganizationId, VenueId};
 use marquee_services::RequestContext;
-use marquee_services::pricing::terms::LayerChange;
-use marquee_state::catalog::terms::TermsLayer;
-use marquee_state::catalog::terms::TermsScope;
-use marquee_services::pricing::terms::layer_zone;
-use marquee_services::pricing::terms::read_layer;
+use marquee_services::pricing::terms::{LayerChange, layer_zone, read_layer};
+use marquee_services::problem::Problem;
+use marquee_state::catalog::terms::{TermsLayer, TermsScope};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::changes::{DryRunQuery, Preview, ReportBody, submit};
 use crate::catalog::organizer_access::{updated_response, validate_form};
-use marquee_http::extract::Access;
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::IfMatch;
-use marquee_http::extract::Json;
-use marquee_http::extract::Pagination;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use marquee_formats::forms::PartialTermsForm;
+use marquee_http::extract::{Id, IdempotencyKey, IfMatch, Json, Query};
+use marquee_http::routing::Routes;
+use marquee_http::routing::erased_handler::routes;
+use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::TermsRequest;
+use marquee_services::problem::{Problem, kinds};
+use marquee_state::catalog::terms::{ListChoice, PartialTerms, ResolvedTerms, TermsRequest};
 use marquee_state::catalog::{Action, Performance};
 use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
@@ -20,17 +22,6 @@ use utoipa::ToSchema;
 use super::changes::{DryRunQuery, nest_pointers};
 use super::warnings::WarningBody;
 use crate::catalog::organizer_access::{updated_response, validate_form};
-use marquee_http::extract::Id;
-use marquee_http::extract::IdempotencyKey;
-use marquee_http::extract::IfMatch;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -1,10 +1,8 @@
 //! The `warnings` of the responses to requests that write terms.
 
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_formats::forms::warnings::TermsWarning;
-use marquee_formats::forms::warnings::WarningContext;
-use marquee_formats::forms::warnings::terms_warnings;
+use marquee_formats::forms::warnings::{TermsWarning, WarningContext, terms_warnings};
 use marquee_state::catalog::entity::Schedule;
+use marquee_state::catalog::terms::PartialTerms;
 use marquee_texts::{Language, Texts};
 use serde::Serialize;
 use utoipa::ToSchema;

@@ -4,33 +4,26 @@
 //! These requests are routed to the node that sends the push notifications, so a notified phone never reads
 //! from a node whose catalog does not have the change yet.
 
-use marquee_services::NodeServices as _;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_cluster::replica::Failure;
+use marquee_http::extract::{Json, Query};
+use marquee_http::routing::Routes;
+use marquee_http::{App, routes};
 use marquee_ledger::Order;
+use marquee_services::NodeServices as _;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::tickets::wallets::use_cases::submit_wallet_command;
-use marquee_services::tickets::wallets::fetch_orders;
-use marquee_services::tickets::wallets::pass_auth_token;
+use marquee_services::tickets::wallets::{fetch_orders, pass_auth_token};
 use marquee_state::wallets::{Command, Device, Outcome, PassId, RegistrationKey};
+use marquee_views::tickets::apple_pass::{pkpass_response, usable_apple_provider, wallet_not_offered};
 use serde::Deserialize;
 use serde_json::json;
 use subtle::ConstantTimeEq;
 
-use marquee_views::tickets::apple_pass::pkpass_response;
 use super::ticket_not_found;
-use marquee_views::tickets::apple_pass::usable_apple_provider;
-use marquee_views::tickets::apple_pass::wallet_not_offered;
-use marquee_http::extract::Json;
-use marquee_http::extract::Query;
-use marquee_http::routing::Routes;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
-
 
 /// Maximum length of a device identifier or a push token.
 const IDENTIFIER_BYTES_MAX: usize = 200;

@@ -8,11 +8,9 @@
 use std::net::Ipv6Addr;
 
 use bytes::Bytes;
-use marquee_ledger::operations::migration::Cutover;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::decode_for_venue;
 use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::allotment::AllotmentCommand;
+use marquee_ledger::operations::migration::{Cutover, MigrationAction, decode_for_venue};
 use marquee_ledger::{OfficeId, Order, PerformanceId};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::{self, Action};
@@ -38,7 +36,9 @@ pub fn admit_request(
     group: GroupId,
     request: RpcRequest,
 ) -> Option<RpcRequest> {
-    if matches!(request, RpcRequest::WhoIsHome) || matches!(&request, RpcRequest::Query(query) if query.is_status()) {
+    if matches!(request, RpcRequest::WhoIsHome)
+        || matches!(&request, RpcRequest::Query(query) if query.is_status())
+    {
         return Some(request);
     }
     // During startup the box office queries other replicas of its own group. They redirect it to the leader.
@@ -281,7 +281,8 @@ impl ConfinedSender<'_> {
 
     /// Returns whether a venue is moving from the box office to the group that receives the request.
     pub(crate) fn is_moving_here(&self, venue: u32) -> bool {
-        self.placement(venue).is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to))
+        self.placement(venue)
+            .is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to))
     }
 
     /// Returns whether there is a performance, and it belongs to one of the box office's venues.

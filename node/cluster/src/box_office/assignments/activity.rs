@@ -1,14 +1,12 @@
 //! Reads what is going on at a venue and its box office, from the groups that know it.
 
-use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
 use marquee_ledger::OfficeId;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::{MigrationPhase, MigrationState};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::DirectoryView;
 use marquee_state::partition::Partition;
@@ -16,10 +14,11 @@ use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use crate::context::NodeContext;
+use crate::placement::self_repair::busy_venues;
 use crate::queries::ReadQuery;
 use crate::queries::venues::VenueStateQuery;
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
-use crate::placement::self_repair::busy_venues;
 
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 

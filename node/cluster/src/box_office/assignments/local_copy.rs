@@ -1,7 +1,5 @@
 //! Every node's copy of the assignments, which outlasts a restart so that a box office has it offline.
 
-use crate::queries::ConfinedAccess;
-use crate::remote_query;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +13,8 @@ use super::{Assignments, RECORD_NAME};
 use crate::blocking::run_in_place;
 use crate::context::NodeContext;
 use crate::local_records::LocalRecords;
-use crate::queries::ReadQuery;
+use crate::queries::{ConfinedAccess, ReadQuery};
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);

@@ -9,8 +9,7 @@ use marquee_state::directory::{DirectoryView, Placement};
 use super::activity::fetch_activities;
 use super::status::box_office_running;
 use super::{Assignment, Assignments, RECORD_NAME};
-use crate::placement::planning::PlanError;
-use crate::placement::planning::check_residency;
+use crate::placement::planning::{PlanError, check_residency};
 use crate::replica::{Failure, Replica};
 
 /// Every switch rewrites the whole record, which this limit keeps below 1 MiB.

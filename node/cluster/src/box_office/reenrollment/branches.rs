@@ -7,19 +7,13 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use bytes::Bytes;
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::BranchCommand;
-use marquee_ledger::box_office::allotment::BranchRequest;
-use marquee_ledger::box_office::allotment::Consignment;
-use marquee_ledger::box_office::allotment::RecoveredSales;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::allotment::{
+    AllotmentCommand, BranchCommand, BranchRequest, Consignment, RecoveredSales,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::FatalError;
-use marquee_ledger::OfficeId;
-use marquee_ledger::Outcome;
-use marquee_ledger::Request;
 use marquee_ledger::store::record;
+use marquee_ledger::{FatalError, OfficeId, Outcome, Request};
 use marquee_replication::trust::JoinToken;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{NodeStatus, TokenHash};
@@ -29,10 +23,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{ReenrolledVenues, call};
 use crate::box_office::confinement::CredentialIssuer;
-use crate::membership::join_key::JoinKey;
-use crate::membership::join_key::JoinProof;
-use crate::membership::join_protocol::JOIN_TIMEOUT;
-use crate::membership::join_protocol::JoinError;
+use crate::membership::join_key::{JoinKey, JoinProof};
+use crate::membership::join_protocol::{JOIN_TIMEOUT, JoinError};
 use crate::replica::Replica;
 use crate::rpc;
 

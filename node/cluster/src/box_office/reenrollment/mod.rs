@@ -10,7 +10,6 @@
 
 mod branches;
 
-use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -18,11 +17,8 @@ use std::path::Path;
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
 use marquee_config::FailoverMode;
-use marquee_ledger::store::command_log::ChainLink;
-use marquee_ledger::store::command_log::GENESIS_HASH;
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::{HandoverPoint, MigrationPhase, MigrationState};
+use marquee_ledger::store::command_log::{ChainLink, GENESIS_HASH};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, VenueId};
 use marquee_replication::transport::send_join_request;
@@ -41,21 +37,16 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::branches::BranchSalesRequest;
 pub use self::branches::FormerBranches;
-use crate::box_office::confinement::CredentialIssuer;
-use crate::box_office::confinement::OfficeCredentials;
+use crate::box_office::confinement::{CredentialIssuer, OfficeCredentials};
 use crate::membership::identity::ClusterMembership;
-use crate::membership::join_key::JoinKey;
-use crate::membership::join_key::JoinProof;
-use crate::membership::join_protocol::JOIN_TIMEOUT;
-use crate::membership::join_protocol::JoinError;
-use crate::membership::join_protocol::peer_addresses;
-use crate::membership::join_protocol::replicated_settings;
+use crate::membership::join_key::{JoinKey, JoinProof};
+use crate::membership::join_protocol::{JOIN_TIMEOUT, JoinError, peer_addresses, replicated_settings};
 use crate::migration::restored::{VenueFate, align_venue};
 use crate::placement::check::GroupHoldings;
 use crate::queries::ReadQuery;
 use crate::replica::{Failure, Replica, Snapshot};
-use crate::rpc;
 use crate::settings::{Revision, SettingsFile};
+use crate::{remote_query, rpc};
 
 /// The command that exports a stopped box office's orders that the cluster lacks.
 pub const EXPORT_COMMAND: &str =

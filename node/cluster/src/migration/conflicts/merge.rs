@@ -5,15 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::operations::migration::ConflictCause;
-use marquee_ledger::operations::migration::ConflictOutcome;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::MergeStep;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::SEAT_CLAIMS_MAX;
-use marquee_ledger::operations::migration::SeatClaim;
-use marquee_ledger::orders::order::Order;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::operations::migration::{
+    ConflictCause, ConflictOutcome, ConflictVerdict, MergeStep, MigrationAction, SEAT_CLAIMS_MAX, SeatClaim,
+};
+use marquee_ledger::orders::order::{Order, OrderStatus};
 use marquee_ledger::{Command, OrderId};
 use marquee_state::partition::Partition;
 

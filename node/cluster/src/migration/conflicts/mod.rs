@@ -16,24 +16,17 @@ mod purchases;
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
-use marquee_ledger::operations::migration::Conflict;
-use marquee_ledger::operations::migration::ConflictCause;
-use marquee_ledger::operations::migration::ConflictOutcome;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::HandoverPoint;
-use marquee_ledger::operations::migration::MergeStep;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::operations::migration::OrderImport;
-use marquee_ledger::money::currency::PostingAccount;
 use marquee_ledger::box_office::activity::Activity;
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::operations::migration::{
+    Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, HandoverPoint, MergeStep, MigrationAction,
+    MigrationPhase, MigrationState, MigrationStep, OrderImport,
+};
+use marquee_ledger::orders::eligibility::PaymentState;
 use marquee_ledger::orders::order::Order;
 use marquee_ledger::plural::counted;
-use marquee_ledger::store::read::Reader;
-use marquee_ledger::orders::eligibility::PaymentState;
 use marquee_ledger::recovery::unmerged::RecordDifference;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{OrderId, PerformanceId, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::catalog::migration::{ChangedRecord, RecordId, RecordKind};

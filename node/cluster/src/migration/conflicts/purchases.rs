@@ -5,12 +5,9 @@
 //! order, refunding an exchange leaves the earlier tickets valid there, and the purchase must not be sent.
 
 use marquee_ledger::money::Purchase;
-use marquee_ledger::operations::migration::Conflict;
-use marquee_ledger::operations::migration::ConflictCause;
-use marquee_ledger::operations::migration::ConflictVerdict;
-use marquee_ledger::operations::migration::MergeStep;
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::OrderImport;
+use marquee_ledger::operations::migration::{
+    Conflict, ConflictCause, ConflictVerdict, MergeStep, MigrationAction, OrderImport,
+};
 use marquee_ledger::orders::rows::OrderRows;
 use marquee_ledger::{Command, OrderId, Refusal, RequestKey};
 

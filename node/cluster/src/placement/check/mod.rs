@@ -8,15 +8,13 @@
 #[cfg(test)]
 mod tests;
 
-use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use marquee_ledger::FatalError;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
+use marquee_ledger::operations::migration::{MigrationPhase, MigrationState};
 use marquee_ledger::store::read::Reader;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{self, Change, DIRECTORY_GROUP, Placement, ShardMap};
@@ -27,6 +25,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::context::NodeContext;
 use crate::queries::ReadQuery;
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Number of a group's newest accounts that a running node examines. Accounts are not indexed by shard.

@@ -1,7 +1,4 @@
-use marquee_ledger::operations::migration::MigrationPhase::Copied;
-use marquee_ledger::operations::migration::MigrationPhase::Departed;
-use marquee_ledger::operations::migration::MigrationPhase::Gone;
-use marquee_ledger::operations::migration::MigrationPhase::Owned;
+use marquee_ledger::operations::migration::MigrationPhase::{Copied, Departed, Gone, Owned};
 use marquee_ledger::operations::migration::SourceProgress;
 
 use super::*;
@@ -60,12 +57,7 @@ fn accounts_in_another_groups_shard_are_reported() {
 
 #[test]
 fn shard_move_passes_only_if_the_assigned_group_has_a_complete_copy() {
-    use crate::placement::check::ShardPhase::Absent;
-use crate::placement::check::ShardPhase::Deleting;
-use crate::placement::check::ShardPhase::Frozen;
-use crate::placement::check::ShardPhase::Received;
-use crate::placement::check::ShardPhase::Receiving;
-use crate::placement::check::ShardPhase::Serving;
+    use crate::placement::check::ShardPhase::{Absent, Deleting, Frozen, Received, Receiving, Serving};
 
     for (owner, phases, is_valid) in [
         (G1, [Frozen, Receiving], true),

@@ -6,11 +6,8 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{Change, DirectoryView, GroupRecord, PlacementRule};
 
 use super::{ClusterPlanner, Plan, PlanError};
-use crate::placement::rules::RuleViolation;
-use crate::placement::rules::enforce_rule;
-use crate::placement::rules::find_violation;
-use crate::placement::rules::permits_replica;
 use crate::placement::rebalancer::rebalance_replicas;
+use crate::placement::rules::{RuleViolation, enforce_rule, find_violation, permits_replica};
 
 impl ClusterPlanner<'_> {
     /// Plans setting a region's rule, or removing it. Also returns the groups that will not meet the rule.

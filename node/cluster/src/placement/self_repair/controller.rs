@@ -1,6 +1,5 @@
 //! The control loop: observes the cluster, plans, and submits the plan's steps.
 
-use crate::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,14 +14,12 @@ use tokio::time::Instant;
 
 use super::state::{RECORD_NAME, RepairState, Step};
 use crate::membership::net::PeerLiveness;
-use crate::placement::planning::repair::Liveness;
-use crate::placement::planning::repair::RepairPlanner;
-use crate::placement::planning::repair::Wait;
-use crate::queries::ReadQuery;
-use crate::waiting_room::queue::Sale;
-use crate::waiting_room::queue::SaleState;
+use crate::placement::planning::repair::{Liveness, RepairPlanner, Wait};
 use crate::placement::rebalancer::is_eligible_node;
+use crate::queries::ReadQuery;
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
+use crate::waiting_room::queue::{Sale, SaleState};
 use crate::waiting_room::read_sale;
 use crate::workers::Worker;
 

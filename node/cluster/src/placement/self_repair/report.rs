@@ -1,6 +1,5 @@
 //! The controller's decisions and its reasons for waiting, for operators.
 
-use crate::remote_query;
 use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
@@ -14,6 +13,7 @@ use crate::context::NodeContext;
 use crate::placement::planning::format_node;
 use crate::placement::planning::repair::Wait;
 use crate::queries::ReadQuery;
+use crate::remote_query;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Fetches the report from the directory's leader.

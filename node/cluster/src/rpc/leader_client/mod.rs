@@ -29,10 +29,7 @@ mod tests;
 use marquee_state::directory::SharedDirectoryView;
 
 use super as rpc;
-use super::Envelope;
-use super::Reply;
-use super::RpcRequest;
-use super::read_witness;
+use super::{Envelope, Reply, RpcRequest, read_witness};
 use crate::trace;
 
 /// Pause before the next attempt when a replica is not the leader and knows of none.

@@ -7,9 +7,9 @@ use futures_util::FutureExt;
 use marquee_replication::transport::{Dispatcher, MemoryNetwork, MemoryTransport};
 use marquee_state::directory::{Change, GroupKind, GroupRecord};
 
-use crate::queries::Query;
 use super::super::server;
 use super::*;
+use crate::queries::Query;
 
 const GROUP: GroupId = GroupId(7);
 const VOTE: ObservedVote = ObservedVote { leader: NodeId(2), term: 5 };

@@ -3,8 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 use std::ops::RangeInclusive;
 
-use marquee_ledger::catalog::layout::SEATS_MAX;
-use marquee_ledger::catalog::layout::SeatKind;
+use marquee_ledger::catalog::layout::{SEATS_MAX, SeatKind};
 use marquee_state::catalog::best_seats::BestSeatsRule;
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::seat_map::{

@@ -12,19 +12,17 @@ use std::sync::Arc;
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
-use marquee_state::catalog::CatalogSource;
 use marquee_config::SalesDefaults;
 use marquee_ledger::catalog::hall_schedule::HallSchedule;
-use marquee_ledger::plural::counted;
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
+use marquee_ledger::plural::counted;
+use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
 use marquee_search::fold::fold;
 use marquee_state::catalog::cache::EventScope;
 use marquee_state::catalog::entity::EventDetails;
 use marquee_state::catalog::seat_map::SeatColumns;
 use marquee_state::catalog::validation::{self};
-use marquee_state::catalog::{EntityKind, SeatMap};
-use marquee_ledger::OrganizationId;
+use marquee_state::catalog::{CatalogSource, EntityKind, SeatMap};
 use marquee_state::quoted::{MESSAGE_BYTES_MAX, QuotedText, abbreviate};
 use marquee_state::sanitize::normalize_to_ascii;
 
@@ -506,13 +504,8 @@ impl<'k> ImportBuilder<'k> {
         let (replica, Some(venue)) = (self.reader.replica, self.checked.venues[venue].known) else {
             return false;
         };
-        let halls: Vec<_> = replica
-            .catalog()
-            .read()
-            .halls_of(venue)
-            .filter(|hall| hall.name == name)
-            .cloned()
-            .collect();
+        let halls: Vec<_> =
+            replica.catalog().read().halls_of(venue).filter(|hall| hall.name == name).cloned().collect();
         let round_trip = |hall: HallId, version: u32| {
             let stored = replica.stored_seat_map(hall, version)?;
             let text = String::from_utf8(serde_json::to_vec(&pretix::write(name, &stored)).ok()?).ok()?;

@@ -3,21 +3,19 @@
 use std::sync::Arc;
 
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::{Currency, PerformanceId};
-use crate::forms::share_terms::check_start;
+use marquee_ledger::{Currency, OrganizationId, PerformanceId};
 use marquee_state::catalog::EntityKind;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::terms::{ListChoice, TermsRequest};
 use marquee_state::catalog::validation::{FieldFault, FieldFaults};
-use marquee_ledger::OrganizationId;
-use marquee_state::organizations::VenueShare;
-use marquee_state::organizations::share_terms;
+use marquee_state::organizations::{VenueShare, share_terms};
 use marquee_state::quoted::QuotedText;
 
 use super::{FilePosition, ImportBuilder, KEY_CHARS_MAX, ParsedPerformance, format_local_time, names_match};
 use crate::csv_table::PLANNED;
 use crate::datetime;
+use crate::forms::share_terms::check_start;
 use crate::import::check::CheckedPerformance;
 use crate::import::patch::{PatchTarget, PriceScope, TermsPatch};
 use crate::import::start_time::StartTime;

@@ -9,11 +9,7 @@ use std::collections::BTreeSet;
 
 use marquee_config::SalesDefaults;
 use marquee_ledger::Currency;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use crate::forms::warnings::WarningContext;
-use crate::forms::currency::inherited_currency;
-use crate::forms::warnings::terms_warnings;
+use marquee_ledger::catalog::terms::{HallOccupancy, RefundPolicy};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{Aid, Format, HoldTimeouts, Performance, Schedule};
@@ -26,7 +22,9 @@ use marquee_texts::{Language, Texts};
 
 pub use self::prices::common_ticket_type;
 use crate::forms::TermsForm;
+use crate::forms::currency::inherited_currency;
 use crate::forms::terms::REFUND_HOURS_MAX;
+use crate::forms::warnings::{WarningContext, terms_warnings};
 
 /// The terms that a file states for one performance.
 #[derive(Debug, Clone, Default)]

@@ -4,13 +4,12 @@
 //! allowances is fixed: more accounts, sessions or keys do not add any.
 
 use axum::http::{HeaderMap, Uri, header};
-use marquee_services::box_office::staff::MemberKey;
-use marquee_services::box_office::staff::member_by_key;
+use marquee_services::box_office::staff::{MemberKey, member_by_key};
 
-use crate::extract::headers::parse_member_key;
-use crate::routing::{AccessRule, Route, RouteKind};
 use crate::credentials::cookies;
+use crate::extract::headers::parse_member_key;
 use crate::pipeline::group_servers::GroupServers;
+use crate::routing::{AccessRule, Route, RouteKind};
 use crate::{App, routes};
 
 static FILE_ROUTES: [&Route; 4] =

@@ -15,10 +15,8 @@ use std::time::{Duration, Instant};
 use axum::http::HeaderValue;
 use marquee_config::RateLimit;
 use marquee_ledger::plural::counted;
+use marquee_services::problem::{Problem, kinds};
 use parking_lot::Mutex;
-
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
 
 /// A client's remaining quota, for the `RateLimit` header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

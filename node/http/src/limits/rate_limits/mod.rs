@@ -15,17 +15,14 @@ use std::time::Duration;
 use axum::http::{HeaderMap, HeaderName};
 use marquee_config::RateLimit;
 use marquee_services::holds::unpaid_limit::ClientNetwork;
+use marquee_services::problem::{Problem, kinds};
 
 pub(crate) use self::allowances::Allowance;
 pub(crate) use self::buckets::RemainingQuota;
 pub use self::buckets::TokenBuckets;
 pub use self::sharing::UsageExchange;
-use marquee_services::problem::kinds;
-use marquee_services::problem::Problem;
-use crate::limits::body_budget::BodyBudget;
-use crate::limits::body_budget::BodyReservation;
-use crate::limits::concurrency_limits::ConcurrencyLimiter;
-use crate::limits::concurrency_limits::ConcurrencyPermit;
+use crate::limits::body_budget::{BodyBudget, BodyReservation};
+use crate::limits::concurrency_limits::{ConcurrencyLimiter, ConcurrencyPermit};
 use crate::limits::large_bodies::LargeBodyQueue;
 
 const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");

@@ -29,8 +29,7 @@ use serde::Deserialize;
 use super::form_json::JsonValueKind;
 use super::form_state::{FormState, Warnings};
 use crate::back_office::localizer::Localizer;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::random_token;
+use crate::site::page_context::{PageLayout, random_token};
 
 /// Form values as name and value pairs, in field order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
@@ -598,10 +597,7 @@ impl FormView {
         }
     }
 
-    pub(crate) const fn groups_template<'a>(
-        &'a self,
-        frame: &'a PageLayout,
-    ) -> GroupsTemplate<'a> {
+    pub(crate) const fn groups_template<'a>(&'a self, frame: &'a PageLayout) -> GroupsTemplate<'a> {
         GroupsTemplate { frame, form: self }
     }
 

@@ -54,10 +54,7 @@ pub(crate) fn fields_to_document<T: DeserializeOwned>(
 }
 
 /// Converts a document to form field values.
-pub(crate) fn document_to_fields(
-    groups: &[FieldGroup],
-    document: &impl Serialize,
-) -> FormValues {
+pub(crate) fn document_to_fields(groups: &[FieldGroup], document: &impl Serialize) -> FormValues {
     // Serializing strings and numbers cannot fail. If it did, the form would be empty.
     let document = serde_json::to_value(document).unwrap_or_default();
     let typed = |value: &Value| match value {

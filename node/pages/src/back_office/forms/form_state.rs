@@ -15,8 +15,7 @@
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome};
 
 use super::form::{FieldErrors, FormValues};

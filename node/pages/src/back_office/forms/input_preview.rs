@@ -15,11 +15,7 @@ use crate::back_office::localizer::Localizer;
 impl FormView {
     /// Adds the interpretation of each date and time, or the reason it is ambiguous. The values must have been
     /// normalized by [`Localizer::normalize_time_fields`].
-    pub(crate) fn with_input_previews(
-        mut self,
-        localizer: &Localizer,
-        zone: &TimeZone,
-    ) -> Self {
+    pub(crate) fn with_input_previews(mut self, localizer: &Localizer, zone: &TimeZone) -> Self {
         let line = |typed: &str, fault: Option<&String>, read: Result<String, String>| match fault {
             None if !typed.is_empty() => read.unwrap_or_else(|words| localizer.translate_error(&words)),
             _nothing_to_add => String::new(),

@@ -7,13 +7,10 @@ use askama::Template;
 use axum::extract::Path;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_services::problem::{Problem, kinds};
 
 use self::manual::Part;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/help.html")]

@@ -1,15 +1,15 @@
 //! The dashboard's list of things that need attention. Each check is limited to members who may act on it. If a
 //! check cannot finish, the list says that it is incomplete.
 
-use marquee_services::reports::queries::dashboard::HasFailingWebhookQuery;
-use marquee_services::payments::queries::disputes::OpenDisputesQuery;
 use marquee_services::accounting::queries::invoices::WaitingInvoicesQuery;
-use marquee_services::support::queries::ConversationSearchQuery;
-use marquee_services::reports::queries::totals::BalanceAlertsQuery;
 use marquee_services::orders::search::keywords::Keywords;
 use marquee_services::organizations::{credentials, record_or_implicit};
+use marquee_services::payments::queries::disputes::OpenDisputesQuery;
+use marquee_services::reports::queries::dashboard::HasFailingWebhookQuery;
+use marquee_services::reports::queries::totals::BalanceAlertsQuery;
 use marquee_services::reports::scope::OrganizerScope;
 use marquee_services::support::list_for_agent;
+use marquee_services::support::queries::ConversationSearchQuery;
 use marquee_services::webhooks::use_cases::allowed_destinations;
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
@@ -71,10 +71,7 @@ pub(super) fn group_by_kind(items: Vec<AttentionItem>) -> Vec<AttentionGroup> {
     groups
 }
 
-pub(super) async fn list_items(
-    organizer: &OrganizerContext,
-    frame: &PageLayout,
-) -> Vec<AttentionItem> {
+pub(super) async fn list_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
     let (disputes, invoices, balances, questions, webhooks) = tokio::join!(
         Box::pin(dispute_items(organizer)),
         Box::pin(invoice_items(organizer)),

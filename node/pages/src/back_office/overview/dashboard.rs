@@ -3,22 +3,20 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_venue_and_hall;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
+use marquee_services::problem::Problem;
 use marquee_services::reports::figures::SeatStatusCounts;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::Permission;
 use marquee_texts::FormattedTime;
+use marquee_views::catalog::display_text::format_venue_and_hall;
 use serde::Deserialize;
 
 use super::attention::{self, AttentionGroup};
 use super::today::{self, RecentSales, TodayRow};
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::view_models::OccupancyBar;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/dashboard.html")]

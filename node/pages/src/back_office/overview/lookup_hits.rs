@@ -1,19 +1,18 @@
 //! The subscribers and similar names that follow the exact results of a staff search.
 
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::orders::queries::lookup::Lookup;
-use marquee_services::orders::queries::lookup::SubscriberMatch;
-use marquee_services::box_office::queries::reservations::ReservationMatch;
-use marquee_services::problem::Problem;
 use marquee_ledger::Order;
+use marquee_services::box_office::queries::reservations::ReservationMatch;
+use marquee_services::orders::queries::lookup::{Lookup, SubscriberMatch};
+use marquee_services::problem::Problem;
 
 use super::search::SearchHit;
 use crate::orders::staff::order_list::search_hit;
 use crate::orders::staff::purchase_rows::PurchaseRow;
 use crate::packages::renewal::status_name;
-use crate::support::reservations::ReservationHit;
 use crate::site::formatting::url_encode;
 use crate::site::page_context::PageContext;
+use crate::support::reservations::ReservationHit;
 
 /// The first segment of the paths of a seller's own pages.
 pub(crate) const ROOT: &str = "/organizer";

@@ -3,25 +3,22 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{Query, encode_cursor};
-use marquee_views::customers::bodies::truncate_search;
 use marquee_search::fold::fold;
 use marquee_services::orders::seller_list::OrderListParams;
+use marquee_services::problem::Problem;
+use marquee_views::customers::bodies::truncate_search;
 use serde::Deserialize;
 
 use super::lookup_hits::{LookupHits, ROOT};
 use crate::back_office::access::OrganizerContext;
 use crate::catalog::events::event_list;
-use crate::orders::staff::order_filters::encode_param;
-use crate::orders::staff::order_filters::select_orders;
-use crate::orders::staff::purchase_rows::PurchaseRow;
 use crate::customers::list;
+use crate::orders::staff::order_filters::{encode_param, select_orders};
 use crate::orders::staff::order_list;
+use crate::orders::staff::purchase_rows::PurchaseRow;
+use crate::site::page_context::{NavItem, PageLayout, redirect_to};
 use crate::support::reservations::ReservationHit;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::redirect_to;
 
 const HITS_PER_KIND: usize = 5;
 
@@ -123,8 +120,7 @@ pub(crate) async fn show_results(
 
         let mut scan = organizer.app.selling.scan_customers(&organizer.grant, &words, None);
         let found = Box::pin(scan.page(None, HITS_PER_KIND)).await;
-        let hits =
-            found.customers.iter().map(|customer| list::search_hit(&organizer, customer)).collect();
+        let hits = found.customers.iter().map(|customer| list::search_hit(&organizer, customer)).collect();
         groups.push(HitGroup {
             list: "customers",
             title_key: "customers-title",

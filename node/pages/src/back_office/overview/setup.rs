@@ -3,16 +3,15 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_config::SignUpMode;
-use marquee_services::problem::Problem;
 use marquee_ledger::{EventId, VenueId};
 use marquee_services::organizations::record_or_implicit;
 use marquee_services::organizations::storefronts::event_path;
+use marquee_services::problem::Problem;
 use marquee_state::organizations::{Capability, Organization, Permission, Resource, Restriction};
 
 use crate::back_office::access::OrganizerContext;
 use crate::site::error_pages::ProblemText;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/setup.html")]

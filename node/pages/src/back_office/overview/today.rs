@@ -6,18 +6,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_services::reports::queries::dashboard::AdmissionsQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use marquee_services::reports::queries::totals::SalesReportQuery;
-use marquee_services::reports::queries::sales_statistics::DayRange;
-use marquee_services::problem::Problem;
-use marquee_ledger::reports::sales_totals::Day;
-use marquee_ledger::reports::sales_totals::DaySales;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::reports::sales_totals::{Day, DaySales};
 use marquee_ledger::{Currency, PerformanceId, VenueId};
+use marquee_services::problem::Problem;
 use marquee_services::reports::analysis::add_daily_sales;
-use marquee_services::reports::scope::OrganizerScope;
-use marquee_services::reports::scope::latest_performances;
+use marquee_services::reports::queries::dashboard::AdmissionsQuery;
+use marquee_services::reports::queries::sales_statistics::DayRange;
+use marquee_services::reports::queries::totals::SalesReportQuery;
+use marquee_services::reports::scope::{OrganizerScope, latest_performances};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::program_day;
 use marquee_state::organizations::{Permission, Resource};
@@ -26,8 +24,8 @@ use marquee_state::partition::Partition;
 use super::dashboard::{UpcomingPerformanceRow, performance_row};
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
-use crate::reports::analytics::current_day;
 use crate::box_office::settings::StaffLinks;
+use crate::reports::analytics::current_day;
 
 /// How long the dashboard waits for a query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
@@ -171,9 +169,7 @@ fn select_venues(organizer: &OrganizerContext) -> Option<(Currency, Vec<(Day, Se
     ))
 }
 
-pub(super) async fn sum_recent_sales(
-    organizer: &OrganizerContext,
-) -> (Option<RecentSales>, Gaps) {
+pub(super) async fn sum_recent_sales(organizer: &OrganizerContext) -> (Option<RecentSales>, Gaps) {
     let mut gaps = Gaps::default();
     let Some((default_currency, selections)) = select_venues(organizer) else { return (None, gaps) };
     let mut queries = Vec::new();

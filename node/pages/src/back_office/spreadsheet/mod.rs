@@ -17,11 +17,11 @@ use marquee_formats::amount::format_decimal;
 use marquee_formats::csv_escape::escape_formulas;
 use marquee_formats::csv_writer::CsvDialect;
 use marquee_formats::import::builder::format_local_time;
-use marquee_services::problem::Problem;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::routing::{RouteFlag, find_route};
 use marquee_http::responses::streaming;
+use marquee_http::routing::{RouteFlag, find_route};
 use marquee_ledger::Currency;
+use marquee_services::problem::Problem;
 
 use self::workbook::WorkbookWriter;
 
@@ -80,11 +80,7 @@ impl Spreadsheet {
     }
 
     /// Like [`stream`](Self::stream), but waits for the first batch, so that its failure gets an error response.
-    pub(crate) async fn start(
-        self,
-        format: Format,
-        batches: RowBatches,
-    ) -> Result<Response, Problem> {
+    pub(crate) async fn start(self, format: Format, batches: RowBatches) -> Result<Response, Problem> {
         self.start_with(Vec::new(), format, batches).await
     }
 

@@ -6,25 +6,20 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_venue_and_hall;
 use marquee_ledger::{HallId, PerformanceId};
-use marquee_services::catalog::capacity::AreaEdit;
-use marquee_services::catalog::capacity::change_capacity;
-use marquee_services::catalog::capacity::editable_performances;
+use marquee_services::catalog::capacity::{AreaEdit, change_capacity, editable_performances};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::{Event, Performance};
+use marquee_views::catalog::display_text::format_venue_and_hall;
 
 use super::{CapacityPage, withheld_field};
 use crate::back_office::access::OrganizerContext;
-use crate::catalog::events::performance_table::parse_day_start;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
+use crate::catalog::events::performance_table::parse_day_start;
 use crate::site::page_context::PostedForm;
 
 /// The fields that select the performances and the kind of change.

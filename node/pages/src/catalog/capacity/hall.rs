@@ -5,22 +5,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::{EventId, HallId, RequestKey};
+use marquee_services::catalog::capacity::{AreaEdit, CapacityPlan, editable_performances};
 use marquee_services::catalog::standing::{check_capacity, set_default_capacity, standing_capacity};
-use marquee_services::catalog::capacity::AreaEdit;
-use marquee_services::catalog::capacity::CapacityPlan;
-use marquee_services::catalog::capacity::editable_performances;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::{Hall, Performance, Venue};
 use marquee_state::catalog::seat_map::StandingArea;
 
 use super::CapacityPage;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::page_context::PostedForm;
@@ -35,10 +30,7 @@ struct HallForm {
     upcoming: Vec<Arc<Performance>>,
 }
 
-pub(crate) async fn show_form(
-    organizer: OrganizerContext,
-    Id(id): Id<HallId>,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_form(organizer: OrganizerContext, Id(id): Id<HallId>) -> Result<Response, Problem> {
     let form = HallForm::load(&organizer, id)?;
     let fields = FormValues::from_pairs(form.capacity.map(|capacity| ("capacity", capacity.to_string())));
     organizer.render(&form.page_with_form(&organizer, &FormState::from_fields(fields)))

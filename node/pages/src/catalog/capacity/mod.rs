@@ -7,14 +7,12 @@ pub(crate) mod performance;
 use askama::Template;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/capacity.html")]

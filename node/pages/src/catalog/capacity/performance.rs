@@ -3,27 +3,20 @@
 use std::sync::Arc;
 
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::store::tables::AreaCount;
+use marquee_services::catalog::capacity::{AreaEdit, change_capacity, read_areas};
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
-use marquee_services::catalog::capacity::AreaEdit;
-use marquee_services::catalog::capacity::change_capacity;
-use marquee_services::catalog::capacity::read_areas;
 use marquee_state::catalog::seat_map::StandingArea;
 
 use super::{CapacityPage, withheld_field};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PostedForm, redirect_to};
 
 /// The prefix of the hidden field that has the number with which a field was loaded.
 pub(crate) const SHOWN: &str = "shown-";

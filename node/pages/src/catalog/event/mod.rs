@@ -8,12 +8,11 @@ use axum::extract::Path;
 use axum::response::Response;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use marquee_services::catalog::review_queries::LatestReviewsQuery;
-use marquee_services::catalog::review_queries::PublicReview;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{CanonicalUrl, Id, Pagination, Query};
 use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_services::catalog::review_queries::{LatestReviewsQuery, PublicReview};
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::Problem;
 use marquee_state::accounts::FollowTarget;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::organizations::{Capability, Resource};
@@ -34,10 +33,7 @@ use crate::catalog::venue::VenueSummary;
 use crate::packages::overview::PackageCard;
 use crate::payments::options::payment_notice;
 use crate::site::formatting::type_label;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::ok_within_timeout;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, ok_within_timeout};
 
 /// Maximum number of venues shown with directions and packages.
 const VENUES_SHOWN_MAX: usize = 3;

@@ -8,9 +8,6 @@ use std::sync::Arc;
 
 use jiff::civil::Date;
 use marquee_http::App;
-use marquee_views::pricing::price_text::price_notice_with_limits;
-use marquee_views::catalog::start_text::format_program_day;
-use marquee_views::catalog::start_text::late_show_label;
 use marquee_http::extract::encode_cursor;
 use marquee_ledger::{EventId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
@@ -18,6 +15,8 @@ use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::program_day;
 use marquee_state::sanitize::parse_promo_code;
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::catalog::start_text::{format_program_day, late_show_label};
+use marquee_views::pricing::price_text::price_notice_with_limits;
 
 use super::ShowtimeFilter;
 use crate::catalog::day_picker::{DayPicker, PLAIN_LIST_MAX, Run};

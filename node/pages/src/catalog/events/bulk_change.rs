@@ -6,28 +6,26 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
-use marquee_services::holds::kill_queries::SeatKills;
-use marquee_services::holds::kill_queries::SeatKillsQuery;
 use marquee_cluster::replica::Failure;
-use marquee_services::reports::queries::revenue::RevenueTotals;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_ledger::{Currency, HallId, PerformanceId, RequestKey};
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::catalog::hall::HallMap;
 use marquee_services::holds::inventory::kill_seats;
+use marquee_services::holds::kill_queries::{SeatKills, SeatKillsQuery};
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::reports::queries::revenue::RevenueTotals;
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::command::{Action, OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{Performance, PriceCategory};
+use marquee_state::catalog::terms::PartialTerms;
 
 use super::bulk_price_list::{ListChange, describe_overrides};
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
-use crate::refunds::performance_cancellation::is_still_scheduled;
-use crate::pricing::sales_rules::RulesCopy;
 use crate::back_office::view_models::format_amounts;
+use crate::pricing::sales_rules::RulesCopy;
+use crate::refunds::performance_cancellation::is_still_scheduled;
 
 /// Number of seats that a preview names for each performance.
 const SEATS_NAMED_MAX: usize = 5;
@@ -262,10 +260,7 @@ impl Change {
 }
 
 /// Rejects a performance that is canceled or has started.
-pub(crate) fn check_upcoming(
-    localizer: &Localizer,
-    details: &PerformanceDetails,
-) -> Result<(), NotChanged> {
+pub(crate) fn check_upcoming(localizer: &Localizer, details: &PerformanceDetails) -> Result<(), NotChanged> {
     if !is_still_scheduled(details) {
         return Err(NotChanged::Skipped(localizer.t("bulk-skip-canceled")));
     }

@@ -7,32 +7,27 @@ use askama::Template;
 use axum::http::{StatusCode, Uri};
 use axum::response::Response;
 use futures_util::future::join_all;
-use marquee_services::reports::queries::revenue::RevenueTotals;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_venue_and_hall;
 use marquee_http::extract::Id;
 use marquee_ledger::{EventId, PerformanceId, RequestKey, VenueId};
 use marquee_services::catalog::derive_idempotency_key;
+use marquee_services::problem::Problem;
+use marquee_services::reports::queries::revenue::RevenueTotals;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Event;
+use marquee_views::catalog::display_text::format_venue_and_hall;
 
 use super::bulk_change::{Change, NotChanged, Reviewed, describe_refunds};
 use super::bulk_kinds::{self, ChangeKind};
 use super::performance_table::parse_day_start;
 use crate::back_office::access::OrganizerContext;
-use crate::catalog::capacity;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{FieldOption, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
+use crate::back_office::view_models::{Badge, Breadcrumb};
+use crate::catalog::capacity;
 use crate::pricing::terms_editor::bulk::add_price_grid;
-use crate::back_office::view_models::Badge;
-use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm};
 
 /// Maximum number of performances in one edit. Their requests run concurrently, so that an unreachable venue
 /// delays the page by only one timeout.

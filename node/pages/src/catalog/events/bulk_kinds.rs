@@ -1,30 +1,22 @@
 //! The kinds of bulk edit, and their fields. The terms editor supplies those for prices and policies.
 
-use marquee_services::problem::Problem;
 use marquee_ledger::PerformanceId;
 use marquee_services::catalog::REASON_CHARS_MAX;
-use marquee_state::catalog::terms::ListChoice;
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
+use marquee_state::catalog::terms::ListChoice;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::sanitize::strip_invisible;
 
 use super::bulk_change::{Change, KillCopy, read_kills};
 use super::bulk_price_list::ListChange;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{Field, FieldGroup, FieldOption, FormValues, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::pricing::list_conditions::choice_field;
-use crate::pricing::sales_rules::RulesCopy;
-use crate::pricing::sales_rules::copied_rules_field;
-use crate::pricing::terms_editor::bulk::parse_policy;
-use crate::pricing::terms_editor::bulk::parse_prices;
-use crate::pricing::terms_editor::bulk::policy_group;
-use crate::pricing::terms_editor::bulk::price_group;
+use crate::pricing::sales_rules::{RulesCopy, copied_rules_field};
+use crate::pricing::terms_editor::bulk::{parse_policy, parse_prices, policy_group, price_group};
 
 /// Maximum number of killed seats that can be copied.
 const COPIED_SEATS_MAX: usize = 10_000;

@@ -3,22 +3,17 @@
 use std::collections::BTreeSet;
 
 use marquee_services::problem::Problem;
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsSource;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::command::PerformanceOffer;
+use marquee_state::catalog::terms::{
+    ListChoice, PartialTerms, ResolvedTerms, TermsField, TermsRequest, TermsSource,
+};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::bulk_change::NotChanged;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
-use crate::pricing::terms_editor::performance_groups::describe_buyer_prices;
-use crate::pricing::terms_editor::performance_groups::describe_list;
-use crate::pricing::terms_editor::performance_groups::source_label;
+use crate::pricing::terms_editor::performance_groups::{describe_buyer_prices, describe_list, source_label};
 use crate::pricing::terms_editor::performance_input::new_warnings;
 use crate::pricing::terms_report::describe_changes;
 

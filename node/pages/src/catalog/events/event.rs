@@ -7,27 +7,24 @@ use std::sync::Arc;
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::preview::preview_path;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::organizations::storefronts::event_path;
+use marquee_services::problem::Problem;
 use marquee_services::reports::scope::RevenueScope;
 use marquee_state::catalog::Performance;
 use marquee_state::organizations::{Permission, Resource};
+use marquee_views::catalog::preview::preview_path;
 use serde::Deserialize;
 
 use super::performance_table::{self, PerformanceRow, PerformanceSelector, ROWS_PER_PAGE, StatusFilter};
 use super::publishing::PublicationPanel;
 use crate::back_office::access::OrganizerContext;
+use crate::back_office::view_models::{Breadcrumb, format_amounts};
 use crate::catalog::performances::add_ons::AddOnTable;
-use crate::back_office::view_models::Breadcrumb;
-use crate::back_office::view_models::format_amounts;
 use crate::site::formatting::type_label;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::random_token;
+use crate::site::page_context::{NavItem, PageLayout, random_token};
 
 /// Number of hall conflicts listed. The page states their total.
 const CONFLICTS_SHOWN_MAX: usize = 10;

@@ -4,10 +4,10 @@ use askama::Template;
 use axum::response::Response;
 use marquee_formats::forms::EventForm;
 use marquee_http::extract::Id;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_ledger::EventId;
 use marquee_services::catalog::duplication;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::cache::EventScope;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::{Event, EventDetails};
@@ -18,24 +18,16 @@ use marquee_state::catalog::{EventKind, VenueKind};
 
 use super::ticket_policy::{parse_policy, policy_group, push_policy};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_json;
 use crate::back_office::forms::form_json::JsonValueKind;
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 /// The kinds of event that have a spoken language.
 const SPOKEN_KINDS: [&str; 8] = ["movie", "theatre", "musical", "opera", "comedy", "family", "talk", "other"];
@@ -333,10 +325,7 @@ fn parse_note(form_state: &mut FormState) -> String {
     note
 }
 
-pub(super) fn parse_event_form(
-    localizer: &Localizer,
-    form_state: &mut FormState,
-) -> Option<EventDetails> {
+pub(super) fn parse_event_form(localizer: &Localizer, form_state: &mut FormState) -> Option<EventDetails> {
     let FormState { fields, faulty, .. } = form_state;
     let form: EventForm = form_json::fields_to_document(&field_groups(localizer, true), fields, faulty)?;
     let mut faults = FieldFaults::default();

@@ -5,21 +5,19 @@ use std::sync::Arc;
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::problem::Problem;
 use marquee_http::extract::{Pagination, Query};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::{Event, Performance};
 use marquee_state::organizations::{Permission, Resource};
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::overview::dashboard::UpcomingPerformanceRow;
-use crate::back_office::overview::dashboard::performance_row;
+use crate::back_office::overview::dashboard::{UpcomingPerformanceRow, performance_row};
 use crate::back_office::overview::search::SearchQuery;
 use crate::back_office::view_models::format_amounts;
 use crate::site::formatting::type_label;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 const PAGE_SIZE: usize = 25;
 

@@ -5,17 +5,14 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
+use marquee_images::{MEGAPIXELS_ANY_FORMAT, MEGAPIXELS_MAX, UPLOAD_BYTES_MAX};
 use marquee_ledger::{EventId, VenueId};
-use marquee_images::MEGAPIXELS_ANY_FORMAT;
-use marquee_images::MEGAPIXELS_MAX;
-use marquee_images::UPLOAD_BYTES_MAX;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::validation::TEXT_CHARS_MAX;
 
 use crate::back_office::access::OrganizerContext;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/pictures.html")]

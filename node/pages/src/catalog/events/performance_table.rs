@@ -8,26 +8,22 @@ use axum::response::Response;
 use futures_util::TryStreamExt as _;
 use jiff::tz::TimeZone;
 use marquee_formats::datetime;
-use marquee_views::catalog::display_text::format_venue_and_hall;
 use marquee_http::App;
-use marquee_services::problem::Problem;
 use marquee_http::responses::streaming;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId};
+use marquee_services::problem::Problem;
 use marquee_services::reports::figures::SeatStatusCounts;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::{Grant, Resource};
 use marquee_texts::FormattedTime;
+use marquee_views::catalog::display_text::format_venue_and_hall;
 
-use crate::catalog::sale_state::SaleState;
 use crate::back_office::localizer::Localizer;
-use crate::back_office::view_models::Badge;
-use crate::back_office::view_models::OccupancyBar;
-use crate::back_office::view_models::performance_badge;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::render_template;
+use crate::back_office::view_models::{Badge, OccupancyBar, performance_badge};
+use crate::catalog::sale_state::SaleState;
+use crate::site::page_context::{PageContext, PageLayout, render_template};
 
 /// Performances per page, and per batch when streaming.
 pub(super) const ROWS_PER_PAGE: usize = 50;
@@ -64,8 +60,7 @@ pub(super) struct PerformanceRow {
 }
 
 impl StatusFilter {
-    pub(crate) const ALL: [Self; 5] =
-        [Self::Coming, Self::OnSale, Self::Cancelled, Self::Over, Self::All];
+    pub(crate) const ALL: [Self; 5] = [Self::Coming, Self::OnSale, Self::Cancelled, Self::Over, Self::All];
 
     pub(super) const fn query_value(self) -> &'static str {
         match self {
@@ -125,11 +120,7 @@ pub(super) struct PerformanceSelector {
 }
 
 /// Parses a day and returns its start in the time zone of the event's first venue.
-pub(crate) fn parse_day_start(
-    catalog: &CatalogIndex,
-    event: EventId,
-    text: &str,
-) -> Result<Option<u64>, ()> {
+pub(crate) fn parse_day_start(catalog: &CatalogIndex, event: EventId, text: &str) -> Result<Option<u64>, ()> {
     if text.trim().is_empty() {
         return Ok(None);
     }

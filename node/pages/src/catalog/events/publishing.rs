@@ -7,32 +7,25 @@ use axum::http::Uri;
 use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_formats::datetime;
-use marquee_views::catalog::preview::preview_path;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
 use marquee_ledger::{EventId, OrganizationId};
 use marquee_services::catalog::publishing::change_publication;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::Event;
 use marquee_state::catalog::cache::{CatalogIndex, EventScope};
 use marquee_state::catalog::command::EVENT_BATCH_MAX;
 use marquee_state::catalog::publication::{PROMOTED_EVENTS_MAX, PreviewKey, PublicationAction};
+use marquee_views::catalog::preview::preview_path;
 
-use crate::catalog::preview::describe_publication;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
+use crate::catalog::preview::describe_publication;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
-use crate::site::page_context::safe_redirect_path;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to, safe_redirect_path};
 
 #[derive(Template)]
 #[template(path = "organizer/programme.html")]
@@ -96,10 +89,7 @@ impl PublicationPanel {
 }
 
 /// Shows the publishing page, with the drafts named in the query selected.
-pub(crate) async fn show_drafts(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_drafts(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     organizer.render(&build_page(&organizer, &FormState::from_fields(FormValues::from_query(&uri))))
 }
 

@@ -6,41 +6,33 @@ use askama::Template;
 use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::VenueForm;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_venue_and_hall;
 use marquee_ledger::OrganizationId;
 use marquee_services::catalog::standing::{
     StandingEvent, StandingPlace, check_capacity, publish_standing_event, standing_capacity,
 };
-use marquee_state::catalog::terms::TermsRequest;
 use marquee_services::pricing::terms::move_first_terms_to_event;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::VenueKind;
 use marquee_state::catalog::entity::{Hall, PriceCategory, Venue, VenueDetails};
 use marquee_state::catalog::rules::TaxSetting;
+use marquee_state::catalog::terms::TermsRequest;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{Capability, Permission, Resource};
+use marquee_views::catalog::display_text::format_venue_and_hall;
 
 use super::event_form;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
-use crate::catalog::performances::performance_form::parse_schedule;
-use crate::catalog::performances::performance_form::sale_group;
-use crate::catalog::performances::performance_form::time_field;
+use crate::back_office::view_models::Breadcrumb;
+use crate::catalog::performances::performance_form::{parse_schedule, sale_group, time_field};
+use crate::catalog::venues::venue_pages;
 use crate::pricing::terms_editor::performance_input;
 use crate::pricing::terms_editor::performance_input::EnteredTerms;
-use crate::catalog::venues::venue_pages;
-use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// The value of `place` for a new venue.
 const NEW_VENUE: &str = "new";

@@ -2,10 +2,7 @@
 
 use marquee_state::catalog::terms::TicketPolicy;
 
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{Field, FieldGroup, FieldOption, FormValues};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 

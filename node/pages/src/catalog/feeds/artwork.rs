@@ -4,11 +4,11 @@
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use marquee_http::extract::{Id, Query};
 use marquee_http::App;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{Id, Query};
 use marquee_ledger::{EventId, VenueId};
 use marquee_print::art::ArtworkSubject;
+use marquee_services::problem::Problem;
 use serde::Deserialize;
 
 const PUBLIC_CACHE_CONTROL: &str = "public, max-age=86400";

@@ -4,18 +4,17 @@ use atom_syndication::{Category, Entry, Feed, FixedDateTime, Generator, Link, Pe
 use axum::extract::State;
 use axum::response::Response;
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::extract::{CanonicalUrl, Query};
 use marquee_http::App;
-use marquee_services::problem::Problem;
+use marquee_http::extract::{CanonicalUrl, Query};
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::query::ListedEvent;
+use marquee_texts::{FormattedTime, to_sentence_case as title};
 
 use super::cacheable_response;
 use crate::catalog::home::EventListQuery;
 use crate::catalog::storefront::shop_name;
-use marquee_texts::FormattedTime;
-use marquee_texts::to_sentence_case as title;
 
 /// A feed reader polls for new entries, so the feed has only the newest ones.
 const ENTRIES_MAX: usize = 50;

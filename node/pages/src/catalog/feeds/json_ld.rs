@@ -2,8 +2,8 @@
 
 use marquee_formats::jsonld::{DetailLevel, build_graph_with_availability};
 use marquee_http::App;
-use marquee_views::catalog::availability::tickets_left;
 use marquee_state::catalog::entity::{Event, Performance};
+use marquee_views::catalog::availability::tickets_left;
 
 use crate::catalog::sale_state::SaleState;
 

@@ -10,22 +10,19 @@ use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use marquee_http::extract::{ETag, Id, IfNoneMatch};
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
+use marquee_http::extract::{ETag, Id, IfNoneMatch};
 use marquee_ledger::EventId;
 use marquee_ledger::plural::counted;
 use marquee_print::link_preview::{Card, render_branded_png};
 use marquee_services::organizations::branding::Branding;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Event;
-use marquee_texts::{Language, Texts};
+use marquee_texts::{Language, Texts, to_sentence_case as title};
 use moka::sync::Cache;
 use tokio::sync::Semaphore;
-
-use marquee_texts::to_sentence_case as title;
 
 /// Maximum concurrent renders, and maximum waiting requests.
 const CONCURRENT_RENDERS_MAX: usize = 2;

@@ -12,15 +12,13 @@ use axum::extract::{Path, State};
 use axum::response::Response;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::CanonicalUrl;
-use marquee_http::routing::RouteFlag;
 use marquee_http::responses::streaming;
 use marquee_http::responses::streaming::HeaderFooter;
-use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
-use marquee_http::routes;
+use marquee_http::routing::RouteFlag;
+use marquee_http::{App, routes};
 use marquee_ledger::OrganizationId;
 use marquee_services::organizations::storefronts::{Shop, event_url};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::entity::Event;
 
 use super::cacheable_response;

@@ -3,17 +3,14 @@
 use std::sync::Arc;
 
 use jiff::tz::TimeZone;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::{EventId, HallId};
-use marquee_state::catalog::terms::TermsRequest;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::entity::{Hall, Venue};
+use marquee_state::catalog::terms::TermsRequest;
 use serde::Deserialize;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{Field, FieldOption, FormValues};
 use crate::back_office::forms::form_state::FormState;
 use crate::pricing::terms_editor::performance_input;
 
@@ -36,11 +33,7 @@ pub(crate) struct SelectedHall {
 
 impl SelectedHall {
     /// Loads a hall with the given seat map version, or with its latest.
-    pub(crate) fn load(
-        organizer: &OrganizerContext,
-        id: HallId,
-        version: Option<u32>,
-    ) -> Option<Self> {
+    pub(crate) fn load(organizer: &OrganizerContext, id: HallId, version: Option<u32>) -> Option<Self> {
         let catalog = organizer.app.replica.catalog_cache().read();
         let hall = Arc::clone(catalog.hall(id)?);
         let version = version.filter(|version| hall.map_summary(*version).is_some());
@@ -56,10 +49,7 @@ impl SelectedHall {
     ///
     /// # Errors
     /// `unknown-hall`, or `forbidden` if it belongs to another organizer.
-    pub(super) fn from_form(
-        organizer: &OrganizerContext,
-        fields: &FormValues,
-    ) -> Result<Self, Problem> {
+    pub(super) fn from_form(organizer: &OrganizerContext, fields: &FormValues) -> Result<Self, Problem> {
         let id = fields.get("hall").parse::<HallId>().map_err(|_no_id| Problem::new(kinds::UNKNOWN_HALL))?;
         let selected = Self::load(organizer, id, None).ok_or_else(|| Problem::new(kinds::UNKNOWN_HALL))?;
         if !may_schedule_in(organizer, id) {

@@ -9,43 +9,31 @@ use jiff::tz::TimeZone;
 use marquee_formats::forms::TimesForm;
 use marquee_formats::forms::series::format_local_minute;
 use marquee_http::extract::{Id, Query};
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::{EventId, PerformanceId, RequestKey};
+use marquee_services::catalog::capacity::{AreaEdit, CapacityPlan, change_capacity};
 use marquee_services::catalog::standing::standing_capacity;
 use marquee_services::catalog::strict_times;
-use marquee_state::catalog::terms::RecordExtension;
-use marquee_state::catalog::terms::TermsRequest;
 use marquee_services::pricing::terms::move_first_terms_to_event;
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
-use marquee_services::catalog::capacity::AreaEdit;
-use marquee_services::catalog::capacity::CapacityPlan;
-use marquee_services::catalog::capacity::change_capacity;
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer};
 use marquee_state::catalog::entity::{Event, Schedule};
+use marquee_state::catalog::terms::{RecordExtension, TermsRequest};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
 use crate::back_office::access::OrganizerContext;
-use crate::catalog::capacity::performance::SHOWN;
-use crate::catalog::capacity::performance::changed_number;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
-use crate::pricing::terms_editor::performance_input;
-use crate::pricing::terms_editor::performance_input::EnteredTerms;
-use crate::pricing::terms_editor::performance_input::field_for_pointer;
 use crate::back_office::view_models::Breadcrumb;
+use crate::catalog::capacity::performance::{SHOWN, changed_number};
+use crate::pricing::terms_editor::performance_input;
+use crate::pricing::terms_editor::performance_input::{EnteredTerms, field_for_pointer};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/offer.html")]

@@ -7,18 +7,17 @@ use axum::response::Response;
 use marquee_formats::datetime;
 use marquee_formats::forms::SeriesForm;
 use marquee_formats::forms::series::{WEEKDAYS, interval_times};
-use marquee_services::problem::Problem;
+use marquee_formats::forms::warnings::lost_charge_warnings;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::{EventId, HallId};
 use marquee_services::catalog::repetition::Repetition;
 use marquee_services::catalog::scheduling::{NewPerformance, SlotStatus};
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::Resolver;
-use marquee_formats::forms::warnings::lost_charge_warnings;
-use marquee_services::pricing::terms::move_first_terms_to_event;
 use marquee_services::door::admission_window::AdmissionWindow;
+use marquee_services::pricing::terms::move_first_terms_to_event;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::{Event, Schedule};
+use marquee_state::catalog::terms::{ResolvedTerms, Resolver};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{Permission, Resource};
 
@@ -26,25 +25,17 @@ use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
 use super::performance_form::{time_field, time_zone_hint};
 use super::recurrence_preview::SeriesPreview;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
+use crate::back_office::view_models::Breadcrumb;
 use crate::pricing::terms_editor::performance_groups::describe_list;
 use crate::pricing::terms_editor::performance_input;
-use crate::pricing::terms_editor::performance_input::EnteredTerms;
-use crate::pricing::terms_editor::performance_input::INHERITED_CODES;
-use crate::pricing::terms_editor::performance_input::INHERITED_TYPES;
-use crate::back_office::view_models::Breadcrumb;
+use crate::pricing::terms_editor::performance_input::{EnteredTerms, INHERITED_CODES, INHERITED_TYPES};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// The number of overlapping performances that the error names.
 const LISTED_OVERLAPS_MAX: usize = 5;

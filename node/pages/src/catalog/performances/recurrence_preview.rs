@@ -5,12 +5,10 @@ use marquee_services::catalog::scheduling::SlotStatus;
 use marquee_texts::FormattedTime;
 
 use super::hall_selection::SelectedHall;
-use super::recurrence::Series;
-use super::recurrence::hash_series_fields;
+use super::recurrence::{Series, hash_series_fields};
 use crate::back_office::forms::form::FormValues;
 use crate::back_office::localizer::Localizer;
-use crate::pricing::terms_editor::performance_groups::describe_buyer_prices;
-use crate::pricing::terms_editor::performance_groups::describe_list;
+use crate::pricing::terms_editor::performance_groups::{describe_buyer_prices, describe_list};
 
 /// With more performances in a row under one price list, a day gets one line for all of them.
 const LINES_PER_DAY_MAX: usize = 4;

@@ -5,36 +5,28 @@ use axum::http::Uri;
 use axum::response::Response;
 use marquee_formats::forms::TimesForm;
 use marquee_formats::forms::series::format_local_minute;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
-use marquee_services::catalog::strict_times;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_services::door::scanning;
-use marquee_services::door::scan_reset;
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::catalog::rescheduling_impact::ReschedulingImpact;
+use marquee_services::catalog::strict_times;
+use marquee_services::door::{scan_reset, scanning};
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::{Performance, Schedule};
+use marquee_state::catalog::terms::TermsRequest;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_texts::FormattedTime;
 
 use super::calendar::describe_terms;
-use crate::refunds::performance_cancellation::is_still_scheduled;
-use crate::door::earlier_scans::EarlierScans;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
+use crate::door::earlier_scans::EarlierScans;
+use crate::refunds::performance_cancellation::is_still_scheduled;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/rescheduling.html")]

@@ -6,15 +6,14 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::{HallId, PerformanceId, VenueId};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::VenueKind;
 use marquee_texts::FormattedTime;
 
 use crate::back_office::access::OrganizerContext;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/hall.html")]

@@ -5,41 +5,32 @@ use axum::http::Uri;
 use axum::response::Response;
 use marquee_formats::forms::VenueForm;
 use marquee_formats::forms::venue::{CoordinatesForm, fill_in_location};
-use marquee_services::problem::Problem;
+use marquee_formats::forms::warnings::{WarningContext, terms_warnings};
 use marquee_http::extract::{Id, Pagination, encode_cursor};
 use marquee_ledger::VenueId;
 use marquee_ledger::pricing::Tax;
 use marquee_search::places::{Country, LocalitySource};
 use marquee_services::gift_cards::products::has_cards;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_formats::forms::warnings::WarningContext;
-use marquee_formats::forms::warnings::terms_warnings;
+use marquee_services::problem::Problem;
 use marquee_state::catalog::VenueKind;
 use marquee_state::catalog::command::{Action, CreatedEntity};
 use marquee_state::catalog::entity::{Point, Venue, VenueDetails};
+use marquee_state::catalog::terms::PartialTerms;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::sanitize::normalize_decimal;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_json;
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
-use crate::pricing::rules_form;
 use crate::back_office::view_models::Breadcrumb;
+use crate::pricing::rules_form;
 use crate::site::error_pages::ProblemView;
 use crate::site::formatting::type_label;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, NavItem, PageLayout, PostedForm, redirect_to};
 
 /// Venues per page.
 const PAGE_SIZE: usize = 50;
@@ -97,10 +88,7 @@ struct HallRow {
 }
 
 /// Lists the organizer's venues.
-pub(crate) async fn list_venues(
-    organizer: OrganizerContext,
-    page: Pagination,
-) -> Result<Response, Problem> {
+pub(crate) async fn list_venues(organizer: OrganizerContext, page: Pagination) -> Result<Response, Problem> {
     let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
     let localizer = organizer.localizer;
     let (venues, more) = {
@@ -138,10 +126,7 @@ pub(crate) fn format_street_address(facts: &VenueDetails) -> String {
 
 /// Shows the form for a new venue. The query can prefill fields, which the page uses to preview what is
 /// inferred from a street address.
-pub(crate) async fn show_new_venue(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_new_venue(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     let mut fields = FormValues::from_query(&uri);
     if !fields.contains("kind") {
         fields.push("kind", "theater");
@@ -304,11 +289,7 @@ fn venue_to_fields(localizer: &Localizer, venue: &Venue) -> FormValues {
     fields
 }
 
-pub(crate) fn visible_groups(
-    localizer: &Localizer,
-    is_new: bool,
-    fields: &FormValues,
-) -> Vec<FieldGroup> {
+pub(crate) fn visible_groups(localizer: &Localizer, is_new: bool, fields: &FormValues) -> Vec<FieldGroup> {
     let mut groups = field_groups(localizer, is_new, describe_inferred_location(localizer, fields));
     let mut inputs = groups.iter_mut().flat_map(|group| &mut group.fields);
     if let Some(choice) = country_choice(localizer, fields)

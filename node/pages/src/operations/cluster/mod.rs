@@ -11,26 +11,19 @@ use futures_util::future::join;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use marquee_cluster::box_office::assignments::BoxOfficeState;
-use marquee_services::problem::Problem;
 use marquee_http::routes;
-use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_services::operations::status_types::HealthFinding;
-use marquee_services::operations::RepairBody;
-use marquee_services::operations::read_repair;
-use marquee_services::operations::read_status;
-use marquee_services::operations::set_repair_paused;
+use marquee_services::operations::status_types::{ClusterStatusBody, HealthFinding};
+use marquee_services::operations::{RepairBody, read_repair, read_status, set_repair_paused};
+use marquee_services::problem::Problem;
 use marquee_state::organizations::OrganizationStatus;
 use marquee_texts::Texts;
 use serde::Deserialize;
 use tables::{CounterView, GroupRow, NodeRow, TakeoverRow};
 use topology::{ClosedVenues, Topology};
 
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::ok_within_timeout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{
+    NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to,
+};
 
 /// Maximum number of venues that the page names. It only counts the others.
 const LISTED_VENUES_MAX: usize = 2_000;

@@ -1,11 +1,8 @@
 //! The tables and counters below the picture of the cluster.
 
-use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_services::operations::status_types::FeedPositionBody;
-use marquee_services::operations::status_types::GroupStatusBody;
-use marquee_services::operations::status_types::NetworkCounters;
-use marquee_services::operations::status_types::NodeStatusBody;
-use marquee_services::operations::status_types::TakeoverBody;
+use marquee_services::operations::status_types::{
+    ClusterStatusBody, FeedPositionBody, GroupStatusBody, NetworkCounters, NodeStatusBody, TakeoverBody,
+};
 use marquee_texts::Texts;
 
 use super::topology::ReplicaView;

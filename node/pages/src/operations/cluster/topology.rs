@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_services::operations::status_types::GroupStatusBody;
-use marquee_services::operations::status_types::NodeStatusBody;
-use marquee_services::operations::status_types::ReplicaStatusBody;
+use marquee_services::operations::status_types::{
+    ClusterStatusBody, GroupStatusBody, NodeStatusBody, ReplicaStatusBody,
+};
 use marquee_texts::Texts;
 
 use super::node_name;

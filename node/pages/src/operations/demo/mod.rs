@@ -12,12 +12,11 @@ use askama::Template;
 use axum::http::header;
 use axum::response::Response;
 use marquee_http::extract::Query;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::{OfficeId, OrganizationId, PackageId, PerformanceId, VenueId};
-use marquee_services::organizations::storefronts::{event_path, storefront_path};
 use marquee_services::door::order_status::find_unused_tickets;
+use marquee_services::organizations::storefronts::{event_path, storefront_path};
 use marquee_services::packages::public_packages;
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Venue;
 use marquee_state::catalog::program_day;
@@ -26,11 +25,7 @@ use serde::Deserialize;
 
 use self::outage::{BoxOffice, redirect_to_full_node};
 use crate::orders::booking::render_qr_svg;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::ok_within_timeout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, ok_within_timeout, redirect_to};
 
 /// The password of all demo accounts.
 pub const PASSWORD: &str = "marquee-demo";

@@ -9,18 +9,15 @@ use std::time::Duration;
 use axum::response::Response;
 use marquee_cluster::box_office::assignments::BoxOfficeState;
 use marquee_http::App;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{PerformanceId, VenueId};
+use marquee_services::problem::{Problem, kinds};
 use serde::Deserialize;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep};
 
 use super::{CINEMA_KEY, Tour, outage_file, venue_by_key};
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageContext, PostedForm, redirect_to};
 
 /// The longest wait for this node to detect that the box office has gone or returned.
 const DETECTION_TIMEOUT: Duration = Duration::from_secs(30);

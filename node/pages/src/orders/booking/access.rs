@@ -3,15 +3,14 @@
 //! The orders of one checkout share a guest token. An exchange has a token of its own, to which the guest of the
 //! replaced order is entitled, but which opens no earlier order.
 
-use marquee_services::problem::Problem;
 use marquee_http::credentials::guest_tokens;
-use marquee_views::orders::purchase_details::PurchaseDetails;
 use marquee_ledger::command::Secret;
 use marquee_ledger::{Order, OrderId};
-use marquee_services::sales::SalesService;
-use marquee_services::orders::permissions::CallerCredentials;
-use marquee_services::orders::permissions::is_same_guest;
+use marquee_services::orders::permissions::{CallerCredentials, is_same_guest};
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::problem::Problem;
+use marquee_services::sales::SalesService;
+use marquee_views::orders::purchase_details::PurchaseDetails;
 
 use crate::site::page_context::PageContext;
 

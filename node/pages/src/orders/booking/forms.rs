@@ -1,20 +1,17 @@
 //! The forms of the booking page that act on tickets.
 
-use marquee_services::orders::after_sales;
 use axum::extract::Path;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::{OrderId, TicketId};
+use marquee_services::orders::after_sales;
+use marquee_services::problem::Problem;
 
 use super::show_booking_with_problem;
+use crate::site::page_context::{EmptyForm, PageContext, PostedForm, redirect_to};
 use crate::transfers::buyer_transfer;
 use crate::transfers::buyer_transfer::TransferForm;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
 
 /// Records that the buyer will attend the rescheduled performance.
 pub(crate) async fn confirm_attendance(
@@ -44,7 +41,12 @@ pub(crate) async fn cancel_transfer(
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
     let id = parse_ticket_id(&order, index)?;
-    let canceled = marquee_services::transfers::use_cases::cancel_transfer(&page_context.context(), posted.idempotency_key(), id).await;
+    let canceled = marquee_services::transfers::use_cases::cancel_transfer(
+        &page_context.context(),
+        posted.idempotency_key(),
+        id,
+    )
+    .await;
     redirect_or_show_error(&page_context, id, canceled)
 }
 

@@ -1,11 +1,11 @@
 //! The gift cards and passes of one item on the booking page.
 
-use marquee_services::problem::Problem;
-use marquee_views::gift_cards::sold_cards::describe_cards;
 use marquee_ledger::Order;
 use marquee_ledger::gift_cards::CardStatus;
 use marquee_print::gift_card::PrintableCard;
 use marquee_services::orders::permissions::CallerCredentials;
+use marquee_services::problem::Problem;
+use marquee_views::gift_cards::sold_cards::describe_cards;
 
 use crate::gift_cards::balance::CardView;
 use crate::site::page_context::PageContext;

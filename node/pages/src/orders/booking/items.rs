@@ -1,34 +1,29 @@
 //! The items of the booking page: a performance with its tickets and actions, or gift cards.
 
-use marquee_services::tickets::attendee_use_cases;
 use std::borrow::Cow;
 
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::directions_url;
-use marquee_views::catalog::display_text::distinct_hall_name;
-use marquee_views::catalog::display_text::format_door_time;
-use marquee_views::catalog::display_text::format_order_refund_terms;
-use marquee_views::catalog::display_text::format_venue;
-use marquee_views::orders::purchase_details::ItemState;
-use marquee_views::orders::purchase_details::PurchaseItem;
-use marquee_views::orders::purchase_details::PurchaseTicket;
 use marquee_ledger::OrderId;
-use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::orders::eligibility::Party;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::orders::eligibility::Party;
+use marquee_ledger::orders::order::TicketStatus;
 use marquee_services::door::order_status::DoorStatus;
+use marquee_services::orders::permissions::{CallerCredentials, OrderRole};
 use marquee_services::orders::view::OrderView;
-use marquee_services::orders::permissions::CallerCredentials;
-use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::Problem;
+use marquee_services::tickets::attendee_use_cases;
 use marquee_texts::FormattedTime;
+use marquee_views::catalog::display_text::{
+    directions_url, distinct_hall_name, format_door_time, format_order_refund_terms, format_venue,
+};
+use marquee_views::orders::purchase_details::{ItemState, PurchaseItem, PurchaseTicket};
 
 use super::access::OpenedPurchase;
 use super::gift_cards::BookingCards;
 use super::status::StatusBadge;
 use super::tickets::TicketView;
-use crate::refunds::buyer_cancellation::cancellable_tickets;
 use crate::exchanges::buyer_exchange::exchangeable_tickets;
 use crate::exchanges::review::ExchangeLink;
+use crate::refunds::buyer_cancellation::cancellable_tickets;
 use crate::site::page_context::PageContext;
 
 /// An item with more seats shows only their number until it is unfolded.

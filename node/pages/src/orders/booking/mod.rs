@@ -12,14 +12,13 @@ mod tickets;
 use askama::Template;
 use axum::http::header;
 use axum::response::Response;
-use marquee_services::problem::Problem;
-use marquee_http::extract::{Id, Query};
 use marquee_http::credentials::guest_tokens;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_http::extract::{Id, Query};
+use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{Order, OrderId};
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::permissions::OrderRole;
+use marquee_services::problem::Problem;
 use serde::Deserialize;
 
 pub(crate) use self::money::purchase_refunds;
@@ -31,10 +30,7 @@ use crate::checkout::gift_cards::cards_cookie;
 use crate::exchanges::review::show_completion;
 use crate::orders::remembered_bookings;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageContext, PageLayout, redirect_to};
 
 /// Query with the guest token of a booking or ticket link.
 #[derive(Debug, Deserialize)]
@@ -176,7 +172,11 @@ pub(crate) fn load_visible_order(
     page_context: &PageContext,
     id: OrderId,
 ) -> Result<(OrderWithReceipt, OrderRole), Problem> {
-    marquee_services::orders::access::load_authorized_order(&page_context.app, id, &page_context.credentials())
+    marquee_services::orders::access::load_authorized_order(
+        &page_context.app,
+        id,
+        &page_context.credentials(),
+    )
 }
 
 /// Until a basket is booked, only the page of the order that carries the payment can explain its state.

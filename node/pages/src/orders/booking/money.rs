@@ -1,27 +1,19 @@
 //! The section of the booking page that has a purchase's amounts, payments and refunds.
 
-use marquee_views::payments::status_text::describe_payment;
-use marquee_services::problem::Problem;
-use marquee_views::gift_cards::wording::with_card_part;
-use marquee_views::orders::purchase_details::ItemState;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::orders::purchase_details::PurchaseItem;
-use marquee_views::orders::purchase_summary::PurchaseSummary;
-use marquee_views::orders::purchase_summary::till_payment_key;
 use marquee_ledger::Order;
 use marquee_ledger::money::granting_orders;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::order::{PaymentStatus, Refund, RefundStatus};
+use marquee_services::problem::Problem;
 use marquee_texts::{FormattedTime, Texts};
+use marquee_views::gift_cards::wording::with_card_part;
+use marquee_views::orders::donations::{donation_line, donation_note_lines, open_donation};
+use marquee_views::orders::order_summary::OrderSummary;
+use marquee_views::orders::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
+use marquee_views::orders::purchase_summary::{PurchaseSummary, till_payment_key};
+use marquee_views::payments::status_text::describe_payment;
 
 use super::access::OpenedPurchase;
-use marquee_views::orders::donations::donation_line;
-use marquee_views::orders::donations::donation_note_lines;
-use marquee_views::orders::donations::open_donation;
-use marquee_views::orders::order_summary::OrderSummary;
-use crate::payments::notices::RefundView;
-use crate::payments::notices::refund_view;
+use crate::payments::notices::{RefundView, refund_view};
 use crate::site::page_context::PageContext;
 
 /// The data of `booking_money.html`.
@@ -99,5 +91,3 @@ pub(crate) fn purchase_refunds<'o>(
     refunds.sort_by_key(|(_payer, refund, _item)| refund.requested_at_ms);
     refunds
 }
-
-

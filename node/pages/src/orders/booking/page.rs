@@ -3,17 +3,14 @@
 use std::borrow::Cow;
 
 use askama::Template;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::guest_tokens;
-use marquee_views::packages::pass_wording::pass_key;
-use marquee_views::orders::purchase_details::ItemState;
-use marquee_views::orders::purchase_details::PurchaseItem;
 use marquee_ledger::Order;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::RefundStatus;
-use marquee_services::orders::view::OrderView;
+use marquee_ledger::orders::order::{OrderStatus, PaymentStatus, RefundStatus};
 use marquee_services::orders::permissions::OrderRole;
+use marquee_services::orders::view::OrderView;
+use marquee_services::problem::Problem;
+use marquee_views::orders::purchase_details::{ItemState, PurchaseItem};
+use marquee_views::packages::pass_wording::pass_key;
 
 use super::access::OpenedPurchase;
 use super::items::ItemView;
@@ -21,26 +18,21 @@ use super::money::MoneySection;
 use super::status::{StatusBadge, headline, order_status_badge};
 use super::tickets::TicketView;
 use super::{NavigationSource, has_own_page};
-use crate::payments::bank_transfer::BankTransferSection;
-use crate::checkout::basket::checkout_path;
-use crate::checkout::basket::format_holds;
-use crate::orders::confirmation::Confirmation;
+use crate::accounting::order_documents::PurchaseDocuments;
+use crate::checkout::basket::{checkout_path, format_holds};
 use crate::customers::consent;
 use crate::customers::consent::ConsentNotice;
-use crate::accounting::order_documents::PurchaseDocuments;
+use crate::orders::confirmation::Confirmation;
 use crate::packages::added_date_bookings;
-use crate::payments::notices::NextStepLink;
-use crate::payments::notices::PaymentNotice;
-use crate::payments::notices::build_balance_notices;
-use crate::payments::notices::build_credit_notices;
-use crate::payments::notices::build_extras_notice;
-use crate::payments::notices::build_payment_notice;
+use crate::payments::bank_transfer::BankTransferSection;
+use crate::payments::notices::{
+    NextStepLink, PaymentNotice, build_balance_notices, build_credit_notices, build_extras_notice,
+    build_payment_notice,
+};
+use crate::site::error_pages::ProblemView;
+use crate::site::page_context::{NavItem, PageContext, PageLayout};
 use crate::tickets::wallets;
 use crate::tickets::wallets::WalletButton;
-use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
 
 #[derive(Template)]
 #[template(path = "booking.html")]

@@ -2,17 +2,14 @@
 
 use std::borrow::Cow;
 
-use marquee_services::problem::hashed_text;
-use marquee_views::orders::purchase_details::PurchaseDetails;
 use marquee_ledger::Order;
 use marquee_ledger::money::EXCHANGE_REFUND_REASON;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::PaymentStatus;
+use marquee_ledger::orders::order::{OrderStatus, PaymentStatus};
 use marquee_services::orders::view::OrderView;
-use marquee_services::refunds::use_cases::CANCELLED_BY_BUYER;
-use marquee_services::refunds::use_cases::CANCELLED_BY_ORGANIZER;
+use marquee_services::problem::hashed_text;
+use marquee_services::refunds::use_cases::{CANCELLED_BY_BUYER, CANCELLED_BY_ORGANIZER};
 use marquee_texts::Texts;
-
+use marquee_views::orders::purchase_details::PurchaseDetails;
 use marquee_views::payments::failure_text::has_failed_payment;
 
 /// A status badge.

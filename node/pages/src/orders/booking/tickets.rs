@@ -3,25 +3,22 @@
 use std::borrow::Cow;
 
 use data_encoding::BASE64;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::format_line_item;
-use marquee_views::catalog::display_text::seat_label_parts;
-use marquee_views::packages::pass_wording::pass_key;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
+use marquee_ledger::orders::eligibility::{Action, Party};
 use marquee_print::qr_code::QrMatrix;
 use marquee_services::catalog::hall::HallMap;
-use marquee_services::orders::view::OrderView;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::orders::view::OrderView;
+use marquee_services::problem::Problem;
 use marquee_texts::Texts;
+use marquee_views::catalog::display_text::{format_line_item, seat_label_parts};
+use marquee_views::packages::pass_wording::pass_key;
 
 use super::items::ItemContext;
 use crate::catalog::event::details::LabeledValue;
 use crate::refunds::buyer_cancellation::describe_restriction;
-use crate::transfers::buyer_transfer::TransferControls;
-use crate::transfers::buyer_transfer::describe_recipient;
+use crate::transfers::buyer_transfer::{TransferControls, describe_recipient};
 
 pub(super) struct TicketView {
     pub(super) id: String,

@@ -1,31 +1,25 @@
 //! `/organizer/orders/{id}/answers`: corrects the buyer's answers to the checkout questions.
 
-use marquee_services::orders::after_sales;
 use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_views::checkout::input::validate_answers;
 use marquee_ledger::checkout::input::MAX_ANSWER_CHARS;
 use marquee_ledger::pricing::Question;
 use marquee_ledger::{Order, OrderId};
+use marquee_services::orders::after_sales;
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::sales::input::REASON_CHARS_MAX;
+use marquee_views::checkout::input::validate_answers;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
 
 const FIELD_PREFIX: &str = "answer.";
 

@@ -2,36 +2,30 @@
 //!
 //! Every step is a `POST`, to keep personal data out of URLs.
 
-use marquee_services::orders::after_sales;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_views::orders::purchase_details::PurchaseDetails;
 use marquee_ledger::gift_cards::CardStatus;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_ledger::orders::eligibility::{Action, Party};
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::packages::RenewalStatus;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
 use marquee_ledger::{Order, OrderId};
 use marquee_services::catalog::derive_idempotency_key;
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::orders::lifecycle::OrderWithReceipt;
+use marquee_services::orders::after_sales;
 use marquee_services::orders::after_sales::BuyerEdit;
+use marquee_services::orders::lifecycle::OrderWithReceipt;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
+use marquee_views::orders::purchase_details::PurchaseDetails;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{FormValues, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::packages::added_date_bookings;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::random_token;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/buyer.html")]

@@ -4,38 +4,35 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::extract::{CanonicalUrl, Id};
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::orders::purchase_summary::outline;
-use marquee_services::problem::Problem;
 use marquee_http::credentials::guest_tokens;
+use marquee_http::extract::{CanonicalUrl, Id};
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, TicketId};
-use marquee_services::door::scanning;
 use marquee_services::customers::contacts::read_local_contact;
-use marquee_services::orders::view::OrderView;
+use marquee_services::door::scanning;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::orders::view::OrderView;
+use marquee_services::problem::Problem;
 use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
+use marquee_views::orders::purchase_details::PurchaseDetails;
+use marquee_views::orders::purchase_summary::outline;
 
 use super::order_emails::{EmailRow, list_emails};
 use super::order_history::{HistoryEntry, OrderHistory, acting_accounts};
 use super::order_items::{ItemSection, has_remaining_dates, payment_scope};
 use super::order_list::purchase_badge;
 use super::order_money::MoneySection;
-use crate::packages::staff::seat_move::seat_move_href;
+use crate::accounting::order_documents::PurchaseDocuments;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FormValues;
-use crate::back_office::view_models::Badge;
-use crate::back_office::view_models::Breadcrumb;
-use crate::accounting::order_documents::PurchaseDocuments;
+use crate::back_office::view_models::{Badge, Breadcrumb};
 use crate::packages::added_date_bookings;
+use crate::packages::staff::seat_move::seat_move_href;
+use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
 use crate::support::staff_names::load_account_names;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
 
 #[derive(Template)]
 #[template(path = "organizer/order.html")]

@@ -1,26 +1,24 @@
 //! The e-mails about a purchase, on the seller's order page.
 
-use marquee_services::orders::after_sales;
 use axum::response::Response;
 use futures_util::future::join_all;
 use marquee_http::extract::Id;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_services::problem::Problem;
-use marquee_services::problem::hashed_text;
 use marquee_ledger::OrderId;
 use marquee_ledger::change::OrderNotice;
 use marquee_services::messaging::email_delivery;
 use marquee_services::messaging::subjects::DecodedSubject;
+use marquee_services::orders::after_sales;
+use marquee_services::problem::{Problem, hashed_text};
 use marquee_state::messages::{MessageStatus, MessageSubject};
 use marquee_texts::FormattedTime;
+use marquee_views::orders::purchase_details::PurchaseDetails;
 use serde::Deserialize;
 
 use super::order_items::payment_scope;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Badge;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PostedForm, redirect_to};
 
 /// An e-mail about an order of the purchase.
 pub(super) struct EmailRow {
@@ -59,10 +57,7 @@ pub(crate) async fn resend_or_stop_email(
 }
 
 /// Returns the e-mails of all items, oldest first.
-pub(super) async fn list_emails(
-    organizer: &OrganizerContext,
-    purchase: &PurchaseDetails,
-) -> Vec<EmailRow> {
+pub(super) async fn list_emails(organizer: &OrganizerContext, purchase: &PurchaseDetails) -> Vec<EmailRow> {
     let localizer = &organizer.localizer;
     let replica = &organizer.app.replica;
     let mut queries = Vec::new();

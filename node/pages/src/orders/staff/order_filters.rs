@@ -3,24 +3,21 @@
 //! An organization can have thousands of events, so the form takes a part of a title instead of listing them all. Links
 //! carry the event's id.
 
-use marquee_services::problem::Problem;
 use marquee_ledger::EventId;
 use marquee_search::fold::fold;
-use marquee_services::reports::params::non_empty_param;
+use marquee_services::orders::seller_list::{
+    OrderListParams, STATUSES, SellerOrders, channel_names, visible_venues,
+};
 use marquee_services::orders::view::order_status_name;
-use marquee_services::orders::seller_list::OrderListParams;
-use marquee_services::orders::seller_list::STATUSES;
-use marquee_services::orders::seller_list::SellerOrders;
-use marquee_services::orders::seller_list::channel_names;
-use marquee_services::orders::seller_list::visible_venues;
+use marquee_services::problem::Problem;
+use marquee_services::reports::params::non_empty_param;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Event;
 use marquee_state::organizations::Grant;
 
 use super::order_list::status_badge;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldOption;
+use crate::back_office::forms::form::{Field, FieldOption};
 
 /// The form suggests the titles of events with a performance in the future or within this time in the past.
 const RECENT_MS: u64 = 30 * 86_400_000;

@@ -2,26 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use marquee_views::orders::purchase_summary::till_payment_key;
-use marquee_ledger::orders::answers::AnswerChange;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::payments::gateway_calls::GatewayCall;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::orders::history::AuditRemark;
-use marquee_ledger::orders::history::OrderAction;
+use marquee_ledger::door::{GatePassage, TicketAttendance};
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::door::GatePassage;
-use marquee_ledger::door::TicketAttendance;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::Posting;
-use marquee_ledger::orders::order::Refund;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_ledger::orders::answers::AnswerChange;
+use marquee_ledger::orders::history::{Actor, AuditRemark, OrderAction};
+use marquee_ledger::orders::order::{GatewayRefundState, Posting, Refund, RefundId, RefundStatus};
+use marquee_ledger::payments::gateway_calls::GatewayCall;
 use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, TicketId};
-use marquee_services::orders::history::OrderEvent;
-use marquee_services::orders::history::is_dispute_posting;
-use marquee_services::orders::history::sum;
+use marquee_services::orders::history::{OrderEvent, is_dispute_posting, sum};
 use marquee_services::orders::view::OrderView;
+use marquee_views::orders::purchase_summary::till_payment_key;
 
 use crate::back_office::localizer::Localizer;
 use crate::orders::booking::translate_reason;
@@ -54,10 +45,7 @@ pub(crate) struct OrderHistory<'o> {
 }
 
 /// Returns the accounts that changed the order or scanned its tickets.
-pub(crate) fn acting_accounts(
-    order: &Order,
-    attendance: &[TicketAttendance],
-) -> Vec<AccountId> {
+pub(crate) fn acting_accounts(order: &Order, attendance: &[TicketAttendance]) -> Vec<AccountId> {
     let mut accounts: Vec<AccountId> = order.refunds.iter().filter_map(|refund| refund.by).collect();
     accounts.extend(order.remarks().filter_map(|(_at_ms, remark)| remark.by));
     let refund_actors = order.refunds.iter().filter_map(|refund| refund.actor.as_ref());

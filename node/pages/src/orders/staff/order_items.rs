@@ -1,39 +1,33 @@
 //! The items of a purchase on the seller's order page, each with its tickets and the actions that cover only it.
 
-use marquee_services::tickets::attendee_use_cases;
-use marquee_services::problem::Problem;
-use marquee_views::catalog::display_text::distinct_hall_name;
-use marquee_views::catalog::display_text::format_seat_with_kind;
-use marquee_views::catalog::display_text::format_venue;
-use marquee_views::orders::purchase_details::ItemState;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::orders::purchase_details::PurchaseItem;
-use marquee_ledger::orders::answers::AnswerChange;
 use marquee_ledger::door::TicketAttendance;
+use marquee_ledger::orders::answers::AnswerChange;
+use marquee_ledger::orders::eligibility::{Action, Party};
 use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::eligibility::Action;
-use marquee_ledger::orders::eligibility::Party;
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::door::order_status::StaffRecords;
-use marquee_services::orders::view::OrderView;
-use marquee_services::orders::permissions::OrderRole;
-use marquee_services::orders::permissions::TicketRole;
+use marquee_services::orders::permissions::{OrderRole, TicketRole};
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::orders::view::OrderView;
+use marquee_services::problem::Problem;
+use marquee_services::tickets::attendee_use_cases;
 use marquee_state::organizations::Permission;
 use marquee_texts::FormattedTime;
+use marquee_views::catalog::display_text::{distinct_hall_name, format_seat_with_kind, format_venue};
+use marquee_views::orders::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
 
-use crate::exchanges::staff_exchange::may_exchange;
 use super::order_lines::OrderLinesView;
 use super::order_list::{has_unpaid_invoice, order_badge, unpaid_badge};
-use crate::refunds::staff_refund::can_refund;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Badge;
 use crate::exchanges::buyer_exchange::exchangeable_tickets;
 use crate::exchanges::review::ExchangeLink;
+use crate::exchanges::staff_exchange::may_exchange;
 use crate::gift_cards::balance::CardView;
-use crate::transfers::buyer_transfer::describe_recipient;
+use crate::refunds::staff_refund::can_refund;
 use crate::site::page_context::PageContext;
+use crate::transfers::buyer_transfer::describe_recipient;
 
 pub(super) struct ItemSection {
     pub(crate) id: OrderId,

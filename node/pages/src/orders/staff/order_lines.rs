@@ -30,11 +30,7 @@ pub(super) struct LineRow {
 
 impl OrderLinesView {
     /// `seats` has the label of each ticket's seat.
-    pub(crate) fn new(
-        localizer: &Localizer,
-        purchase: &PurchaseView<'_>,
-        seats: &[String],
-    ) -> Self {
+    pub(crate) fn new(localizer: &Localizer, purchase: &PurchaseView<'_>, seats: &[String]) -> Self {
         let order = purchase.order();
         let money = |amount| localizer.format_money(amount, order.currency);
         let pricing = order.pricing.as_deref();

@@ -1,45 +1,35 @@
 //! The order lists of an organization (the Orders tab), an event and a performance.
 
-use marquee_services::orders::queries::lookup::look_up;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::orders::queries::lookup::LookupQuery;
-use marquee_services::orders::queries::order_list::OrderFilter;
-use marquee_services::orders::queries::order_list::OrderListCursor;
-use marquee_services::orders::search::keywords::Keywords;
-use marquee_services::orders::search::order_search::OrderCursor;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
-use marquee_views::customers::bodies::truncate_search;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::orders::purchase_details::PurchaseItem;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{BookingNumber, EventId, Order, OrderId, PerformanceId};
-use marquee_services::orders::view::OrderView;
-use marquee_services::orders::view::order_status_name;
-use marquee_services::orders::seller_list::OrderListParams;
-use marquee_services::orders::seller_list::SellerOrders;
+use marquee_services::orders::queries::lookup::{LookupQuery, look_up};
+use marquee_services::orders::queries::order_list::{OrderFilter, OrderListCursor};
+use marquee_services::orders::search::keywords::Keywords;
+use marquee_services::orders::search::order_search::OrderCursor;
+use marquee_services::orders::seller_list::{OrderListParams, SellerOrders};
+use marquee_services::orders::view::{OrderView, order_status_name};
+use marquee_services::problem::{Problem, kinds};
 use marquee_services::support::parse_order_reference;
 use marquee_state::catalog::entity::Event;
 use marquee_state::organizations::{Permission, Resource};
+use marquee_views::customers::bodies::truncate_search;
+use marquee_views::orders::purchase_details::{PurchaseDetails, PurchaseItem};
 use serde::Deserialize;
 
 use super::order_filters::{OrderFilterForm, encode_param, encode_params, select_orders};
 use super::purchase_rows::PurchaseRow;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
-use crate::back_office::overview::lookup_hits::LookupHits;
-use crate::back_office::overview::lookup_hits::ROOT;
+use crate::back_office::overview::lookup_hits::{LookupHits, ROOT};
 use crate::back_office::overview::search::SearchHit;
-use crate::back_office::view_models::Badge;
-use crate::back_office::view_models::Breadcrumb;
+use crate::back_office::view_models::{Badge, Breadcrumb};
+use crate::site::page_context::{NavItem, PageLayout, redirect_to};
 use crate::support::reservations::ReservationHit;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::redirect_to;
 
 /// Rows per page.
 const PAGE_SIZE: usize = 50;

@@ -2,35 +2,25 @@
 
 use std::collections::BTreeMap;
 
-use marquee_views::gift_cards::wording::with_card_part;
-use marquee_views::orders::purchase_details::ItemState;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::orders::purchase_details::PurchaseItem;
-use marquee_views::orders::purchase_summary::PurchaseSummary;
-use marquee_views::orders::purchase_summary::till_payment_key;
-use marquee_services::problem::Problem;
-use marquee_services::problem::hashed_text;
 use marquee_ledger::money::owed_refunds;
-use marquee_ledger::money::owed_refunds;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::RefundStatus;
 use marquee_ledger::orders::eligibility::DisputeState;
+use marquee_ledger::orders::order::{GatewayRefundState, PaymentStatus, RefundStatus};
 use marquee_ledger::{AccountId, Order};
-use marquee_services::orders::view::OrderView;
-use marquee_services::orders::view::refund_status_name;
+use marquee_services::orders::view::{OrderView, refund_status_name};
+use marquee_services::problem::{Problem, hashed_text};
 use marquee_state::organizations::Permission;
 use marquee_texts::FormattedTime;
+use marquee_views::gift_cards::wording::with_card_part;
+use marquee_views::orders::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
+use marquee_views::orders::purchase_summary::{PurchaseSummary, till_payment_key};
 
 use super::order_history::OrderHistory;
 use super::order_items::payment_scope;
-use crate::payments::settlement::OpenBalance;
-use crate::payments::settlement::open_balances;
-use crate::payments::settlement::reversal_path;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Badge;
 use crate::orders::booking::purchase_refunds;
+use crate::payments::settlement::{OpenBalance, open_balances, reversal_path};
 
 pub(super) struct MoneySection {
     /// Each with the item that it is for, or an empty text if it is for the whole purchase.

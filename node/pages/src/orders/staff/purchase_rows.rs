@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::orders::queries::order_records::has_purchase_record;
-use marquee_services::problem::Problem;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::orders::purchase_summary::outline;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::orders::account_lists::GROUP_TIMEOUT;
-use marquee_services::orders::view::OrderView;
 use marquee_services::orders::purchases::current_total;
+use marquee_services::orders::queries::order_records::has_purchase_record;
 use marquee_services::orders::remote_records::RemoteRecords;
+use marquee_services::orders::view::OrderView;
+use marquee_services::problem::Problem;
 use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
 use marquee_texts::FormattedTime;
+use marquee_views::orders::purchase_details::PurchaseDetails;
+use marquee_views::orders::purchase_summary::outline;
 
 use super::order_list::{order_badge, purchase_badge};
 use crate::back_office::localizer::Localizer;

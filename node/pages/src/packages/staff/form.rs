@@ -10,43 +10,31 @@ use jiff::tz::TimeZone;
 use marquee_formats::datetime::{parse_end_ms, parse_instant_ms};
 use marquee_formats::forms::amount::{format_for_input, parse_amount};
 use marquee_formats::forms::series::format_local_minute;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
-use marquee_views::packages::pass_wording::is_pass;
-use marquee_views::packages::pass_wording::pass_key;
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::packages::{
     MAX_DESCRIPTION_CHARS, MAX_NAME_CHARS, OfferPrice, Package, PackageDefinition, PackageKind, PackagePrice,
     RenewalTerms,
 };
 use marquee_ledger::pricing::{PriceList, SaleKind, SalesRules};
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, OrganizationId, PackageId, PerformanceId, VenueId};
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::packages;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::{PriceCategory, Venue};
+use marquee_views::packages::pass_wording::{is_pass, pass_key};
 
 use super::{LIST_PATH, played_venues, sample_performance};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::PriceCell;
-use crate::back_office::forms::form::PriceGrid;
-use crate::back_office::forms::form::PriceGridRow;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, PriceCell, PriceGrid, PriceGridRow,
+    first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
-use crate::catalog::performances::performance_form::time_field;
-use crate::catalog::performances::performance_form::time_zone_hint;
 use crate::back_office::view_models::Breadcrumb;
+use crate::catalog::performances::performance_form::{time_field, time_zone_hint};
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::EmptyForm;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageContext;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 /// The number of upcoming performances that the form offers.
 const OFFERED_PERFORMANCES: usize = 1_000;
@@ -101,10 +89,7 @@ struct PackageForm {
     earlier: Vec<Package>,
 }
 
-pub(crate) async fn show_new(
-    organizer: OrganizerContext,
-    uri: Uri,
-) -> Result<Response, Problem> {
+pub(crate) async fn show_new(organizer: OrganizerContext, uri: Uri) -> Result<Response, Problem> {
     PackageForm::load(organizer, None, &uri, &FormValues::from_query(&uri).get("venue")).await?.show()
 }
 

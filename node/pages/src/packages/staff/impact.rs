@@ -8,8 +8,7 @@ use marquee_state::catalog::command::Action;
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FormValues;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 /// The field whose digest binds a confirmation to the warnings that were shown.
 const CONFIRMED: &str = "confirmed_packages";

@@ -1,9 +1,9 @@
 //! `/organizer/packages`: the list of season tickets.
 
-pub(crate) mod seat_move;
 pub(crate) mod form;
 mod impact;
 pub(crate) mod renewals;
+pub(crate) mod seat_move;
 pub(crate) mod subscribers;
 
 use std::collections::BTreeSet;
@@ -12,22 +12,18 @@ use std::sync::Arc;
 use askama::Template;
 use axum::response::Response;
 use futures_util::future::join_all;
-use marquee_services::problem::Problem;
-use marquee_views::packages::pass_wording::is_pass;
 use marquee_ledger::PackageId;
 use marquee_ledger::packages::PackageOffer;
-use marquee_services::sales::PerformanceDetails;
 use marquee_services::packages;
+use marquee_services::problem::Problem;
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Venue;
+use marquee_views::packages::pass_wording::is_pass;
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FieldOption;
-use crate::packages::describe_kind;
-use crate::packages::describe_saving;
-use crate::packages::sale_notice;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::ok_within_timeout;
+use crate::packages::{describe_kind, describe_saving, sale_notice};
+use crate::site::page_context::{NavItem, PageLayout, ok_within_timeout};
 
 const LIST_PATH: &str = "/organizer/packages";
 

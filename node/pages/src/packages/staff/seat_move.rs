@@ -1,33 +1,28 @@
 //! `/organizer/orders/{id}/seats`: staff move a subscriber. They choose the seats to give up, and then the new ones.
 
-use marquee_services::packages::seat_moves;
-use marquee_services::orders::access;
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_views::catalog::display_text::format_seat_with_kind;
 use marquee_http::extract::Id;
-use marquee_views::exchanges::body::parse_selection;
-use marquee_views::orders::purchase_details::PurchaseDetails;
-use marquee_views::packages::seat_moves::describe_refusal;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::command::{SeatOrArea, Selection};
 use marquee_ledger::packages::MovableSeries;
 use marquee_ledger::{OrderId, PerformanceId};
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::orders::access::ActingAs;
 use marquee_services::holds::use_cases::EXCHANGE_PERMISSIONS;
+use marquee_services::orders::access;
+use marquee_services::orders::access::ActingAs;
+use marquee_services::packages::seat_moves;
+use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::PerformanceDetails;
+use marquee_views::catalog::display_text::format_seat_with_kind;
+use marquee_views::exchanges::body::parse_selection;
+use marquee_views::orders::purchase_details::PurchaseDetails;
+use marquee_views::packages::seat_moves::describe_refusal;
 
 use crate::back_office::access::OrganizerContext;
-use crate::exchanges::buyer_exchange::FormPairs;
-use crate::exchanges::buyer_exchange::find_field;
-use crate::packages::seats::PackageSeats;
-use crate::packages::seats::query_values;
+use crate::exchanges::buyer_exchange::{FormPairs, find_field};
 use crate::holds::seat_selection::show_package_seats;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::packages::seats::{PackageSeats, query_values};
+use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/seat_move.html")]

@@ -6,11 +6,7 @@ use std::sync::Arc;
 use axum::http::Uri;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use marquee_views::catalog::display_text::format_seat;
-use marquee_views::catalog::display_text::format_seat_with_kind;
 use marquee_http::extract::Id;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
@@ -18,18 +14,18 @@ use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{AddedDateStatus, PackageOffer, Renewal, RenewalStatus};
 use marquee_ledger::{BookingNumber, OrderId, PackageId, PerformanceId};
 use marquee_search::fold::fold;
-use marquee_services::customers::contacts::read_local_contacts;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::customers::contacts::read_local_contacts;
 use marquee_services::packages;
+use marquee_services::problem::{Problem, kinds};
 use marquee_texts::Texts;
+use marquee_views::catalog::display_text::{format_seat, format_seat_with_kind};
+use marquee_views::orders::performance_text::describe_performance;
 
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::FormValues;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Spreadsheet;
+use crate::back_office::spreadsheet::{Cell, Format, Spreadsheet};
 use crate::packages::renewal::name_of_status;
-use marquee_views::orders::performance_text::describe_performance;
 
 const SUBSCRIBERS: Spreadsheet = Spreadsheet {
     name: "subscribers",

@@ -1,27 +1,22 @@
 //! **Mark all as paid**: records one payment that covers all refunds of a purchase.
 
-use marquee_services::payments::balances;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_ledger::money::PurchaseView;
-use marquee_ledger::payments::debts::DebtAction;
 use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::payments::debts::DebtAction;
 use marquee_ledger::{Order, OrderId};
+use marquee_services::payments::balances;
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::sales::input::REASON_CHARS_MAX;
 use marquee_state::organizations::Permission;
 
 use super::{OpenBalance, SettlementLink, SettlementPage};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PostedForm, redirect_to};
 
 /// Returns the link to the form if the purchase has several payable refunds, and `refund` is the first.
 pub(super) fn link(

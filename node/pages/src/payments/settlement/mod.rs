@@ -3,35 +3,28 @@
 
 mod all_refunds;
 
-use marquee_services::payments::balances;
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use marquee_formats::forms::amount::parse_amount;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::money::PurchaseView;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtKind;
-use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::orders::eligibility::DisputeState;
+use marquee_ledger::orders::order::RefundId;
+use marquee_ledger::payments::debts::{DebtAction, DebtKind};
 use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_services::payments::balances;
+use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::sales::input::REASON_CHARS_MAX;
 use marquee_state::organizations::Permission;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/settlement.html")]
@@ -71,10 +64,7 @@ pub(crate) struct SettlementLink {
 }
 
 /// Returns the order's debts and chargeback balances, followed by its open invoice or bank transfer.
-pub(crate) fn open_balances(
-    organizer: &OrganizerContext,
-    purchase: &PurchaseView<'_>,
-) -> Vec<OpenBalance> {
+pub(crate) fn open_balances(organizer: &OrganizerContext, purchase: &PurchaseView<'_>) -> Vec<OpenBalance> {
     let order = purchase.order();
     let localizer = &organizer.localizer;
     let balance = |kind: &'static str, key: &str, amount: i64, since_ms: u64, actions: &[DebtAction]| {

@@ -4,24 +4,20 @@ use askama::Template;
 use axum::response::Response;
 use marquee_formats::forms::amount::format_for_input;
 use marquee_formats::forms::series::format_local_minute;
-use marquee_services::problem::Problem;
 use marquee_ledger::EventId;
 use marquee_ledger::pricing::promo_codes::PromoCode;
 use marquee_services::pricing::promo_management;
 use marquee_services::pricing::promo_management::PromoCodePatch;
+use marquee_services::problem::Problem;
 
 use super::{EventChoices, form_groups, page_path, parse_form};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{FormValues, FormView, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
 use crate::site::formatting::url_encode;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/promo_code.html")]

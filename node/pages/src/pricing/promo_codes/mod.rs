@@ -11,44 +11,29 @@ use futures_util::stream::{StreamExt, TryStreamExt};
 use jiff::tz::TimeZone;
 use marquee_formats::forms::amount::{normalize_currency_code, parse_amount};
 use marquee_http::extract::{Id, Query};
-use marquee_views::pricing::reductions::reduction_fields;
 use marquee_http::responses::streaming::stream_batches;
-use marquee_services::problem::Problem;
-use marquee_services::problem::kinds;
 use marquee_ledger::pricing::Reduction;
-use marquee_ledger::pricing::promo_codes::CodeChange;
-use marquee_ledger::pricing::promo_codes::CodeUsage;
-use marquee_ledger::pricing::promo_codes::MAX_CODE_CHARS;
-use marquee_ledger::pricing::promo_codes::MAX_CODE_TEXT_CHARS;
-use marquee_ledger::pricing::promo_codes::PromoCode;
+use marquee_ledger::pricing::promo_codes::{
+    CodeChange, CodeUsage, MAX_CODE_CHARS, MAX_CODE_TEXT_CHARS, PromoCode,
+};
 use marquee_ledger::{Currency, EventId, PerformanceId, VenueId};
 use marquee_services::pricing::promo_management;
-use marquee_services::pricing::promo_management::PercentInput;
-use marquee_services::pricing::promo_management::PromoCodeForm;
-use marquee_services::pricing::promo_management::WaivedFees;
+use marquee_services::pricing::promo_management::{PercentInput, PromoCodeForm, WaivedFees};
+use marquee_services::problem::{Problem, kinds};
 use marquee_state::sanitize::normalize_promo_code;
+use marquee_views::pricing::reductions::reduction_fields;
 use serde::Deserialize;
 
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
 use crate::back_office::forms::form_state::FormState;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::ROW_BATCH_SIZE;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
+use crate::back_office::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, Spreadsheet};
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
 use crate::site::formatting::url_encode;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const CODES_PER_PAGE: usize = 20;
 /// Maximum number of performances that a link can lead to. Buyers reach later ones from the event page.

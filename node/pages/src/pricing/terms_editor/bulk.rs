@@ -2,22 +2,19 @@
 
 use jiff::tz::TimeZone;
 use marquee_formats::forms::PartialTermsForm;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::TermsField;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::PriceCategory;
+use marquee_state::catalog::terms::{PartialTerms, TermsField};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::performance_input::field_for_pointer;
 use super::policies::{input, parse_numbers};
 use super::table::{NameScheme, PriceTable};
 use crate::back_office::access::OrganizerContext;
-use crate::catalog::events::bulk_change::check_upcoming;
-use crate::catalog::events::bulk_change::price_categories;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{FieldGroup, FormValues};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
+use crate::catalog::events::bulk_change::{check_upcoming, price_categories};
 
 /// Maximum number of rows, and of columns, that are read from a submitted price table.
 const GRID_SIDE_MAX: usize = 256;

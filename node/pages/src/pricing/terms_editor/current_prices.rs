@@ -7,11 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{Currency, EventId};
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsPrice;
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::terms::{PartialTerms, TermsField, TermsPrice};
 use marquee_state::catalog::validation::CONCESSIONS_MAX;
 
 use super::table::name_by_category;

@@ -22,12 +22,8 @@ use marquee_formats::forms::amount::normalize_currency_code;
 use marquee_ledger::Currency;
 use marquee_ledger::payments::iban::contains_mistyped_iban;
 use marquee_ledger::pricing::stock::Stock;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsSource;
 use marquee_state::catalog::entity::PriceCategory;
+use marquee_state::catalog::terms::{PartialTerms, ResolvedTerms, TermsField, TermsRequest, TermsSource};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::Permission;
 use marquee_texts::currency::is_known_currency;
@@ -37,16 +33,12 @@ use self::table::{NameScheme, join_keys};
 use super::rules_form::{self, SECTIONS};
 use super::terms_report::ReportView;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldGroup, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
 use crate::site::error_pages::ProblemView;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/sales_rules.html")]

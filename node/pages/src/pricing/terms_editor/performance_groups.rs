@@ -1,24 +1,17 @@
 //! The fields for a performance's terms, each with its inherited value and that value's source.
 
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsSource;
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::entity::{Aid, Format};
+use marquee_state::catalog::terms::{ResolvedTerms, TermsField, TermsSource};
 
 use super::performance_input::{EnteredTerms, INHERITED_CODES, INHERITED_TYPES, TAX_RATE};
 use super::policies;
 use super::table::ticket_types_field;
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
-use crate::pricing::list_conditions::choice_field;
-use crate::pricing::list_conditions::suits_event;
+use crate::pricing::list_conditions::{choice_field, suits_event};
 use crate::pricing::rules_form;
 
 /// The sales rules that these forms name but do not edit.
@@ -104,11 +97,7 @@ impl EnteredTerms {
     }
 
     /// Builds the checkboxes for the formats that suit the kind of event or are already set, if there are any.
-    pub(crate) fn formats_field(
-        &self,
-        localizer: &Localizer,
-        kind: EventKind,
-    ) -> Option<Field> {
+    pub(crate) fn formats_field(&self, localizer: &Localizer, kind: EventKind) -> Option<Field> {
         let formats = Format::ALL
             .iter()
             .copied()
@@ -215,11 +204,7 @@ pub(crate) fn describe_buyer_prices(localizer: &Localizer, resolved: &ResolvedTe
     localizer.with("form-buyer-pays", "price", &prices.join(", "))
 }
 
-pub(crate) fn source_label(
-    localizer: &Localizer,
-    resolved: &ResolvedTerms,
-    source: TermsSource,
-) -> String {
+pub(crate) fn source_label(localizer: &Localizer, resolved: &ResolvedTerms, source: TermsSource) -> String {
     localizer.t(match source {
         TermsSource::List => return describe_list(localizer, resolved),
         TermsSource::Organization => "form-source-organization",

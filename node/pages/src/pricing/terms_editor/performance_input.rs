@@ -6,30 +6,21 @@
 use std::collections::BTreeMap;
 
 use marquee_formats::forms::amount::normalize_currency_code;
-use marquee_formats::forms::{PartialTermsForm, TermsForm};
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsSource;
-use marquee_formats::forms::warnings::WarningContext;
 use marquee_formats::forms::currency::inherited_currency;
-use marquee_formats::forms::warnings::lost_charge_warnings;
-use marquee_formats::forms::warnings::terms_warnings;
+use marquee_formats::forms::warnings::{WarningContext, lost_charge_warnings, terms_warnings};
+use marquee_formats::forms::{PartialTermsForm, TermsForm};
 use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::rules::RuleChange;
-use marquee_state::catalog::terms::country_currency;
+use marquee_state::catalog::terms::{
+    ListChoice, PartialTerms, ResolvedTerms, TermsField, TermsRequest, TermsSource, country_currency,
+};
 use marquee_state::catalog::validation::FieldFaults;
 
-use super::policies;
 use super::table::{NameScheme, PriceTable, join_keys, name_by_position, price_text, split_keys};
-use super::{FieldNames, TermsEditor};
+use super::{FieldNames, TermsEditor, policies};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{FieldErrors, FormValues, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::pricing::rules_form;
@@ -187,10 +178,7 @@ pub(crate) fn blank_fields() -> FormValues {
 }
 
 /// Returns the values for an existing performance's overrides, to be completed by [`EnteredTerms::read`].
-pub(crate) fn stored_fields(
-    organizer: &OrganizerContext,
-    request: &TermsRequest,
-) -> FormValues {
+pub(crate) fn stored_fields(organizer: &OrganizerContext, request: &TermsRequest) -> FormValues {
     let resolved = organizer.writer.resolve_terms(request);
     let own = &request.inheritance.overrides;
     let columns = resolved.terms.concession_keys();

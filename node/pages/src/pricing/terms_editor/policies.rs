@@ -1,16 +1,11 @@
 //! The fields for cancellation, exchanges and limits, in every form that has them. A blank one is inherited.
 
 use marquee_formats::forms::PartialTermsForm;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::TermsField;
+use marquee_state::catalog::terms::{PartialTerms, TermsField};
 
 use super::TermsEditor;
 use super::table::NameScheme;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
+use crate::back_office::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues};
 use crate::back_office::localizer::Localizer;
 
 /// Each policy with its field name and the message keys of its label and hint.

@@ -6,23 +6,16 @@
 
 use marquee_ledger::Currency;
 use marquee_ledger::pricing::{FeeScope, PriceList, SaleKind, SalesRules, TierEnd};
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsPrice;
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::terms::{PartialTerms, TermsField, TermsPrice};
 use marquee_state::catalog::validation::CONCESSIONS_MAX;
 
 use super::table::{
     COMMON_TYPES, NameScheme, PriceTable, name_by_category, price_text, split_keys, ticket_types_field,
 };
 use super::{FieldNames, TermsEditor, is_rejected};
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 
@@ -31,11 +24,7 @@ const SUGGESTED_CURRENCIES: &str = "AED ARS AUD BRL CAD CHF CLP CNY COP CZK DKK 
 NZD PEN PHP PLN RON SAR SEK SGD THB TRY TWD UAH USD VND ZAR";
 
 /// Names a price's category, if it has one, and its ticket type.
-pub(crate) fn ticket_name(
-    localizer: &Localizer,
-    categories: &[PriceCategory],
-    price: &TermsPrice,
-) -> String {
+pub(crate) fn ticket_name(localizer: &Localizer, categories: &[PriceCategory], price: &TermsPrice) -> String {
     let ticket_type = localizer.concession_label(price.concession.as_deref().unwrap_or_default());
     match categories.iter().find(|category| price.category.as_ref() == Some(&category.key)) {
         Some(category) => format!("{}, {ticket_type}", category.name),

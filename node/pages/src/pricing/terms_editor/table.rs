@@ -5,20 +5,14 @@ use std::collections::BTreeMap;
 use marquee_cluster::replica::Replica;
 use marquee_formats::forms::amount::{format_for_input, parse_amount};
 use marquee_ledger::Currency;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::TermsPrice;
-use marquee_state::catalog::terms::TermsSource;
 use marquee_state::catalog::entity::PriceCategory;
+use marquee_state::catalog::terms::{ResolvedTerms, TermsPrice, TermsSource};
 use marquee_state::catalog::validation::CONCESSIONS_MAX;
 
 use super::performance_groups::source_label;
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldErrors;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::PriceCell;
-use crate::back_office::forms::form::PriceGrid;
-use crate::back_office::forms::form::PriceGridRow;
+use crate::back_office::forms::form::{
+    Field, FieldErrors, FieldOption, FormValues, PriceCell, PriceGrid, PriceGridRow,
+};
 use crate::back_office::localizer::Localizer;
 
 /// The ticket types that have a translated label.

@@ -1,19 +1,14 @@
 //! The sales report's attendance and no-shows, and their download.
 
 use axum::response::Response;
-use marquee_services::problem::Problem;
 use marquee_services::kinds;
-use marquee_services::reports::attendance::AttendanceReport;
-use marquee_services::reports::attendance::PerformanceAttendance;
-use marquee_services::reports::attendance::attendance_report;
+use marquee_services::problem::Problem;
+use marquee_services::reports::attendance::{AttendanceReport, PerformanceAttendance, attendance_report};
 
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Format;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::Spreadsheet;
-use crate::box_office::reports::ReportSection;
 use super::{OrganizerContext, ReportRequest};
 use crate::back_office::localizer::Localizer;
+use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet};
+use crate::box_office::reports::ReportSection;
 
 const TABLE: Spreadsheet =
     Spreadsheet { name: "attendance", columns: &["starts_at", "event", "tickets", "admitted", "no_shows"] };

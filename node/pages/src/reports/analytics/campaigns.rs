@@ -1,7 +1,7 @@
 //! The sales report's table of campaigns.
 
-use marquee_services::reports::queries::campaigns::CampaignReport;
 use marquee_ledger::Currency;
+use marquee_services::reports::queries::campaigns::CampaignReport;
 
 use crate::back_office::localizer::Localizer;
 

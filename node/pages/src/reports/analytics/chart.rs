@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::tz::TimeZone;
 use marquee_ledger::Currency;
-use marquee_ledger::reports::sales_totals::Day;
-use marquee_ledger::reports::sales_totals::DaySales;
+use marquee_ledger::reports::sales_totals::{Day, DaySales};
 use marquee_services::reports::analysis::add_daily_sales;
 
 use crate::back_office::localizer::Localizer;

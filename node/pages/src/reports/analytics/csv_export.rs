@@ -8,18 +8,17 @@ use axum::response::Response;
 use marquee_formats::amount::format_decimal;
 use marquee_formats::csv_escape::escape_formulas;
 use marquee_formats::csv_writer::CsvDialect;
-use marquee_services::problem::Problem;
 use marquee_http::extract::Query;
 use marquee_ledger::Currency;
-use marquee_ledger::reports::sales_totals::Day;
-use marquee_ledger::reports::sales_totals::DaySales;
+use marquee_ledger::reports::sales_totals::{Day, DaySales};
 use marquee_services::kinds;
+use marquee_services::problem::Problem;
 use marquee_services::reports::analysis::day_to_date;
 use marquee_texts::Language;
 
-use crate::back_office::spreadsheet;
 use super::{ReportQuery, ReportRequest};
 use crate::back_office::access::OrganizerContext;
+use crate::back_office::spreadsheet;
 
 /// The CSV separator and decimal mark of a language.
 struct CsvLocale {

@@ -5,12 +5,12 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use marquee_cluster::queries::indexed::Selection;
-use marquee_services::reports::queries::sales_statistics::SeatSalesCounts;
-use marquee_services::problem::Problem;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::catalog::capacity::fetch_inventories;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::problem::Problem;
+use marquee_services::reports::queries::sales_statistics::SeatSalesCounts;
 use marquee_services::sales::has_seats;
 use marquee_state::catalog::entity::Performance;
 

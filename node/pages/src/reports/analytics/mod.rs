@@ -13,6 +13,28 @@ mod season_sales;
 
 use std::sync::Arc;
 
+use askama::Template;
+use axum::response::Response;
+use futures_util::future::join4;
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use marquee_cluster::queries::indexed::{Gaps, Selection};
+use marquee_formats::datetime;
+use marquee_http::extract::Query;
+use marquee_ledger::reports::sales_totals::{Day, DaySales};
+use marquee_ledger::{Currency, EventId, PerformanceId};
+use marquee_services::problem::Problem;
+use marquee_services::reports::analysis::{SalesAnalysis, add_daily_sales, date_to_day};
+use marquee_services::reports::queries::campaigns::{CampaignReport, CampaignReportQuery};
+use marquee_services::reports::queries::sales_statistics::DayRange;
+use marquee_services::reports::queries::totals::SalesReportQuery;
+use marquee_services::reports::scope::{latest_performances, reported_selection};
+use marquee_services::sales::PerformanceDetails;
+use marquee_state::catalog::entity::Event;
+use marquee_state::sales_index::views::campaigns::CampaignSubject;
+use serde::Deserialize;
+
 use self::attendance::AttendanceView;
 use self::campaigns::CampaignTable;
 use self::chart::SalesChart;
@@ -20,38 +42,10 @@ pub(crate) use self::csv_export::export_sales_csv;
 use self::heat_map::HeatMap;
 use self::sales_pace::PaceChart;
 use self::season_sales::SeasonSales;
-use askama::Template;
-use axum::response::Response;
-use futures_util::future::join4;
-use jiff::Timestamp;
-use jiff::civil::Date;
-use jiff::tz::TimeZone;
-use marquee_services::reports::queries::campaigns::CampaignReport;
-use marquee_services::reports::queries::campaigns::CampaignReportQuery;
-use marquee_cluster::queries::indexed::{Gaps, Selection};
-use marquee_services::reports::queries::totals::SalesReportQuery;
-use marquee_services::reports::queries::sales_statistics::DayRange;
-use marquee_formats::datetime;
-use marquee_services::problem::Problem;
-use marquee_http::extract::Query;
-use marquee_ledger::reports::sales_totals::Day;
-use marquee_ledger::reports::sales_totals::DaySales;
-use marquee_ledger::{Currency, EventId, PerformanceId};
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::reports::analysis::SalesAnalysis;
-use marquee_services::reports::analysis::add_daily_sales;
-use marquee_services::reports::analysis::date_to_day;
-use marquee_services::reports::scope::latest_performances;
-use marquee_services::reports::scope::reported_selection;
-use marquee_state::catalog::entity::Event;
-use marquee_state::sales_index::views::campaigns::CampaignSubject;
-use serde::Deserialize;
-
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
-use crate::site::page_context::NavItem;
-use crate::site::page_context::PageLayout;
+use crate::site::page_context::{NavItem, PageLayout};
 
 /// Preset periods in days. 0 means all time.
 const PRESET_PERIOD_DAYS: [u32; 5] = [1, 7, 30, 90, 0];

@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_services::reports::queries::sales_statistics::SalesSummary;
-use marquee_services::problem::Problem;
-use marquee_ledger::reports::sales_totals::Day;
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_services::sales::PerformanceDetails;
+use marquee_ledger::reports::sales_totals::Day;
+use marquee_services::problem::Problem;
 use marquee_services::reports::analysis::date_to_day;
+use marquee_services::reports::queries::sales_statistics::SalesSummary;
+use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::entity::Performance;
 
 use super::chart::round_up_axis_max;
@@ -157,8 +157,7 @@ impl PaceChart {
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::reports::sales_totals::CurrencySales;
-use marquee_ledger::reports::sales_totals::DaySales;
+    use marquee_ledger::reports::sales_totals::{CurrencySales, DaySales};
 
     use super::*;
 

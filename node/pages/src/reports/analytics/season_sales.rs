@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_services::packages::queries::SeasonSalesQuery;
 use marquee_ledger::Currency;
 use marquee_ledger::reports::sales_totals::Day;
+use marquee_services::packages::queries::SeasonSalesQuery;
 
 use super::{OrganizerContext, ReportRequest, current_day};
 

@@ -2,18 +2,14 @@
 
 use marquee_cluster::payments::payment_mode::PaymentMode;
 use marquee_cluster::replica::Failure;
-use marquee_views::accounting::document_pdf::document_file_name;
-use marquee_views::accounting::document_pdf::render_with_details;
 use marquee_services::accounting::items::Donations;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
+use marquee_views::accounting::document_pdf::{document_file_name, render_with_details};
 
 use super::{BATCH_SIZE, ExportError, SellerExport};
-use crate::accounting::documents;
-use crate::accounting::donations;
-use crate::accounting::journal_export;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Row;
+use crate::accounting::{documents, donations, journal_export};
+use crate::back_office::spreadsheet::{Cell, Row};
 
 /// The columns that a host keeps of the money that it handled for a guest. The others describe the guest's sale.
 const HOST_COLUMNS: &[&str] = &[

@@ -4,15 +4,12 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use jiff::tz::TimeZone;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CardStatus;
+use marquee_ledger::gift_cards::{CardState, CardStatus};
 
 use super::folder::CsvFile;
 use super::{ExportError, ExportSummary, SellerExport};
-use crate::gift_cards::list::EXPORT;
-use crate::gift_cards::list::export_row;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Row;
+use crate::back_office::spreadsheet::{Cell, Row};
+use crate::gift_cards::list::{EXPORT, export_row};
 
 const MORE_COLUMNS: [&str; 5] = ["code", "visit_value", "per_performance", "covers_up_to", "venue"];
 

@@ -1,13 +1,12 @@
 //! The customer records, and the buyers and subscribers who have none.
 
-use marquee_services::customers::queries::customers::customer_totals;
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::tz::TimeZone;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::customers::contact::ContactDetails;
-use marquee_services::reports::seller_records::Person;
-use marquee_services::reports::seller_records::PersonKey;
+use marquee_services::customers::queries::customers::customer_totals;
+use marquee_services::reports::seller_records::{Person, PersonKey};
 
 use super::folder::CsvFile;
 use super::{ExportError, SellerExport, require_complete, yes_or_no};

@@ -6,10 +6,7 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::Path;
 
 use super::ExportError;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Row;
-use crate::back_office::spreadsheet::format_csv;
-use crate::back_office::spreadsheet::with_byte_order_mark;
+use crate::back_office::spreadsheet::{Cell, Row, format_csv, with_byte_order_mark};
 
 /// An empty directory for the files.
 pub struct ExportFolder<'f> {

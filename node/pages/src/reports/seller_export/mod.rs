@@ -15,15 +15,13 @@ use std::io;
 
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::replica::Failure;
-use marquee_services::problem::Problem;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
 use marquee_services::accounting::books::Books;
-use marquee_services::reports::seller_records::BATCH_SIZE;
-use marquee_services::reports::seller_records::VenueRecords;
-use marquee_services::reports::seller_records::list_performances;
-use marquee_services::sales::SalesService;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::problem::Problem;
+use marquee_services::reports::seller_records::{BATCH_SIZE, VenueRecords, list_performances};
+use marquee_services::sales::SalesService;
 
 pub use self::folder::{ExportFolder, Progress};
 use crate::back_office::spreadsheet::Cell;

@@ -2,29 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use marquee_services::reports::queries::extras::ExtrasQuery;
-use marquee_services::orders::queries::order_list::OrderFilter;
 use marquee_ledger::imports::OLD_BARCODE_SERIAL;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::Ticket;
-use marquee_ledger::orders::order::TicketStatus;
+use marquee_ledger::orders::order::{OrderStatus, Ticket, TicketStatus};
 use marquee_ledger::{BookingNumber, Order, PerformanceId, TicketId};
+use marquee_services::orders::queries::order_list::OrderFilter;
+use marquee_services::orders::view::{OrderView, ticket_status_name};
+use marquee_services::reports::queries::extras::ExtrasQuery;
 use marquee_services::reports::seller_records::VenueRecords;
+use marquee_services::sales::{PerformanceDetails, SalesService};
 use marquee_services::tickets::codes::TicketClaims;
-use marquee_services::orders::view::OrderView;
-use marquee_services::orders::view::ticket_status_name;
-use marquee_services::sales::PerformanceDetails;
-use marquee_services::sales::SalesService;
 use marquee_state::sales_index::views::customers::is_purchase;
 
 use super::{ExportError, ExportSummary, SellerExport, require_complete, seat_cells, yes_or_no};
-use crate::reports::csv_exports::RowUnit;
-use crate::reports::csv_exports::build_rows;
-use crate::reports::csv_exports::order_table;
-use crate::reports::order_reader::ExportedOrder;
-use crate::reports::order_reader::load_details;
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Row;
+use crate::back_office::spreadsheet::{Cell, Row};
+use crate::reports::csv_exports::{RowUnit, build_rows, order_table};
+use crate::reports::order_reader::{ExportedOrder, load_details};
 
 /// The importer reads the columns up to `barcode`.
 const TICKET_COLUMNS: &[&str] = &[

@@ -9,14 +9,13 @@ use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{Package, RenewalStatus};
 use marquee_ledger::{CustomerId, HallId};
-use marquee_services::reports::seller_records::VenueRecords;
-use marquee_services::customers::contacts::read_local_contacts;
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::customers::contacts::read_local_contacts;
+use marquee_services::reports::seller_records::VenueRecords;
 
 use super::folder::CsvFile;
 use super::{BATCH_SIZE, ExportError, SellerExport, require_complete, seat_cells};
-use crate::back_office::spreadsheet::Cell;
-use crate::back_office::spreadsheet::Row;
+use crate::back_office::spreadsheet::{Cell, Row};
 
 const COLUMNS: &[&str] = &[
     "series",

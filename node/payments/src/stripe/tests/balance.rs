@@ -2,14 +2,12 @@
 
 use axum::http::Uri;
 use jiff::Timestamp;
+use marquee_outbound::Secret;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 use crate::stripe::{Stripe, StripeOptions};
-use crate::BalanceKind;
-use crate::Money;
-use crate::PaymentGateway;
-use marquee_outbound::Secret;
+use crate::{BalanceKind, Money, PaymentGateway};
 
 fn object(category: &str, kind: &str, amount: i64, fees: [i64; 2], source: &Value) -> Value {
     json!({

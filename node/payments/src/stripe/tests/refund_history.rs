@@ -1,14 +1,12 @@
 //! Tests of ordering a payment's refunds by creation and failure.
 
 use axum::http::{StatusCode, Uri};
+use marquee_outbound::Secret;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 use crate::stripe::{Stripe, StripeOptions};
-use crate::GatewayError;
-use crate::IntentId;
-use crate::PaymentGateway;
-use marquee_outbound::Secret;
+use crate::{GatewayError, IntentId, PaymentGateway};
 
 /// Returns the history of three refunds that were created at seconds 10, 20 and 30. The first has failed, and the
 /// request for its balance transaction gets the given response.

@@ -40,10 +40,7 @@ impl ArchiveStore {
     }
 
     /// Returns every erasure, and at least the revocations after `restored`. Some may appear more than once.
-    pub async fn read_decisions(
-        &self,
-        restored: &RestoredPositions,
-    ) -> Result<DecisionList, ArchiveError> {
+    pub async fn read_decisions(&self, restored: &RestoredPositions) -> Result<DecisionList, ArchiveError> {
         let mut list = DecisionList { hash_key: self.erasure_hash_key(), ..DecisionList::default() };
         for (name, erasures) in self.read_objects::<Vec<Erasure>>(ERASURES, "").await? {
             let group = name.split('-').nth(1).and_then(parse_group);

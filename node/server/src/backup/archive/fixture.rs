@@ -3,14 +3,12 @@
 use bytes::Bytes;
 use marquee_config::ArchiveSettings;
 use marquee_replication::{GroupId, Level, NodeId};
+use marquee_state::backup::{BackupPreamble, BackupRecord, FORMAT_VERSION};
 use serde_json::json;
 use tempfile::TempDir;
 
 use super::ArchiveStore;
 use super::layout::{Chain, History, Mark, Segment, SnapshotId};
-use marquee_state::backup::BackupPreamble;
-use marquee_state::backup::BackupRecord;
-use marquee_state::backup::FORMAT_VERSION;
 
 pub(super) struct TestArchive {
     pub(super) store: ArchiveStore,

@@ -2,13 +2,10 @@
 
 use bytes::Bytes;
 use marquee_replication::GroupId;
-use marquee_state::backup::decode_record;
+use marquee_state::backup::{BackupPreamble, BackupRecord, FORMAT_VERSION, decode_record};
 use serde::{Deserialize, Serialize};
 
 use super::{ArchiveError, ArchiveStore};
-use marquee_state::backup::BackupPreamble;
-use marquee_state::backup::BackupRecord;
-use marquee_state::backup::FORMAT_VERSION;
 
 /// Number of hexadecimal digits in a history's id.
 pub(super) const HISTORY_ID_LENGTH: usize = 16;

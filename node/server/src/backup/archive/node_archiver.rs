@@ -9,6 +9,7 @@ use marquee_cluster::images::MASTERS_DIRECTORY;
 use marquee_cluster::replica::Replica;
 use marquee_http::App;
 use marquee_replication::{GroupId, NodeId, Store};
+use marquee_state::backup::{BackupPreamble, FORMAT_VERSION};
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::directory::{DIRECTORY_GROUP, KeyKind, SigningKeyRecord};
 use marquee_state::keys::random_bytes;
@@ -19,8 +20,6 @@ use tokio_util::sync::CancellationToken;
 use super::group_archiver::GroupArchiver;
 use super::layout::{HISTORY_ID_LENGTH, History};
 use super::{ArchiveError, ArchiveStore, retention};
-use marquee_state::backup::BackupPreamble;
-use marquee_state::backup::FORMAT_VERSION;
 use crate::node::backup_source;
 
 /// Interval at which new log entries and images are uploaded.

@@ -10,6 +10,7 @@ use marquee_cluster::placement::check::GroupHoldings;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::audit;
 use marquee_replication::{CommittedEntry, GroupId, NodeId, RestoredGroup};
+use marquee_state::backup::{BackupPreamble, BackupRecord, GroupAudit, GroupAudits};
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::machine::GroupStateMachine;
 use serde::de::DeserializeOwned;
@@ -20,12 +21,7 @@ use super::layout::{Chain, History, SnapshotId, decode_part_record};
 use super::{ArchiveError, ArchiveStore};
 use crate::backup::decisions::{DecisionList, RestoredPositions};
 use crate::backup::restore::{FinalGroups, LoadedGroups, RestoreSource, RestoreTarget, new_machine};
-use marquee_state::backup::BackupPreamble;
-use marquee_state::backup::BackupRecord;
-use marquee_state::backup::GroupAudit;
-use marquee_state::backup::GroupAudits;
-use crate::backup::RestoreBackupError;
-use crate::backup::StaleCopy;
+use crate::backup::{RestoreBackupError, StaleCopy};
 
 /// Number of objects that are downloaded at once.
 pub(super) const CONCURRENT_DOWNLOADS: usize = 16;
@@ -56,11 +52,7 @@ pub struct ArchiveSource {
 
 impl ArchiveSource {
     /// Chooses the history that covers `point`.
-    pub fn open(
-        runtime: Runtime,
-        store: ArchiveStore,
-        point: RestorePoint,
-    ) -> Result<Self, ArchiveError> {
+    pub fn open(runtime: Runtime, store: ArchiveStore, point: RestorePoint) -> Result<Self, ArchiveError> {
         let chosen = choose_history(runtime.block_on(read_histories(&store))?, &point)?;
         Ok(Self { runtime: Arc::new(runtime), store, chosen, point })
     }

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use marquee_config::{ArchiveKey, ArchiveSettings, SecretSource};
+use marquee_state::backup::encryption::{DecryptingReader, EncryptingWriter};
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
 use object_store::{ObjectStore, ObjectStoreExt};
@@ -19,8 +20,6 @@ use serde::de::DeserializeOwned;
 
 use super::{ArchiveError, directory, s3};
 use crate::backup::KeyFile;
-use marquee_state::backup::encryption::DecryptingReader;
-use marquee_state::backup::encryption::EncryptingWriter;
 
 /// Maximum size of an object, compressed or not.
 pub(super) const OBJECT_BYTES_MAX: usize = 64 << 20;

@@ -19,6 +19,7 @@ use std::sync::atomic::Ordering;
 use marquee_ledger::store::command_log;
 use marquee_ledger::store::read::Reader;
 use marquee_replication::{GroupId, Restoration};
+use marquee_state::backup::BackupPreamble;
 use marquee_state::directory::{DIRECTORY_GROUP, KeyKind};
 use marquee_state::key_ring::KeyRing;
 use marquee_state::keys::KeyFolder;
@@ -34,10 +35,7 @@ use super::erasures::{Erasure, apply_erasures, apply_everywhere, reconciliation_
 use super::restore::{
     FinalGroups, LoadedGroups, RestoreBackupError, RestoreSource, RestoreTarget, new_machine,
 };
-use super::ArchiveError;
-use super::ArchiveSource;
-use super::ArchiveStore;
-use marquee_state::backup::BackupPreamble;
+use super::{ArchiveError, ArchiveSource, ArchiveStore};
 
 /// The decisions that an archive lists.
 #[derive(Default)]

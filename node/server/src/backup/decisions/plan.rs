@@ -6,8 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::member::MemberCommand;
+use marquee_ledger::box_office::member::{ClerkPermissions, MemberCommand};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AccountId, FatalError, OfficeId, OrganizationId, Request};
 use marquee_replication::GroupId;

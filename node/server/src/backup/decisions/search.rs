@@ -96,9 +96,7 @@ const fn is_for_ledger(command: &Command) -> bool {
 }
 
 fn took_effect(state: &Snapshot, index: u64, command: &Command) -> Result<bool, Failure> {
-    use marquee_state::accounts::Outcome::CodeWrong;
-use marquee_state::accounts::Outcome::Ended;
-use marquee_state::accounts::Outcome::Session;
+    use marquee_state::accounts::Outcome::{CodeWrong, Ended, Session};
     if let Command::Ledger(request) = command {
         return Ok(state.ledger()?.has_accepted(index, request.key, &request.command)?);
     }

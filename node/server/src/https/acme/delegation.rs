@@ -6,14 +6,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use marquee_cluster::box_office::certificates::{OrderReply, OrderRequest, request_order};
 use marquee_cluster::membership::net::ClusterNetwork;
-use marquee_cluster::box_office::certificates::OrderReply;
-use marquee_cluster::box_office::certificates::OrderRequest;
-use marquee_cluster::box_office::certificates::request_order;
 use marquee_replication::NodeId;
 use marquee_services::NodeServices;
-use marquee_services::operations::Condition;
-use marquee_services::operations::ConditionKind;
+use marquee_services::operations::{Condition, ConditionKind};
 use marquee_services::organizations::host_names::staff_host;
 use tokio::sync::Mutex;
 use tokio::time::Instant;

@@ -21,13 +21,11 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use marquee_cluster::box_office::certificates::OrderHandler;
-use marquee_cluster::box_office::certificates::serve_orders;
+use marquee_cluster::box_office::certificates::{OrderHandler, serve_orders};
 use marquee_config::Acme;
 use marquee_http::App;
 use marquee_http::listener::tls;
-use marquee_http::listener::tls::Certificate;
-use marquee_http::listener::tls::TlsError;
+use marquee_http::listener::tls::{Certificate, TlsError};
 use marquee_state::secret_files::SecretFiles;
 use rustls::pki_types::pem::Error as PemError;
 use tokio::sync::{Mutex, Semaphore};

@@ -7,9 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use marquee_cluster::box_office::certificates::OrderHandler;
-use marquee_cluster::box_office::certificates::OrderReply;
-use marquee_cluster::box_office::certificates::OrderRequest;
+use marquee_cluster::box_office::certificates::{OrderHandler, OrderReply, OrderRequest};
 use marquee_http::listener::tls::parse_validity;
 use marquee_outbound::format_error_chain;
 use marquee_replication::NodeId;

@@ -5,8 +5,7 @@ use marquee_cluster::replica::Replica;
 use marquee_http::App;
 use marquee_replication::GroupId;
 use marquee_services::NodeServices;
-use marquee_services::operations::Condition;
-use marquee_services::operations::ConditionKind;
+use marquee_services::operations::{Condition, ConditionKind};
 use marquee_state::directory::SHARD_COUNT;
 
 use crate::backup::is_archived_here;

@@ -1,12 +1,11 @@
 //! Finds a group's stuck payments, failed refunds and open disputes.
 
-use marquee_services::payments::queries::debts::failed_refunds;
 use marquee_cluster::queries::ReadQuery;
-use marquee_services::payments::queries::payments::PendingPaymentsQuery;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
-use marquee_services::operations::Condition;
-use marquee_services::operations::ConditionKind;
 use marquee_ledger::OrderId;
+use marquee_services::operations::{Condition, ConditionKind};
+use marquee_services::payments::queries::debts::failed_refunds;
+use marquee_services::payments::queries::payments::PendingPaymentsQuery;
 use marquee_state::partition::Partition;
 
 const STUCK_AFTER_MS: u64 = super::STUCK_AFTER_MINUTES * 60_000;

@@ -1,12 +1,11 @@
 //! Reports that self-repair is paused or blocked. Only the directory's leader does, because it runs the controller.
 
+use marquee_cluster::placement::self_repair::RepairReportQuery;
 use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_cluster::placement::self_repair::RepairReportQuery;
 use marquee_http::App;
 use marquee_services::NodeServices;
-use marquee_services::operations::Condition;
-use marquee_services::operations::ConditionKind;
+use marquee_services::operations::{Condition, ConditionKind};
 use marquee_state::directory::DIRECTORY_GROUP;
 
 pub(super) fn report_obstacles(app: &App, led: &[Replica]) -> Result<(), Failure> {

@@ -1,13 +1,13 @@
 //! The comma-separated journal imports of Xero and Intuit. Each row is one line of an entry.
 
-use crate::Problem;
+use marquee_formats::csv_escape::escape_formulas;
+use marquee_formats::csv_writer::CsvDialect;
 use marquee_state::organizations::AccountMapping;
 use marquee_texts::{Language, Texts};
 
 use super::entries::{Entry, Line};
 use super::{SummaryFile, exceeds_limit};
-use marquee_formats::csv_escape::escape_formulas;
-use marquee_formats::csv_writer::CsvDialect;
+use crate::Problem;
 
 struct Layout {
     file_prefix: &'static str,

@@ -3,13 +3,13 @@
 //! A posting has exactly two accounts, so each line is posted against a clearing account, which ends every day at zero.
 
 use jiff::Timestamp;
-use crate::Problem;
+use marquee_formats::csv_writer::CsvDialect;
 use marquee_state::organizations::{AccountMapping, DatevClient};
 use marquee_texts::{Language, Texts};
 
 use super::entries::{Entry, Line};
 use super::{SummaryFile, exceeds_limit};
-use marquee_formats::csv_writer::CsvDialect;
+use crate::Problem;
 
 const COLUMN_COUNT: usize = 125;
 const HUNDREDTHS_MAX: u128 = 999_999_999_999;

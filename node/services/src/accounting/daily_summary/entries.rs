@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::civil::Date;
-use crate::accounting::queries::book_sums::BookSums;
 use marquee_ledger::Currency;
 use marquee_ledger::accounting::{Account, TaxClass};
 use marquee_ledger::pricing::Percent;
-use crate::Problem;
 use marquee_state::organizations::{AccountMapping, AccountingProgram};
 use marquee_texts::Texts;
 use marquee_texts::currency::decimal_places;
 
 use super::exceeds_limit;
+use crate::Problem;
+use crate::accounting::queries::book_sums::BookSums;
 
 /// An account's name and a tax rate.
 type LineKey = (&'static str, TaxClass);

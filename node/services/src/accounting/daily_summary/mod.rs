@@ -12,23 +12,16 @@ use jiff::civil::Date;
 use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::TaxClass;
 use marquee_ledger::{Currency, OrganizationId};
-use crate::accounting::books::Books;
-use crate::accounting::books::VenueBooks;
-use crate::accounting::balances::BalanceReport;
-use crate::reports::params::ReportPeriod;
-use crate::reports::params::invalid_param;
-use crate::reports::params::non_empty_param;
-use crate::accounting::settlement::open_books;
-use crate::accounting::settlement::period_days;
-use crate::accounting::settlement::select_period;
-use crate::Problem;
-use crate::RequestContext;
-use crate::kinds;
 use marquee_state::organizations::{AccountMapping, AccountingProgram};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use self::entries::{Entry, Figures};
+use crate::accounting::balances::BalanceReport;
+use crate::accounting::books::{Books, VenueBooks};
+use crate::accounting::settlement::{open_books, period_days, select_period};
+use crate::reports::params::{ReportPeriod, invalid_param, non_empty_param};
+use crate::{Problem, RequestContext, kinds};
 
 const PERIODS_PER_QUERY: usize = 200;
 

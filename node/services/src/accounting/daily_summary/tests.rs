@@ -1,12 +1,12 @@
 //! Parses the files back.
 
 use jiff::ToSpan;
-use crate::accounting::queries::book_sums::BookSums;
 use marquee_ledger::accounting::Account;
 use marquee_ledger::pricing::Percent;
-use crate::organizations::account_mapping::AccountMappingForm;
 
 use super::*;
+use crate::accounting::queries::book_sums::BookSums;
+use crate::organizations::account_mapping::AccountMappingForm;
 
 const REDUCED: TaxClass = TaxClass::Rate(Percent(70_000));
 /// The tax was rounded for each order, so it is one unit above 7 % of the sums.

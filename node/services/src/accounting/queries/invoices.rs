@@ -1,13 +1,10 @@
 //! Finds the venues at which invoices wait for required content.
 
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
 
 /// Returns the numbers of the venues at which the selected seller has waiting invoices.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]

@@ -2,10 +2,12 @@
 //!
 //! They return transactions [as entries](JournalRow::into_entry). Reports use [`books`](super::books) instead.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::accounting::{
     AccountingPeriod, Channel, JournalAccount, JournalEntry, JournalRow, JournalSelection, PaymentMethod,
     TaxClass,
@@ -13,11 +15,7 @@ use marquee_ledger::accounting::{
 use marquee_ledger::{Currency, OrganizationId, VenueId};
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::ReadQuery;
 use super::books::RowFilter;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Maximum number of entries or periods in one answer.
 pub const PAGE_SIZE_MAX: usize = 2_000;

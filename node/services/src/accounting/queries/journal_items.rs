@@ -1,22 +1,19 @@
 //! Queries of the donations and the ticket revenue in a venue's journal. They cover only the seller's own rows.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::accounting::{DonationChange, JournalRow, TicketRevenue};
 use marquee_ledger::money::TransactionCause;
 use marquee_ledger::pricing::LineKind;
 use marquee_ledger::{Currency, EventId, FatalError, OrderId};
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::ReadQuery;
-use super::journal::JournalFilter;
-use super::journal::PAGE_SIZE_MAX;
 use super::books::RowFilter;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
+use super::journal::{JournalFilter, PAGE_SIZE_MAX};
 
 /// Reads one page of donations. It can be short or empty without being the last.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -1,17 +1,14 @@
 //! Queries of the journal's entries without an order.
 
-use marquee_cluster::remote_query;
 use std::ops::Range;
 
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::OrganizationId;
 use marquee_ledger::accounting::statement::StatementEntry;
 use marquee_state::sales_index::Scope;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// The number of entries that one query examines.
 const SCAN_MAX: usize = 2_000;

@@ -1,14 +1,11 @@
 //! Finds the venues whose seats a box office's branches are selling.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::OfficeId;
 use marquee_replication::GroupId;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Fetches those of `venues` that have an open allotment at a branch in the group `host`.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -1,30 +1,20 @@
 //! Branch queries, answered by the venue's home node.
 
-use marquee_cluster::queries::ConfinedAccess;
-use marquee_cluster::remote_query;
 use std::collections::BTreeMap;
 
-use marquee_ledger::box_office::allotment::Allotment;
-use marquee_ledger::box_office::allotment::AllotmentGrant;
-use marquee_ledger::box_office::allotment::AllotmentStatus;
-use marquee_ledger::box_office::allotment::AutoAllotmentRule;
-use marquee_ledger::box_office::allotment::Branch;
-use marquee_ledger::box_office::member::Member;
-use marquee_ledger::box_office::member::OfficeRole;
+use marquee_cluster::queries::{ConfinedAccess, ReadQuery};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
+use marquee_ledger::box_office::allotment::{
+    Allotment, AllotmentGrant, AllotmentStatus, AutoAllotmentRule, Branch,
+};
+use marquee_ledger::box_office::member::{Member, OfficeRole};
 use marquee_ledger::box_office::till::LATE_SALE_WINDOW_MS;
+use marquee_ledger::catalog::terms::{PerformanceStatus, Terms};
 use marquee_ledger::pricing::promo_codes::PromoCode;
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::Terms;
-use marquee_ledger::AccountId;
-use marquee_ledger::AllotmentId;
-use marquee_ledger::OfficeId;
 use marquee_ledger::store::record;
+use marquee_ledger::{AccountId, AllotmentId, OfficeId};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Maximum number of new or changed allotments whose details one response includes.
 const GRANTS_MAX: usize = 16;

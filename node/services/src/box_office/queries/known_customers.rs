@@ -2,6 +2,8 @@
 //!
 //! The search stops at [`SUGGESTIONS_MAX`] people, so a common name does not cost more as the history grows.
 
+use marquee_cluster::queries::indexed::Selection;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{CustomerRef, is_same_text};
@@ -13,15 +15,10 @@ use marquee_state::sales_index::views::orders::split_recency;
 use marquee_state::sales_index::views::terms::{Person, Posting};
 use marquee_state::sales_index::{KeyRange, SalesIndex, Scope};
 
-use crate::orders::search::name_cost::NameScorer;
-use crate::orders::search::name_cost::UNMATCHED;
-use crate::orders::search::name_search::NameSearch;
-use crate::orders::search::similar_names::Subject;
-use crate::orders::search::similar_names::rank_names;
-use marquee_cluster::queries::indexed::Selection;
 use crate::customers::queries::people::PersonQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
+use crate::orders::search::name_cost::{NameScorer, UNMATCHED};
+use crate::orders::search::name_search::NameSearch;
+use crate::orders::search::similar_names::{Subject, rank_names};
 
 /// The most people that one search returns.
 pub const SUGGESTIONS_MAX: usize = 10;

@@ -1,14 +1,11 @@
 //! Reads a phone order for the node that renders its e-mail.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::HoldId;
 use marquee_ledger::box_office::phone_orders::PhoneOrder;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Fetches a reservation if it is open and has a payment link.
 #[derive(Debug, Clone, Serialize, Deserialize)]

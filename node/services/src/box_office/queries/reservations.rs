@@ -1,18 +1,16 @@
 //! Finds open reservations for the till, the back office and support.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_ledger::box_office::till::Reservation;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Hold, HoldId, PerformanceId};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
 use crate::orders::search::keywords::Keywords;
 
 /// Searches names, phone numbers and the e-mail addresses of payment links. It ignores the selection's seller,

@@ -9,10 +9,7 @@ mod reversals;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::Session;
-use marquee_ledger::box_office::till::Tender;
+use marquee_ledger::box_office::till::{Receipt, ReceiptEvent, Session, Tender};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{Currency, FatalError, OfficeId, OrganizationId, PerformanceId, TillId};
 

@@ -5,17 +5,11 @@ use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
 
 use marquee_ledger::accounting::{Channel, JournalRow, JournalSelection};
-use marquee_ledger::money::Initiator;
-use marquee_ledger::money::Item;
-use marquee_ledger::money::Movement;
-use marquee_ledger::money::Tender;
-use marquee_ledger::money::Transaction;
-use marquee_ledger::money::TransactionCause;
-use marquee_ledger::orders::history::Actor;
-use marquee_ledger::orders::history::OrderAction;
-use marquee_ledger::money::currency::PostingAccount;
 use marquee_ledger::box_office::allotment::Allotment;
 use marquee_ledger::box_office::till::INVOICE_METHOD;
+use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::money::{Initiator, Item, Movement, Tender, Transaction, TransactionCause};
+use marquee_ledger::orders::history::{Actor, OrderAction};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, OfficeId, Order, OrganizationId, PerformanceId, levels};
 

@@ -1,9 +1,7 @@
 //! The voids, returns and payouts of a till's receipts, for the clerk report and the closing.
 
+use marquee_ledger::box_office::till::{Receipt, ReceiptEvent, ReceiptLines};
 use marquee_ledger::orders::history::Actor;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::ReceiptLines;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Order, TillId};
 

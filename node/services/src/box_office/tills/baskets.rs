@@ -2,31 +2,23 @@
 
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::gift_cards::CardCode;
-use marquee_ledger::gift_cards::CardCredential;
-use marquee_ledger::gift_cards::MAX_CARDS_PER_PAYMENT;
-use marquee_ledger::command::Secret;
 use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::BasketAmounts;
-use marquee_ledger::box_office::till_basket::BasketItem;
-use marquee_ledger::box_office::till_basket::BasketTrade;
-use marquee_ledger::box_office::till_basket::TillBasket;
+use marquee_ledger::box_office::till_basket::{BasketAmounts, BasketItem, BasketTrade, TillBasket};
+use marquee_ledger::command::Secret;
+use marquee_ledger::gift_cards::{CardCode, CardCredential, MAX_CARDS_PER_PAYMENT};
 use marquee_ledger::{Command, OrderId, Outcome, PerformanceId, RequestKey};
 
-use crate::box_office::read_ledger;
-use super::receipts::IssuedReceipt;
-use crate::box_office::staff_access::TillClerk;
 use super::quotes::exchanged_order;
+use super::receipts::IssuedReceipt;
+use crate::box_office::read_ledger;
+use crate::box_office::staff_access::TillClerk;
+use crate::gift_cards::{
+    count_preprinted_code, credit_restriction, explain_used_card, find_card_for_clerk, parse_code,
+};
 use crate::organizations::shares::{lacks_comp_consent, lacks_refund_consent};
 use crate::organizations::suspension::{is_refund_frozen, is_suspended, refuse_unless_retry};
-use crate::gift_cards::count_preprinted_code;
-use crate::gift_cards::credit_restriction;
-use crate::gift_cards::explain_used_card;
-use crate::gift_cards::find_card_for_clerk;
-use crate::gift_cards::parse_code;
-use crate::sales::SalesError;
-use crate::sales::SalesService;
+use crate::sales::{SalesError, SalesService};
 use crate::{Problem, kinds};
 
 /// A basket to submit or quote.

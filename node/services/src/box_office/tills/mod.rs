@@ -14,24 +14,17 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_config::{TerminalKind, TillDevices};
 use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::ReceiptAnnotations;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
+use marquee_ledger::box_office::till::{DeviceJob, Operation, Receipt, ReceiptAnnotations, TillCommand};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{Money, RequestKey, TillId};
+use receipts::{TillReceipt, load_receipt};
+use terminal::CardResult;
 
 use super::customer_picks::SaleCustomer;
-use receipts::TillReceipt;
-use receipts::load_receipt;
 use super::staff_access::{StaffPermission, authorize};
-use terminal::CardResult;
 use super::{read_ledger, submit_action, submit_with_customer};
 use crate::organizations::shares::withheld_permissions;
-use crate::sales::SalesError;
-use crate::sales::unexpected_outcome;
+use crate::sales::{SalesError, unexpected_outcome};
 use crate::{Problem, RequestContext};
 
 /// The clerk who performs an operation.

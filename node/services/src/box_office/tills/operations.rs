@@ -2,30 +2,23 @@
 
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::money::TillSettlement;
-use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::box_office::member::ClerkPermission;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::Till;
-use marquee_ledger::box_office::till::TillTransaction;
+use marquee_ledger::box_office::till::{Operation, Return, Sale, Tender, Till, TillTransaction};
+use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::money::TillSettlement;
 use marquee_ledger::{Command, OrderId, Outcome, PerformanceId, RequestKey};
 
-use crate::box_office::customer_picks::SaleCustomer;
-use super::receipts::{IssuedReceipt, TillReceipt};
-use crate::box_office::staff_access::TillClerk;
-use super::quotes::exchanged_order;
-use crate::box_office::Parsed;
-use crate::box_office::read_ledger;
 use super as tills;
-use crate::organizations::shares::{lacks_refund_consent, withheld_permissions};
+use super::quotes::exchanged_order;
+use super::receipts::{IssuedReceipt, TillReceipt};
+use crate::box_office::customer_picks::SaleCustomer;
+use crate::box_office::staff_access::TillClerk;
+use crate::box_office::{Parsed, read_ledger};
 use crate::gift_cards::explain_used_card;
 use crate::holds::use_cases::seat_problem;
-use crate::sales::SalesError;
-use crate::sales::unexpected_outcome;
+use crate::organizations::shares::{lacks_refund_consent, withheld_permissions};
+use crate::sales::{SalesError, unexpected_outcome};
 use crate::{Problem, kinds};
 
 /// A sale, a return, or both.

@@ -3,17 +3,14 @@
 use std::collections::BTreeMap;
 
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CardStatus;
+use marquee_ledger::box_office::till::{Receipt, ReceiptEvent};
+use marquee_ledger::gift_cards::{CardState, CardStatus};
 use marquee_ledger::ids::CardId;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::ReceiptEvent;
 use marquee_ledger::{Order, OrderId, TicketId, TillId};
 
-use crate::box_office::read_ledger;
 use super::receipts::{ReceiptTickets, TillReceipt, load_card, load_receipt};
-use crate::box_office::staff_access::StaffPermission;
-use crate::box_office::staff_access::authorize;
+use crate::box_office::read_ledger;
+use crate::box_office::staff_access::{StaffPermission, authorize};
 use crate::{Problem, RequestContext};
 
 /// The time after a card's payment during which its code can be printed.

@@ -1,37 +1,27 @@
 //! A till's lookups of packages, renewals and cards, and its seat moves. The lookups read only this node's data, so they
 //! work offline.
 
-use crate::packages::seat_moves;
 use std::sync::Arc;
 
-use crate::orders::search::keywords::Keywords;
 use marquee_compile_once::compile_once;
-use marquee_ledger::gift_cards::products::CardProduct;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::CardStatus;
+use marquee_ledger::box_office::member::ClerkPermission;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
+use marquee_ledger::gift_cards::products::CardProduct;
+use marquee_ledger::gift_cards::{CardRefusal, CardState, CardStatus};
 use marquee_ledger::orders::history::Actor;
-use marquee_ledger::box_office::member::ClerkPermission;
 use marquee_ledger::packages::{Package, PackageOffer, Renewal, SeatMoveRefusal};
 use marquee_ledger::{OfficeId, OrderId, PackageId, PerformanceId, Refusal, RenewalId, RequestKey};
 
 use crate::box_office::contact_privacy::DetailsGuard;
 use crate::box_office::seating::Seating;
-use crate::box_office::staff_access::StaffPermission;
-use crate::box_office::staff_access::TillClerk;
-use crate::box_office::staff_access::authorize;
-use crate::box_office::staff_access::require_venue;
-use crate::box_office::Parsed;
-use crate::box_office::office_level;
-use crate::box_office::read_ledger;
-use crate::box_office::run_blocking;
-use crate::box_office::search;
-use crate::organizations::shares::lacks_refund_consent;
-use crate::gift_cards::find_card_for_clerk;
-use crate::gift_cards::parse_code;
+use crate::box_office::staff_access::{StaffPermission, TillClerk, authorize, require_venue};
+use crate::box_office::{Parsed, office_level, read_ledger, run_blocking, search};
 use crate::catalog::hall::HallMap;
+use crate::gift_cards::{find_card_for_clerk, parse_code};
+use crate::orders::search::keywords::Keywords;
+use crate::organizations::shares::lacks_refund_consent;
+use crate::packages::seat_moves;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// The products that a till sells besides single tickets.

@@ -2,24 +2,21 @@
 //! offline.
 
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_ledger::checkout::input::HoldOptions;
-use marquee_ledger::command::{CancellingParty, PricedSeat};
-use marquee_ledger::exchanges::ExchangeRefusal;
-use marquee_ledger::box_office::counter_pricing::PricedSale;
-use marquee_ledger::box_office::counter_pricing::SaleQuery;
+use marquee_ledger::box_office::counter_pricing::{PricedSale, SaleQuery};
 use marquee_ledger::box_office::payments::PaymentTotals;
 use marquee_ledger::box_office::till::Tender;
 use marquee_ledger::box_office::till_exchange::PricedReturn;
-use marquee_ledger::orders::purchase::TillPayment;
+use marquee_ledger::checkout::input::HoldOptions;
+use marquee_ledger::command::{CancellingParty, PricedSeat};
+use marquee_ledger::exchanges::ExchangeRefusal;
 use marquee_ledger::money::quote::Payout;
+use marquee_ledger::orders::purchase::TillPayment;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId};
 
 use crate::box_office::staff_access::TillClerk;
 use crate::box_office::staff_orders::load_order;
-use crate::box_office::Parsed;
-use crate::box_office::office_level;
-use crate::box_office::read_ledger;
+use crate::box_office::{Parsed, office_level, read_ledger};
 use crate::{NodeServices, Problem};
 
 /// The tickets to price, or a reservation.

@@ -4,22 +4,17 @@ use std::collections::BTreeSet;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
+use marquee_ledger::box_office::till::{Receipt, ReceiptAnnotations, ReceiptEvent};
 use marquee_ledger::gift_cards::CardState;
 use marquee_ledger::ids::CardId;
-use marquee_ledger::box_office::till::Receipt;
-use marquee_ledger::box_office::till::ReceiptAnnotations;
-use marquee_ledger::box_office::till::ReceiptEvent;
 use marquee_ledger::pricing::TaxTotal;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Order, TillId};
 
 use crate::box_office::reports::Reversals;
-use crate::box_office::staff_access::StaffPermission;
-use crate::box_office::staff_access::authorize;
+use crate::box_office::staff_access::{StaffPermission, authorize};
 use crate::box_office::staff_orders::StaffOrder;
-use crate::box_office::Parsed;
-use crate::box_office::read_ledger;
-use crate::box_office::run_blocking;
+use crate::box_office::{Parsed, read_ledger, run_blocking};
 use crate::{NodeServices, Problem, RequestContext};
 
 /// A receipt with the records that complete it. Amounts are in minor units.

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use marquee_cluster::images::ImageStore;
 use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, RequestKey};
 use marquee_images::MasterImage;
+use marquee_ledger::{AccountId, RequestKey};
 use marquee_state::catalog::cache::CatalogUsage;
 use marquee_state::catalog::images::{IMAGES_MAX, ImageEdit, ImageMetadataEdit, ImageOwner};
 use marquee_state::catalog::presentation::{CatalogImage, CropFocus, ImageHash, ImageRole};

@@ -4,10 +4,8 @@ use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
 use jiff::civil::Date;
-use crate::reports::queries::sales::Inventory;
-use crate::reports::queries::sales::InventoryQuery;
-use marquee_cluster::waiting_room::queue::RoomMode;
 use marquee_cluster::waiting_room::fetch_status;
+use marquee_cluster::waiting_room::queue::RoomMode;
 use marquee_compile_once::compile_once;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
@@ -23,6 +21,7 @@ use super::{Planner, Proposal, Slot, fingerprint};
 use crate::catalog::publishing::change_publication;
 use crate::catalog::scheduling::{HALL_IN_USE, IN_FLIGHT_MAX, NewPerformance};
 use crate::catalog::step_keys::derive_key;
+use crate::reports::queries::sales::{Inventory, InventoryQuery};
 use crate::{Problem, kinds};
 
 /// A new schedule for one version of a performance, or its deletion.

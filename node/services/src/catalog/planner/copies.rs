@@ -3,8 +3,6 @@
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use crate::holds::kill_queries::SeatKills;
-use crate::holds::kill_queries::SeatKillsQuery;
 use marquee_compile_once::compile_once;
 use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_ledger::{PerformanceId, RequestKey};
@@ -13,11 +11,10 @@ use marquee_state::catalog::entity::Performance;
 use super::changes::outdated;
 use super::{Planner, Proposal};
 use crate::Problem;
+use crate::catalog::capacity::{AreaEdit, change_capacity, read_areas};
 use crate::catalog::step_keys::derive_key;
-use crate::catalog::capacity::AreaEdit;
-use crate::catalog::capacity::change_capacity;
-use crate::catalog::capacity::read_areas;
 use crate::holds::inventory::kill_seats;
+use crate::holds::kill_queries::{SeatKills, SeatKillsQuery};
 
 /// Maximum number of performances whose seats are read or killed at the same time.
 const CONCURRENT_MAX: usize = 16;

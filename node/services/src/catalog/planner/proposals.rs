@@ -10,13 +10,11 @@ use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::{Event, Format, Performance, Schedule};
 use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::terms::{ListChoice, ResolvedTerms, TermsRequest};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::{Planner, Slot, add_days};
 use crate::catalog::scheduling::{HALL_IN_USE, SlotChecker, SlotStatus, find_existing};
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::TermsRequest;
 use crate::{Problem, kinds};
 
 /// The maximum number of performances in one change: a week of 40 halls with seven shows a day.

@@ -8,11 +8,9 @@ use jiff::civil::Date;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId};
 use marquee_state::catalog::entity::{Event, Performance};
+use marquee_state::catalog::terms::{Resolver, TermsRequest, TermsScope};
 
 use super::Planner;
-use marquee_state::catalog::terms::Resolver;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsScope;
 
 /// The number of days that the planner shows and publishes.
 pub const WEEK_DAYS: i64 = 7;

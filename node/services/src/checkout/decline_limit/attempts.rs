@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::holds::hold::CustomerKey;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::PaymentStatus;
+use marquee_ledger::orders::order::{Buyer, PaymentStatus};
 use marquee_ledger::{AccountId, HoldId, OrderId};
 
-use crate::payments::charges::is_card_decline;
 use crate::holds::unpaid_limit::ClientNetwork;
+use crate::payments::charges::is_card_decline;
 
 /// The time for which an attempt counts.
 const WINDOW_MS: u64 = 10 * 60_000;

@@ -12,15 +12,14 @@ pub(crate) use attempts::PaymentAttempts;
 use attempts::{Payer, Verdict};
 use http::StatusCode;
 use marquee_cluster::payments::card_testing::PaymentOutcome;
-use marquee_ledger::command::{PaymentChoice, Secret};
-use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::checkout::order_input::OrderPlacement;
+use marquee_ledger::command::{PaymentChoice, Secret};
+use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::{HoldId, OrderId, RequestKey};
 use tokio::time::{Instant, sleep};
 
-use crate::sales::SalesService;
 use crate::holds::unpaid_limit::ClientNetwork;
+use crate::sales::SalesService;
 use crate::{Problem, kinds};
 
 /// How long a request waits for the results of the payments that could still use up its limit.

@@ -4,15 +4,11 @@
 //! Each venue stores the request with its own orders, so a confirmation changes only what its author could see. Only the
 //! link of the request's venue is sent, so only that venue counts wrong codes.
 
-use crate::customers::queries::contacts::person_records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
 
-use crate::customers::queries::contacts::CustomerRecords;
-use crate::customers::queries::customer_lookup::FindPersonQuery;
 use marquee_cluster::queries::indexed::Selection;
-use crate::customers::queries::people::PersonQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
@@ -30,6 +26,9 @@ use marquee_state::partition::Partition;
 use super::{require_complete, submit};
 use crate::context::quotas::Quotas;
 use crate::customers::contacts::CustomerProfile;
+use crate::customers::queries::contacts::{CustomerRecords, person_records};
+use crate::customers::queries::customer_lookup::FindPersonQuery;
+use crate::customers::queries::people::PersonQuery;
 use crate::{Problem, RequestContext, kinds};
 
 const CODE_DIGITS: usize = 6;

@@ -8,20 +8,17 @@ use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{
     CustomerAction, CustomerCommand, CustomerRef, MAX_LISTED_RECORDS, is_same_text,
 };
-use marquee_ledger::privacy::erasure::Erasure;
-use marquee_ledger::privacy::erasure::ErasureScope;
-use marquee_ledger::privacy::erasure::RetainedData;
 use marquee_ledger::packages::{PackageAction, Renewal, RenewalStatus};
 use marquee_ledger::plural::counted;
+use marquee_ledger::privacy::erasure::{Erasure, ErasureScope, RetainedData};
 use marquee_ledger::{Command, Order, OrderId, PackageId, PerformanceId, RenewalId, RequestKey};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::Capability;
 
 use super::{authorize_manager, load_managed_customer, require_complete, submit, succeed_if_repeated};
 use crate::customers::contacts::CustomerProfile;
-use crate::packages;
 use crate::waitlist::offers::erase_selected_entries;
-use crate::{Problem, RequestContext, kinds};
+use crate::{Problem, RequestContext, kinds, packages};
 
 /// The effects of an erasure.
 pub struct ErasureReview {

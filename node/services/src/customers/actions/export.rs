@@ -2,16 +2,15 @@
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrderId;
+use marquee_ledger::accounting::documents::{Document, DocumentDetails};
 use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentDetails;
 use marquee_ledger::packages::{Package, Renewal};
 use marquee_state::organizations::Capability;
 
 use super::{authorize_manager, require_complete};
 use crate::customers::contacts::CustomerProfile;
-use crate::packages::find_package;
 use crate::orders::remote_records::RemoteRecords;
+use crate::packages::find_package;
 use crate::{Problem, RequestContext};
 
 /// A customer's data. The stored records contain secrets and other payers, which must not be rendered.

@@ -1,11 +1,8 @@
 //! Merging two customers, and moving a record to another customer. Neither sends anything.
 
-use crate::customers::queries::customer_lookup::find_person;
 use std::collections::BTreeSet;
 
 use marquee_cluster::audit_notes;
-use crate::customers::queries::customer_lookup::CustomerMatch;
-use crate::customers::queries::customer_lookup::FindPersonQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
@@ -19,8 +16,8 @@ use marquee_ledger::{CustomerId, RequestKey};
 use super::search::{find_matches, keep_first_people};
 use super::{load_managed_customer, require_complete, submit, succeed_if_repeated};
 use crate::box_office::customer_picks::format_pick;
-use crate::customers::contacts::CustomerProfile;
-use crate::customers::contacts::NamedCustomer;
+use crate::customers::contacts::{CustomerProfile, NamedCustomer};
+use crate::customers::queries::customer_lookup::{CustomerMatch, FindPersonQuery, find_person};
 use crate::{Problem, RequestContext, kinds};
 
 /// The fields that staff choose in a merge, with their names in forms and in the API.

@@ -9,13 +9,9 @@ mod export;
 mod merging;
 mod search;
 
-use crate::customers::queries::customer_lookup::find_person;
 use std::collections::BTreeSet;
 
 use marquee_cluster::audit_notes;
-use crate::customers::queries::customer_lookup::BuyerData;
-use crate::customers::queries::customer_lookup::BuyerDataQuery;
-use crate::customers::queries::customer_lookup::FindPersonQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
@@ -38,8 +34,8 @@ pub use self::merging::{
 };
 pub use self::search::find_unlisted_customers;
 use super::contacts::{CustomerProfile, NamedCustomer, correct_contact, load_customer};
-use crate::sales::input::NAME_CHARS_MAX;
-use crate::sales::input::validate_line;
+use crate::customers::queries::customer_lookup::{BuyerData, BuyerDataQuery, FindPersonQuery, find_person};
+use crate::sales::input::{NAME_CHARS_MAX, validate_line};
 use crate::{Problem, RequestContext, kinds};
 
 /// The fields that staff correct. `None` keeps a field.

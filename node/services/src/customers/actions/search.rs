@@ -1,13 +1,8 @@
 //! Searching for people with the till's lookup. The customer list has only one row for each buyer's e-mail address.
 
-use crate::customers::queries::customer_lookup::find_person;
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
-use crate::customers::queries::customer_lookup::CustomerMatch;
-use crate::customers::queries::customer_lookup::CustomerSearchQuery;
-use crate::customers::queries::customer_lookup::FindPersonQuery;
-use crate::customers::queries::customers::Customer;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_compile_once::compile_once;
 use marquee_ledger::customers::contact_records::CustomerRecord;
@@ -16,6 +11,10 @@ use marquee_state::organizations::Grant;
 
 use crate::RequestContext;
 use crate::customers::contacts::NamedCustomer;
+use crate::customers::queries::customer_lookup::{
+    CustomerMatch, CustomerSearchQuery, FindPersonQuery, find_person,
+};
+use crate::customers::queries::customers::Customer;
 
 /// The most results of a search. A longer search text finds the others.
 const MATCHES_MAX: usize = 20;

@@ -1,9 +1,11 @@
 //! Selects customers by their tickets and their last purchase.
 
-use marquee_cluster::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_ledger::packages::Package;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{EventId, FatalError, Order, PackageId};
@@ -13,10 +15,6 @@ use marquee_state::sales_index::views::orders::{OrderList, split_recency};
 use serde::{Deserialize, Serialize};
 
 use super::customers::{CustomerCursor, CustomerReader};
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
 
 /// The most orders of an event, or subscriptions, that a group reads to name an audience at once.
 const MEMBER_RECORDS_MAX: usize = 2_000;

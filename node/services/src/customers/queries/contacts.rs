@@ -1,9 +1,11 @@
 //! The records and [contact details](marquee_ledger::customers::contact) of a customer, and their lookup by e-mail address.
 
-use marquee_cluster::remote_query;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_compile_once::compile_once;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
@@ -17,13 +19,7 @@ use marquee_state::sales_index::views::customers::is_purchase;
 use serde::{Deserialize, Serialize};
 
 use super::customers::{CustomerOrders, CustomerReader};
-use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
 use super::people::PersonQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Fetches the records of each e-mail address, in the same sequence. If people share one, it selects the buyer of the
 /// newest record. To select a person, use [`PersonQuery`].
@@ -227,7 +223,8 @@ impl IndexQuery for ContactsQuery {
 
 /// Returns the records of each e-mail address at all selected venues. They are empty below feature level 21.
 #[compile_once]
-pub async fn customer_records(replica: &Replica,
+pub async fn customer_records(
+    replica: &Replica,
     selection: &Selection,
     query: ContactsQuery,
 ) -> (Vec<CustomerRecords>, Gaps) {
@@ -244,7 +241,11 @@ pub async fn customer_records(replica: &Replica,
 
 /// Returns the records of one person at all selected venues.
 #[compile_once]
-pub async fn person_records(replica: &Replica, selection: &Selection, query: PersonQuery) -> (CustomerRecords, Gaps) {
+pub async fn person_records(
+    replica: &Replica,
+    selection: &Selection,
+    query: PersonQuery,
+) -> (CustomerRecords, Gaps) {
     let (groups, gaps) = replica.query_index(selection, query).await;
     let mut records = CustomerRecords::default();
     groups.into_iter().for_each(|part| records.merge(part));

@@ -4,11 +4,11 @@
 //! the next purchases that are their buyers' latest in that group. Then all groups return these buyers' sums. A customer
 //! is listed in the batch that spans their latest purchase of all.
 
-use crate::customers::queries::listed_details::listed_details;
-use crate::customers::queries::customers::customer_totals;
-use marquee_cluster::remote_query;
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_compile_once::compile_once;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::{FatalError, OrderId};
@@ -18,22 +18,13 @@ use marquee_state::sales_index::views::orders::{OrderList, Recency, split_recenc
 use marquee_state::sales_index::views::terms::Person;
 use serde::{Deserialize, Serialize};
 
+use crate::customers::queries::audiences::{Audience, AudienceMatchesQuery, AudienceMembersQuery};
+use crate::customers::queries::customers::{
+    Customer, CustomerCursor, CustomerReader, cursor_position, customer_totals,
+};
+use crate::customers::queries::listed_details::{ListedDetails, listed_details};
 use crate::orders::search::keywords::Keywords;
 use crate::orders::search::name_search::NameSearch;
-use crate::customers::queries::audiences::Audience;
-use crate::customers::queries::audiences::AudienceMatchesQuery;
-use crate::customers::queries::audiences::AudienceMembersQuery;
-use crate::customers::queries::customers::Customer;
-use crate::customers::queries::customers::CustomerCursor;
-use crate::customers::queries::customers::CustomerReader;
-use crate::customers::queries::customers::cursor_position;
-use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use crate::customers::queries::listed_details::ListedDetails;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// The most candidates that a group returns at once.
 const GROUP_CANDIDATES_MAX: usize = 500;
@@ -192,7 +183,8 @@ impl CustomerScan {
         let (emails, stopped_at) = self.next_emails(count).await;
         let candidate_count = emails.len();
         let emails = self.with_tickets(emails).await;
-        let (totals, gaps) = customer_totals(&self.replica, &self.selection, emails, self.query.as_of_ms).await;
+        let (totals, gaps) =
+            customer_totals(&self.replica, &self.selection, emails, self.query.as_of_ms).await;
         self.add_gaps(gaps);
         let search = Search::new(&self.query);
         let mut customers = Vec::<Customer>::new();

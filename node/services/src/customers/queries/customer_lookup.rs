@@ -1,28 +1,24 @@
 //! The queries with which any full node serves a customer's page and its actions.
 
-use marquee_cluster::remote_query;
 use std::time::Duration;
 
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_compile_once::compile_once;
+use marquee_ledger::accounting::documents::{Document, DocumentDetails};
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{Customer, CustomerRef};
-use marquee_ledger::accounting::documents::Document;
-use marquee_ledger::accounting::documents::DocumentDetails;
-use marquee_ledger::privacy::erasure::RetainedData;
 use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::privacy::erasure::RetainedData;
 use marquee_ledger::{EventId, OrderId};
 use marquee_state::partition::Partition;
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
 use super::people::PersonQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 use crate::box_office::queries::known_customers::suggest_customers;
 
 /// How long a lookup waits for the venue's leader before it reads this node's standby.

@@ -1,8 +1,10 @@
 //! The totals and orders of customers. A customer is an e-mail address, whatever its case, that has bought tickets.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeMap;
 
+use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_compile_once::compile_once;
 use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_ledger::store::read::Reader;
@@ -12,12 +14,6 @@ use marquee_state::sales_index::views::orders::{Recency, recency, split_recency}
 use marquee_state::sales_index::{SalesIndex, Scope, View};
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 use crate::orders::queries::purchase_rows::PurchaseRows;
 
 /// A position in a list of customers or of their orders: the time and id of a purchase. It contains no personal data.
@@ -132,7 +128,8 @@ impl CustomerOrdersQuery {
 /// Returns the totals of each distinct e-mail address, which must be in lowercase. The totals end with the last
 /// purchase as of `as_of_ms`.
 #[compile_once]
-pub async fn customer_totals(replica: &Replica,
+pub async fn customer_totals(
+    replica: &Replica,
     selection: &Selection,
     emails: Vec<String>,
     as_of_ms: u64,
@@ -156,7 +153,8 @@ pub async fn customer_totals(replica: &Replica,
 
 /// Returns a page of a customer's orders from all selected venues.
 #[compile_once]
-pub async fn customer_orders(replica: &Replica,
+pub async fn customer_orders(
+    replica: &Replica,
     selection: &Selection,
     query: CustomerOrdersQuery,
 ) -> (CustomerOrders, Gaps) {
@@ -175,9 +173,8 @@ pub async fn customer_orders(replica: &Replica,
     if page.orders.len() > limit {
         page.orders.truncate(limit);
         page.next = page.orders.last().map(position);
-        page.used_tickets.retain(|ticket| {
-            is_per_purchase || page.orders.iter().any(|order| order.id == ticket.order())
-        });
+        page.used_tickets
+            .retain(|ticket| is_per_purchase || page.orders.iter().any(|order| order.id == ticket.order()));
     }
     (page, gaps)
 }

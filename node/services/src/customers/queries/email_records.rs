@@ -1,8 +1,10 @@
 //! Finds the customers and records of an e-mail address at all sellers, for an erasure or an account's new e-mail address.
 
-use marquee_cluster::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{Customer, RecordPerson, is_same_text};
 use marquee_ledger::store::read::Reader;
@@ -11,10 +13,6 @@ use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use super::customers::CustomerReader;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
 
 /// Fetches the customers who have an e-mail address as any of theirs.
 #[derive(Debug, Clone, Serialize, Deserialize)]

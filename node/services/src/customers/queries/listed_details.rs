@@ -3,24 +3,20 @@
 //! A row is an e-mail address, which several people can share. It has the name of the last purchase, so it gets that
 //! buyer's details: the purchase's venue identifies the person, and then all venues return their details.
 
+use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_compile_once::compile_once;
+use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
-use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, OrderId};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use super::customers::{Customer, CustomerReader};
-use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
 use super::people::PersonQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// The data of a listed customer beside their totals.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -107,7 +103,8 @@ impl IndexQuery for ListedDetailsQuery {
 
 /// Returns the details of each customer, in the same sequence.
 #[compile_once]
-pub(crate) async fn listed_details(replica: &Replica,
+pub(crate) async fn listed_details(
+    replica: &Replica,
     selection: &Selection,
     customers: &[Customer],
 ) -> (Vec<ListedDetails>, Gaps) {

@@ -2,9 +2,11 @@
 //!
 //! [`Reader::customer_of`] decides within a venue. Venues are joined by e-mail address and name.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::customers::{Customer, CustomerRef, RecordPerson, is_same_text};
@@ -21,10 +23,6 @@ use serde::{Deserialize, Serialize};
 
 use super::contacts::CustomerRecords;
 use super::customers::{CustomerReader, cursor_position};
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
 
 /// Fetches all records of the person that one record leads to.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -1,21 +1,16 @@
 //! Lists the marketing consents that have ended, oldest first, so that a mailing tool can remove them.
 
-use super::customers::customer_totals;
-use marquee_cluster::remote_query;
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrderId;
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
-use super::customers::CustomerReader;
-use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
+use super::customers::{CustomerReader, customer_totals};
 
 /// A position in the list: a time in Unix milliseconds, and an order. It contains no personal data.
 pub type WithdrawalCursor = (u64, OrderId);
@@ -119,7 +114,8 @@ impl IndexQuery for WithdrawalsQuery {
 /// Returns the withdrawals at about `limit` positions behind `after`, except those of e-mail addresses that have
 /// consent now. Requires feature level 22.
 #[compile_once]
-pub async fn withdrawals(replica: &Replica,
+pub async fn withdrawals(
+    replica: &Replica,
     selection: &Selection,
     after: WithdrawalCursor,
     limit: usize,
@@ -139,8 +135,7 @@ pub async fn withdrawals(replica: &Replica,
     gaps.merge(more_gaps);
     let mut listed = BTreeSet::new();
     withdrawals.retain(|withdrawal| {
-        let Ok(index) = customers.binary_search_by(|customer| customer.email.cmp(&withdrawal.email))
-        else {
+        let Ok(index) = customers.binary_search_by(|customer| customer.email.cmp(&withdrawal.email)) else {
             return true;
         };
         // A withdrawal is copied to several orders, and its last copy stands for all.

@@ -1,20 +1,14 @@
 //! Queries of a venue's gift cards, credit and passes.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
-use marquee_ledger::gift_cards::CardComparison;
-use marquee_ledger::gift_cards::CardCredential;
-use marquee_ledger::gift_cards::CardEntry;
-use marquee_ledger::gift_cards::CardRefusal;
-use marquee_ledger::gift_cards::CardState;
-use marquee_ledger::gift_cards::ImportedCard;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
+use marquee_ledger::gift_cards::{
+    CardComparison, CardCredential, CardEntry, CardRefusal, CardState, ImportedCard,
+};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{OrderId, OrganizationId};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// The number of cards that a list reads at a time.
 const BATCH: usize = 200;

@@ -1,15 +1,12 @@
 //! The gift cards and passes that a purchase has sold, for its booking page, PDF and e-mail.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::gift_cards::CardState;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{Order, OrderId};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Reads the card sales in an order's purchase.
 #[derive(Debug, Clone, Serialize, Deserialize)]

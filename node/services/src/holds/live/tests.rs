@@ -5,9 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_ledger::change::{SeatChange, SeatStatus};
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::SourceProgress;
+use marquee_ledger::operations::migration::{MigrationPhase, MigrationState, SourceProgress};
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::store::read::Availability;
 use marquee_ledger::{Change, OrderId, PerformanceId};

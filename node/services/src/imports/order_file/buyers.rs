@@ -2,13 +2,12 @@
 
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::orders::order::Buyer;
-use crate::sales::input::NAME_CHARS_MAX;
-use crate::sales::input::validate_line;
 use marquee_state::accounts::EmailAddress;
 
 use super::columns::Field;
 use super::table::Row;
 use super::{CellError, OrderFile};
+use crate::sales::input::{NAME_CHARS_MAX, validate_line};
 
 /// A file gets no further notes about single cells once it has this many notes.
 const NOTES_MAX: usize = 1_000;

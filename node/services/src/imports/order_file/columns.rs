@@ -3,12 +3,10 @@
 use std::collections::BTreeMap;
 
 use csv::StringRecord;
+use marquee_formats::csv_table::header::split_currency;
+use marquee_formats::table::{COLUMNS_MAX, NAME_BYTES_MAX};
 use marquee_search::fold::fold;
 use marquee_state::quoted::QuotedText;
-
-use marquee_formats::csv_table::header::split_currency;
-use marquee_formats::table::COLUMNS_MAX;
-use marquee_formats::table::NAME_BYTES_MAX;
 
 macro_rules! fields {
     ($visibility:vis, $($field:ident $name:literal $aliases:literal,)*) => {

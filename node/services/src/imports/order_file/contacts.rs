@@ -1,8 +1,8 @@
 //! Reads a row's phone numbers, postal address and notes.
 
+use marquee_formats::datetime;
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_search::places::Country;
-use crate::imports::orders::join_details;
 
 use super::OrderFile;
 use super::columns::Field;
@@ -10,7 +10,7 @@ use super::postal::{PostalAddress, lacks_leading_zero, lacks_trunk_prefix};
 use super::preview::{without_digit_grouping, without_zero_decimals};
 use super::table::Row;
 use super::values::{is_unreadable, unprotect};
-use marquee_formats::datetime;
+use crate::imports::orders::join_details;
 
 /// The results of broken formulas. A spreadsheet reads a phone number with a plus sign as a formula.
 const SPREADSHEET_ERRORS: [&str; 11] = [

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use marquee_formats::import::patch::common_ticket_type;
 use marquee_ledger::command::SeatOrArea;
 use marquee_search::fold::fold;
 use marquee_state::catalog::entity::Performance;
@@ -15,7 +16,6 @@ use super::seats::SeatFinder;
 use super::table::Row;
 use super::values::Status;
 use super::{CellError, ReadOptions};
-use marquee_formats::import::patch::common_ticket_type;
 
 /// Decides the rows of a file of sold tickets.
 pub(super) struct RowDecider<'a> {

@@ -27,9 +27,7 @@ pub(crate) mod values;
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::replica::Replica;
-use crate::problem::FieldError;
-use crate::imports::orders::FileOrder;
-use crate::imports::orders::ImportReport;
+use marquee_formats::import::Encoding;
 use marquee_state::organizations::Grant;
 
 use self::columns::{Columns, Field, SheetField};
@@ -39,7 +37,8 @@ use self::orders::OrderBuilder;
 use self::performances::PerformanceFinder;
 pub use self::preview::{ImportSample, UnusedColumn};
 use self::table::Table;
-use marquee_formats::import::Encoding;
+use crate::imports::orders::{FileOrder, ImportReport};
+use crate::problem::FieldError;
 
 /// The fields to which a column can be mapped.
 pub const FIELD_NAMES: &[&str] = columns::FIELD_NAMES.split_at(Field::Series as usize).0;

@@ -5,16 +5,14 @@ use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
 use marquee_cluster::replica::Replica;
+use marquee_formats::amount::format_decimal;
+use marquee_formats::datetime::ConventionDetector;
 use marquee_ledger::command::{SeatOrArea, Secret};
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::customers::is_same_text;
-use marquee_ledger::imports::ImportedOrder;
-use marquee_ledger::imports::ImportedTicket;
-use marquee_ledger::imports::MAX_BATCH_TICKETS;
+use marquee_ledger::imports::{ImportedOrder, ImportedTicket, MAX_BATCH_TICKETS};
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{HallId, PerformanceId};
-use crate::imports::orders::FileOrder;
-use crate::imports::orders::contradicts;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatMap;
 use marquee_state::keys::random_bytes;
@@ -30,8 +28,7 @@ use super::seats::{SeatFinder, describe_places};
 use super::table::{Row, Table};
 use super::values::{Status, is_ambiguous_date, parse_past_ms};
 use super::{CellError, OrderFile, ReadOptions};
-use marquee_formats::amount::format_decimal;
-use marquee_formats::datetime::ConventionDetector;
+use crate::imports::orders::{FileOrder, contradicts};
 
 /// Maximum number of seats in all halls of a file, which bounds the memory for their labels.
 const HALL_SEATS_MAX: usize = 300_000;

@@ -1,5 +1,7 @@
 //! Expands a row that stands for a whole party, with a quantity or with seats such as `1-2`, into its tickets.
 
+use marquee_formats::datetime;
+use marquee_formats::numbers::parse_integer;
 use marquee_ledger::Currency;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::imports::MAX_BATCH_TICKETS;
@@ -9,8 +11,6 @@ use super::columns::Field;
 use super::mapping::{Decision, ImportValueKind, Omission, ValueList, require};
 use super::seats::SeatFinder;
 use super::table::Row;
-use marquee_formats::datetime;
-use marquee_formats::numbers::parse_integer;
 
 /// Maximum number of tickets that quantities and seat ranges add to a file's rows.
 const ADDED_TICKETS_MAX: usize = 100_000;

@@ -7,6 +7,10 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_cluster::replica::Replica;
+use marquee_formats::csv_table::start_time::StartTimeCells;
+use marquee_formats::datetime;
+use marquee_formats::datetime::ConventionDetector;
+use marquee_formats::import::builder::format_local_time;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{PerformanceId, VenueId};
 use marquee_search::fold::fold;
@@ -20,10 +24,6 @@ use super::CellError;
 use super::columns::Field;
 use super::mapping::{Decision, LEAVE_OUT};
 use super::table::{Row, Table};
-use marquee_formats::csv_table::start_time::StartTimeCells;
-use marquee_formats::datetime;
-use marquee_formats::datetime::ConventionDetector;
-use marquee_formats::import::builder::format_local_time;
 
 /// Maximum number of performances in a file, including unknown ones.
 pub(super) const PERFORMANCES_MAX: usize = 10_000;

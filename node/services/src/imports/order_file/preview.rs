@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::problem::FieldError;
 use marquee_state::quoted::{QuotedText, abbreviate};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -11,6 +10,7 @@ use super::OrderFile;
 use super::columns::SheetField;
 use super::mapping::CELL_BYTES_MAX;
 use super::table::Table;
+use crate::problem::FieldError;
 
 const SAMPLE_ROWS: usize = 5;
 /// A spreadsheet replaces the further digits of a number with zeros.

@@ -7,8 +7,6 @@ use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::packages::{PackagePrice, Subscriber};
 use marquee_search::fold::fold;
-use crate::imports::orders::People;
-use crate::imports::orders::contradicts;
 use marquee_state::catalog::seat_map::SeatMap;
 
 use super::buyers::describe_buyer;
@@ -19,6 +17,7 @@ use super::seats::{SeatFinder, describe_places};
 use super::table::{Row, Table};
 use super::values::Status;
 use super::{CellError, OrderFile, ReadOptions};
+use crate::imports::orders::{People, contradicts};
 
 /// The fields to which a column can be mapped.
 pub const FIELD_NAMES: &[&str] = &[

@@ -6,21 +6,17 @@ use std::path::Path;
 
 use csv::StringRecord;
 use flate2::bufread::MultiGzDecoder;
+use marquee_formats::import::source::ZIP_SIGNATURE;
+use marquee_formats::import::{Encoding, SourceFile};
+use marquee_formats::table::{
+    HeaderRule, TableReader, header_candidates, is_blank, is_totals_word, starts_with_totals_word,
+};
+use marquee_formats::workbook;
+use marquee_formats::workbook::TableKind;
 
 use super::columns::{Columns, Field, SheetField};
 use super::mapping::CELL_BYTES_MAX;
 use super::{ROWS_MAX, TEXT_BYTES_MAX};
-use marquee_formats::import::source::ZIP_SIGNATURE;
-use marquee_formats::import::Encoding;
-use marquee_formats::import::SourceFile;
-use marquee_formats::table::HeaderRule;
-use marquee_formats::table::TableReader;
-use marquee_formats::table::header_candidates;
-use marquee_formats::table::is_blank;
-use marquee_formats::table::is_totals_word;
-use marquee_formats::table::starts_with_totals_word;
-use marquee_formats::workbook;
-use marquee_formats::workbook::TableKind;
 
 /// The limits fit 100,000 rows of 64 columns. The XML is streamed, so its size only costs time.
 const WORKBOOK: TableKind = TableKind {

@@ -3,6 +3,10 @@
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
+use marquee_formats::amount::parse_minor_units;
+use marquee_formats::datetime::{ConventionDetector, DateTimeConventions};
+use marquee_formats::forms::amount::normalize_currency_code;
+use marquee_formats::{datetime, workbook};
 use marquee_ledger::imports::MAX_TEXT_BYTES;
 use marquee_search::fold::fold;
 use marquee_state::quoted::QuotedText;
@@ -11,12 +15,6 @@ use super::CellError;
 use super::columns::{Field, SheetField};
 use super::performances::DATE_ORDER_COUNTRIES;
 use super::table::Row;
-use marquee_formats::amount::parse_minor_units;
-use marquee_formats::datetime;
-use marquee_formats::datetime::ConventionDetector;
-use marquee_formats::datetime::DateTimeConventions;
-use marquee_formats::forms::amount::normalize_currency_code;
-use marquee_formats::workbook;
 
 const YES: &str = "yes,y,true,1,x,ja,j,wahr,si,verdadero";
 const NO: &str = "no,n,false,0,nein,falsch,falso";

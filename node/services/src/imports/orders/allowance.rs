@@ -7,14 +7,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use crate::imports::queries::ImportsQuery;
-use crate::packages::queries::PackagesQuery;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::imports::ImportStatus;
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_state::partition::Partition;
 
 use super::FileOrder;
+use crate::imports::queries::ImportsQuery;
+use crate::packages::queries::PackagesQuery;
 use crate::packages::query_packages;
 
 /// A venue that takes longer is not counted, so that an offline box office does not stop imports at other venues.

@@ -6,7 +6,6 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::imports::queries::KnownDetailsQuery;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::customers::contact::ContactInput;
@@ -15,6 +14,7 @@ use marquee_state::partition::Partition;
 
 use super::{FileOrder, ImportReport, PREVIEW_ROWS, People, join_details};
 use crate::Problem;
+use crate::imports::queries::KnownDetailsQuery;
 
 /// An order or a subscriber of a file.
 pub(super) struct ImportedPerson<'a> {

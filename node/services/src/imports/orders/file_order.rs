@@ -1,8 +1,7 @@
 //! An order of an uploaded file, and the result of each of its rows.
 
 use marquee_ledger::ids::ImportId;
-use marquee_ledger::imports::ImportedOrder;
-use marquee_ledger::imports::RowVerdict;
+use marquee_ledger::imports::{ImportedOrder, RowVerdict};
 use marquee_ledger::{Currency, PerformanceId};
 
 use super::customers::ImportedPerson;

@@ -4,13 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::try_join_all;
 use marquee_cluster::audit_notes;
-use crate::imports::queries::ImportsQuery;
-use crate::imports::queries::TouchedOrdersQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
+use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::ids::ImportId;
-use marquee_ledger::imports::ImportRecord;
-use marquee_ledger::imports::ImportStatus;
+use marquee_ledger::imports::{ImportRecord, ImportStatus};
 use marquee_ledger::{Command, OrganizationId, Outcome, VenueId};
 use marquee_state::organizations::{Capability, Permission, Resource};
 use marquee_state::partition::Partition;
@@ -19,7 +17,7 @@ use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::{FileOrder, submit};
-use marquee_formats::timestamps::format_timestamp;
+use crate::imports::queries::{ImportsQuery, TouchedOrdersQuery};
 use crate::{Problem, RequestContext, kinds};
 
 /// A file continues its import if that is among this many latest ones. Otherwise the rest becomes a new import.

@@ -16,15 +16,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
 use marquee_cluster::audit_notes;
-use crate::imports::queries::ImportPreviewQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::imports::ImportBatch;
 use marquee_ledger::ids::ImportId;
-use marquee_ledger::imports::ImportKey;
-use marquee_ledger::imports::ImportedOrder;
-use marquee_ledger::imports::RowVerdict;
+use marquee_ledger::imports::{ImportBatch, ImportKey, ImportedOrder, RowVerdict};
 use marquee_ledger::{Command, OrganizationId, Outcome, PerformanceId};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
@@ -36,11 +32,11 @@ pub use self::people::{People, contradicts, join_details};
 pub use self::report::{ImportReport, OrderImportCounts};
 pub use self::subscribers::import_subscriber_file;
 pub use self::unlisted::UnlistedTickets;
+use crate::context::quotas::{IMPORT_EMAILS_PER_SELLER, Quotas};
+use crate::imports::queries::ImportPreviewQuery;
+use crate::organizations::suspension;
 use crate::sales::SalesError;
 use crate::sales::input::validate_line;
-use crate::organizations::suspension;
-use crate::context::quotas::IMPORT_EMAILS_PER_SELLER;
-use crate::context::quotas::Quotas;
 use crate::{Problem, RequestContext, kinds};
 
 /// A preview query ends after this many rows, or at the first new performance after a quarter of them.

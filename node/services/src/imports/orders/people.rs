@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::customers::contact::ContactInput;
-use marquee_ledger::customers::contact::MAX_NOTE_CHARS;
-use marquee_ledger::customers::contact::MAX_PHONE_CHARS;
+use marquee_ledger::customers::contact::{ContactInput, MAX_NOTE_CHARS, MAX_PHONE_CHARS};
 use marquee_ledger::orders::order::Buyer;
 use marquee_search::fold::fold;
 use marquee_state::quoted::QuotedText;

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::imports::queries::ImportedSubscribersQuery;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::PackageId;
@@ -14,8 +13,8 @@ use marquee_state::partition::Partition;
 use super::customers::{ImportedPerson, join_customer_details};
 use super::{ImportOptions, ImportReport, PREVIEW_ROWS, allowance};
 use crate::context::quotas::Quotas;
-use crate::packages;
-use crate::{Problem, RequestContext, kinds};
+use crate::imports::queries::ImportedSubscribersQuery;
+use crate::{Problem, RequestContext, kinds, packages};
 
 /// Previews or imports subscribers, each with their line number. `report` has the errors from reading the file, and is
 /// returned with the numbers of new and imported subscribers.

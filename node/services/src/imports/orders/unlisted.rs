@@ -1,17 +1,16 @@
 //! Finds the valid tickets of earlier imports that a newer export no longer lists, such as one that moved to another
 //! performance or got a new barcode. They still admit, so the seller must decide about them.
 
-use crate::imports::queries::EarlierOrdersQuery;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::PerformanceId;
-use marquee_ledger::imports::EarlierOrder;
-use marquee_ledger::imports::ImportedTicket;
+use marquee_ledger::imports::{EarlierOrder, ImportedTicket};
 use marquee_state::partition::Partition;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::FileOrder;
 use crate::Problem;
+use crate::imports::queries::EarlierOrdersQuery;
 
 const LISTED_TICKETS_MAX: usize = 1_000;
 

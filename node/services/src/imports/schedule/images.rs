@@ -1,22 +1,17 @@
 //! Imports images by URL. They are downloaded after everything else is written, so an unreachable site does not fail
 //! the rest of the import.
 
+use futures_util::{StreamExt, stream};
 use marquee_formats::import::check::CheckedImport;
 use marquee_formats::import::images::ImportedItem;
-use futures_util::StreamExt;
-use futures_util::stream;
-use marquee_ledger::EventId;
-use marquee_ledger::VenueId;
-use crate::catalog::CatalogWriter;
-use crate::catalog::images::AddImageError;
-use crate::catalog::images::Album;
-use crate::catalog::images::ImageService;
-use crate::catalog::images::MAX_CONCURRENT_UPLOADS;
+use marquee_ledger::{EventId, VenueId};
 use marquee_state::catalog::EntityKind;
-use marquee_state::catalog::images::ImageMetadataEdit;
-use marquee_state::catalog::images::ImageOwner;
+use marquee_state::catalog::images::{ImageMetadataEdit, ImageOwner};
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::quoted::QuotedText;
+
+use crate::catalog::CatalogWriter;
+use crate::catalog::images::{AddImageError, Album, ImageService, MAX_CONCURRENT_UPLOADS};
 
 /// Result of importing images.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -29,7 +24,8 @@ pub struct ImageImportReport {
 
 /// Downloads and adds the images after the plan has been applied. Events and venues that already have
 /// images are skipped unless `update` is set.
-pub async fn import_images(checked: &CheckedImport,
+pub async fn import_images(
+    checked: &CheckedImport,
     writer: &CatalogWriter,
     pictures: &ImageService,
     update: bool,
@@ -42,8 +38,7 @@ pub async fn import_images(checked: &CheckedImport,
             }
             None => Err("it has not reached this node yet; run the import again".to_owned()),
         };
-        imported
-            .map_err(|why| format!("skipped the image {} of {}: {why}", QuotedText(url), QuotedText(key)))
+        imported.map_err(|why| format!("skipped the image {} of {}: {why}", QuotedText(url), QuotedText(key)))
     });
     // Collect the futures first: a stream that holds the closure would not be `Send`.
     let imports: Vec<_> = imports.collect();
@@ -65,7 +60,11 @@ pub(super) fn skip_images(checked: &CheckedImport) -> ImageImportReport {
 }
 
 /// Returns the key of the event or venue, and its id if it is in the catalog.
-fn resolve_image_owner(checked: &CheckedImport, of: ImportedItem, writer: &CatalogWriter) -> (&str, Option<ImageOwner>) {
+fn resolve_image_owner(
+    checked: &CheckedImport,
+    of: ImportedItem,
+    writer: &CatalogWriter,
+) -> (&str, Option<ImageOwner>) {
     let keyed = |kind, key: &str| {
         writer.replica().catalog_cache().read().id_by_external_key(writer.actor().account, kind, key)
     };

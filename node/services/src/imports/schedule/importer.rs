@@ -1,29 +1,21 @@
 //! Previews or applies a validated import on an open node.
 
-use crate::imports::schedule::images::skip_images;
-use crate::imports::schedule::images::import_images;
 use std::collections::BTreeSet;
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_config::SalesDefaults;
+use marquee_formats::import::builder::ImportContext;
+use marquee_formats::import::{CheckedImport, Diagnostic};
 use marquee_ledger::PerformanceId;
-use crate::catalog::images::ImageService;
-use crate::catalog::CatalogWriter;
-use crate::catalog::WriteError;
-use crate::sales::SalesService;
 use marquee_state::organizations::Capability;
 
-use marquee_formats::import::builder::ImportContext;
-use marquee_formats::import::CheckedImport;
-use marquee_formats::import::Diagnostic;
 use super::images::ImageImportReport;
-use super::plan::ImportError;
-use super::plan::MissingPerformance;
-use super::plan::Plan;
-use super::plan::PlannedChange;
-use super::plan::Progress;
-use super::plan::Report;
+use super::plan::{ImportError, MissingPerformance, Plan, PlannedChange, Progress, Report};
+use crate::catalog::images::ImageService;
+use crate::catalog::{CatalogWriter, WriteError};
+use crate::imports::schedule::images::{import_images, skip_images};
+use crate::sales::SalesService;
 
 /// The services that an import uses. The caller must have authorized the writer's account.
 #[derive(Clone, Copy)]

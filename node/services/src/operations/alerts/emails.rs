@@ -6,14 +6,13 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 use std::time::Duration;
 
+use marquee_formats::timestamps::format_timestamp;
 use marquee_mail::{Email, Mailer, SendError};
 use marquee_retry::Backoff;
 use serde::{Deserialize, Serialize};
 
 use super::tracker::{Announcement, ProblemKey, is_announced};
-use crate::operations::status_types::ClusterStatusBody;
-use crate::operations::status_types::HealthFinding;
-use marquee_formats::timestamps::format_timestamp;
+use crate::operations::status_types::{ClusterStatusBody, HealthFinding};
 
 const RETRY_BACKOFF: Backoff = Backoff::exponential(Duration::from_secs(15), Duration::from_secs(300));
 const SUBJECT_CHARS_MAX: usize = 150;

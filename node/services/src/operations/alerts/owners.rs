@@ -5,8 +5,7 @@ use marquee_state::messages::{BoxOfficeNotice, DirectSubject};
 
 use super::tracker::Announcement;
 use crate::NodeServices;
-use crate::operations::box_offices::NOT_OPEN;
-use crate::operations::box_offices::OFFLINE;
+use crate::operations::box_offices::{NOT_OPEN, OFFLINE};
 use crate::organizations::owner_notices::notify_owners;
 
 /// Queues one e-mail for each owner, if the announcement concerns them.

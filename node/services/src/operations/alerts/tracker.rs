@@ -4,13 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::operations::backups::OLD_BACKUP;
-use crate::operations::backups::is_backup_finding;
-use crate::operations::box_offices::NOT_OPEN;
-use crate::operations::box_offices::SWITCHED_OFF;
+use crate::operations::backups::{OLD_BACKUP, is_backup_finding};
+use crate::operations::box_offices::{NOT_OPEN, SWITCHED_OFF};
 use crate::operations::health_checks::NOTICE;
-use crate::operations::status_types::ClusterStatusBody;
-use crate::operations::status_types::HealthFinding;
+use crate::operations::status_types::{ClusterStatusBody, HealthFinding};
 
 /// A box office may be switched off over a long weekend.
 const BOX_OFFICE_DELAY_MS: u64 = 72 * 3_600_000;

@@ -19,15 +19,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use crate::operations::queries::demand::DemandInputs;
-use crate::operations::queries::demand::DemandQuery;
-use crate::operations::queries::demand::ON_SALES_MAX;
-use crate::operations::queries::demand::OnSaleSources;
-use crate::operations::queries::demand::SOURCES_MAX;
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::waiting_room::on_sales::OnSaleRecord;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::waiting_room::on_sales::OnSaleRecord;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_replication::GroupId;
 use marquee_state::accounts::FollowTarget;
@@ -36,6 +31,10 @@ use marquee_state::directory::SHARD_COUNT;
 use marquee_state::messages::waitlist::waitlist_shard;
 use marquee_state::partition::Partition;
 use model::{DemandModel, Signals};
+
+use crate::operations::queries::demand::{
+    DemandInputs, DemandQuery, ON_SALES_MAX, OnSaleSources, SOURCES_MAX,
+};
 
 /// The period after a sale opens in which visitors count as its demand.
 pub const RUSH_MS: u64 = 15 * MINUTE_MS;

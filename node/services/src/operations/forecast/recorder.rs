@@ -12,7 +12,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::load::WorkClass;
-use crate::operations::queries::demand::ON_SALES_MAX;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::waiting_room::on_sales::OnSaleRecord;
@@ -21,6 +20,7 @@ use marquee_state::partition::Partition;
 
 use super::model::{DemandModel, DemandRange, Signals};
 use super::{MINUTE_MS, OnSale, OnSaleKey, RUSH_MS, collect_forecast, list_all_on_sales, recorded_signals};
+use crate::operations::queries::demand::ON_SALES_MAX;
 
 /// How far ahead on-sales are forecast.
 const LOOKAHEAD_MS: u64 = 60 * MINUTE_MS;

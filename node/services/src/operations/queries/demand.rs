@@ -1,16 +1,12 @@
 //! The query that collects the inputs of the demand forecast from a group.
 
+use marquee_cluster::queries::{ReadQuery, distinct_venues};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::waiting_room::on_sales::OnSaleRecord;
 use marquee_state::accounts::FollowTarget;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::distinct_venues;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// The maximum number of on-sales in a query. Further ones are ignored.
 pub const ON_SALES_MAX: usize = 100;

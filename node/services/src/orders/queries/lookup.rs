@@ -1,12 +1,15 @@
 //! The results that a staff search shows beside its exact orders and reservations: similar names, and subscribers who
 //! have not renewed. The till, the back office and support all use this query.
 
-use marquee_cluster::remote_query;
 use std::collections::{BTreeMap, BTreeSet};
 
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::queries::indexed::Selection;
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_compile_once::compile_once;
-use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::box_office::till::Reservation;
+use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::packages::{Package, Renewal, RenewalStatus};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Hold, HoldId, Order, OrderId, PackageId, PerformanceId, RenewalId};
@@ -17,19 +20,11 @@ use marquee_state::sales_index::views::terms::Person;
 use marquee_state::sales_index::{SalesIndex, View};
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::indexed::Selection;
 use super::order_list::{OrderFilter, OrderListPage};
 use crate::box_office::queries::reservations::ReservationQuery;
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
-use crate::orders::search::name_cost::NameScorer;
-use crate::orders::search::name_cost::UNMATCHED;
 use crate::orders::search::keywords::Keywords;
-use crate::orders::search::similar_names::Candidate;
-use crate::orders::search::similar_names::Subject;
-use crate::orders::search::similar_names::rank_names;
+use crate::orders::search::name_cost::{NameScorer, UNMATCHED};
+use crate::orders::search::similar_names::{Candidate, Subject, rank_names};
 
 /// The most purchases with a similar name, and the most reservations.
 const SIMILAR_MAX: usize = 10;

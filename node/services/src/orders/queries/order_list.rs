@@ -1,20 +1,17 @@
 //! Lists and searches orders of any age through the sales index.
 
-use marquee_cluster::remote_query;
 use std::ops::Range;
 
-use marquee_ledger::orders::order::OrderStatus;
+use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_ledger::orders::eligibility::Channel;
+use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::{EventId, Order, PerformanceId};
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::orders::OrderList;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
 use crate::orders::queries::order_listing;
 
 /// The largest page. A higher limit is lowered to it.

@@ -3,29 +3,20 @@
 //! Each matching order has one *position*, which depends only on the order and the query. Groups therefore agree on the
 //! sort order, and no order is on two pages. A position is the best kind of match, a phrase's term, and the [`Recency`].
 
+use marquee_cluster::queries::indexed::Selection;
+use marquee_cluster::replica::Failure;
 use marquee_ledger::Order;
 use marquee_ledger::store::read::Reader;
 use marquee_state::sales_index::views::orders::{OrderList, Recency, recency, split_recency};
 use marquee_state::sales_index::views::terms::{Person, Posting};
 use marquee_state::sales_index::{KeyRange, SalesIndex, Scope, View};
 
-use crate::orders::search::keywords::names_seat;
-use crate::orders::search::name_search::NameMatch;
-use crate::orders::search::name_search::NameSearch;
-use crate::orders::search::keywords::Keywords;
-use crate::orders::search::order_search::SeatLabelCache;
-use crate::orders::search::order_search::needs_scan;
-use crate::orders::search::references::orders_of_caller;
-use crate::orders::search::references::referenced_orders;
 use super::purchase_rows::PurchaseRows;
-use crate::orders::search::order_search::MAX_SCANNED_ORDERS;
-use crate::orders::search::order_search::SCAN_BATCH_SIZE;
-use marquee_cluster::queries::indexed::Selection;
-use crate::orders::queries::order_list::GroupOrders;
-use crate::orders::queries::order_list::OrderFilter;
-use crate::orders::queries::order_list::OrderListCursor;
-use crate::orders::queries::order_list::OrderListQuery;
-use marquee_cluster::replica::Failure;
+use crate::orders::queries::order_list::{GroupOrders, OrderFilter, OrderListCursor, OrderListQuery};
+use crate::orders::search::keywords::{Keywords, names_seat};
+use crate::orders::search::name_search::{NameMatch, NameSearch};
+use crate::orders::search::order_search::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE, SeatLabelCache, needs_scan};
+use crate::orders::search::references::{orders_of_caller, referenced_orders};
 
 // The kinds of match, best first.
 const REFERENCE: u8 = 0;

@@ -1,28 +1,20 @@
 //! The records that a venue stores beside an order: scans, door notes and the order's purchase.
 
+use marquee_cluster::queries::{ReadQuery, distinct_venues};
 use marquee_cluster::remote_query;
-use marquee_ledger::orders::answers::AnswerChange;
-use marquee_ledger::tickets::attendees::Attendees;
-use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
-use marquee_ledger::money::PurchaseState;
-use marquee_ledger::money::PurchaseView;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::door::TicketAttendance;
+use marquee_ledger::money::{PurchaseState, PurchaseView};
+use marquee_ledger::orders::answers::AnswerChange;
+use marquee_ledger::orders::purchase::{PurchasePayment, PurchaseRecord};
 use marquee_ledger::orders::supplement::OrderExtension;
 use marquee_ledger::packages::PackageSale;
-use marquee_ledger::orders::purchase::PurchasePayment;
-use marquee_ledger::orders::purchase::PurchaseRecord;
+use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
 use marquee_ledger::store::read::Reader;
+use marquee_ledger::tickets::attendees::Attendees;
+use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_schema::Level;
-use marquee_ledger::Order;
-use marquee_ledger::OrderId;
-use marquee_ledger::TicketId;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::distinct_venues;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Fetches the records of each order, or `None` for an unknown one.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -192,9 +184,9 @@ pub fn read_attendances(
 
 #[cfg(test)]
 mod tests {
+    use marquee_cluster::rpc::{decode_message, encode_message};
+
     use super::*;
-    use marquee_cluster::rpc::decode_message;
-use marquee_cluster::rpc::encode_message;
 
     /// Some of the fields that a node without `OrderRecords::extension` sends and reads.
     #[derive(Default, Serialize, Deserialize)]

@@ -1,39 +1,22 @@
 //! Order queries, answered by the venue's home node.
 
-use marquee_cluster::box_office::admission::is_order_trusted;
-use marquee_cluster::queries::ConfinedAccess;
-use marquee_cluster::remote_query;
-use marquee_replication::GroupId;
-use marquee_state::directory::DirectoryView;
 use std::collections::BTreeMap;
 
+use marquee_cluster::box_office::admission::is_order_trusted;
+use marquee_cluster::queries::{ConfinedAccess, ReadQuery, distinct_venues};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::money::Payment;
 use marquee_ledger::store::command_log::ChainLink;
 use marquee_ledger::{Currency, EventId, Order, OrderId, PerformanceId, TicketId};
+use marquee_replication::GroupId;
+use marquee_state::directory::DirectoryView;
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::distinct_venues;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 use crate::orders::search::order_search;
-use crate::orders::search::order_search::OrderSearchPage;
-use crate::orders::search::order_search::OrderSearchQuery;
+use crate::orders::search::order_search::{OrderSearchPage, OrderSearchQuery};
 use crate::reports::queries::revenue;
 use crate::reports::queries::revenue::RevenueTotals;
-
-
-
-
-
-
-
-
-
-
-
-
 
 /// Previews the refunds of canceling some performances of one venue, in their sequence.
 #[derive(Debug, Clone, Serialize, Deserialize)]

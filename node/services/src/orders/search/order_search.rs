@@ -3,8 +3,9 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::command::SeatOrArea;
+use marquee_cluster::replica::Failure;
 use marquee_ledger::catalog::layout::Layout;
+use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{BookingNumber, HallId, Order, OrderId, PerformanceId};
 use marquee_search::fold::fold;
@@ -13,11 +14,9 @@ use marquee_state::sales_index::views::terms::Person;
 use marquee_state::sales_index::{SalesIndex, View};
 use serde::{Deserialize, Serialize};
 
-use super::keywords::Keywords;
-use super::keywords::names_seat;
+use super::keywords::{Keywords, names_seat};
 use super::name_search::NameSearch;
 use crate::orders::queries::purchase_rows::PurchaseRows;
-use marquee_cluster::replica::Failure;
 
 /// Maximum number of orders that one request scans.
 pub(crate) const MAX_SCANNED_ORDERS: usize = 20_000;

@@ -12,8 +12,8 @@ use marquee_state::catalog::entity::Event;
 use marquee_state::catalog::presentation::ImageHash;
 
 pub use self::palette::{Accents, Color, Palette};
-use crate::sales::SalesService;
 use crate::organizations::seller_branding::Logo;
+use crate::sales::SalesService;
 
 /// The site's name until the operator sets one.
 const DEFAULT_SITE_NAME: &str = "Marquee";

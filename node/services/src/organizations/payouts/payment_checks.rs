@@ -14,13 +14,10 @@ use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::organizations::{Edit, Organization, PaymentBlock, PlatformFee};
 use tokio::time::{Instant, sleep};
 
-use crate::organizations::owner_notices::OwnerNotice;
-use crate::organizations::owner_notices::notify_payment_problem;
 use super::payment_blocks::{blocked_sellers, top_prices};
-use crate::organizations::fee_for;
-use crate::organizations::record_or_implicit;
-use crate::operations::Condition;
-use crate::operations::ConditionKind;
+use crate::operations::{Condition, ConditionKind};
+use crate::organizations::owner_notices::{OwnerNotice, notify_payment_problem};
+use crate::organizations::{fee_for, record_or_implicit};
 use crate::payments::payouts::ready_account;
 use crate::{NodeServices, Problem};
 

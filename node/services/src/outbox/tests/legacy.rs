@@ -1,16 +1,15 @@
 //! Tests of reconciling orders that a release below feature level 9 left wrong.
 
 use futures_util::future::BoxFuture;
-use marquee_cluster::rpc::leader_client::LocalHandler;
-use marquee_cluster::rpc::leader_client::RpcResponse;
 use marquee_cluster::rpc::RpcRequest;
 use marquee_cluster::rpc::handlers::handle_query;
+use marquee_cluster::rpc::leader_client::{LocalHandler, RpcResponse};
 use marquee_ledger::command::PaymentResult;
-use marquee_ledger::payments::debts::LegacyFault;
-use marquee_ledger::payments::debts::LegacyFault::ChargebackKeepsSeats;
-use marquee_ledger::payments::debts::LegacyFault::FailedRefundNotOwed;
-use marquee_ledger::payments::debts::LegacyFault::RefundedAndChargedBack;
 use marquee_ledger::orders::order::GatewayRefundState;
+use marquee_ledger::payments::debts::LegacyFault;
+use marquee_ledger::payments::debts::LegacyFault::{
+    ChargebackKeepsSeats, FailedRefundNotOwed, RefundedAndChargedBack,
+};
 use marquee_payments::{Dispute, DisputeId, DisputeStatus};
 use marquee_replication::GroupId;
 use marquee_state::levels;
@@ -53,7 +52,9 @@ async fn refund_at_level_8(result: Result<(), String>) -> (Stage, OrderId) {
     let reason = "ill".to_owned();
     let ground = CancellingParty::Seller;
     stage.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
-    stage.submit(Command::SettleRefund { order, refund: marquee_ledger::orders::order::RefundId(0), result }).await;
+    stage
+        .submit(Command::SettleRefund { order, refund: marquee_ledger::orders::order::RefundId(0), result })
+        .await;
     (stage, order)
 }
 
@@ -101,8 +102,7 @@ async fn reconciliation_corrects_a_capped_chargeback() {
 
 #[tokio::test]
 async fn failed_refund_is_listed_from_the_upgrade_until_it_is_settled() {
-    use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
+    use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 
     let (stage, order) = refund_at_level_8(Err("expired_card".to_owned())).await;
     stage.replica.raise_feature_level().await.unwrap();

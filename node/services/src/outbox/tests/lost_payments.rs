@@ -1,23 +1,18 @@
 //! Tests of recovering what a rollback lost. Two fixtures start from the same state: one makes the history that is
 //! lost, and the other is the restored backup.
 
-use crate::payments::charges;
-use crate::payments::gateway_metadata;
-use crate::payments::missed_events;
 use marquee_ledger::command::OrderRequest;
 use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::money::currency::PostingAccount;
-use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::orders::order::TicketStatus::Cancelled;
-use marquee_ledger::orders::order::TicketStatus::Valid;
+use marquee_ledger::orders::order::TicketStatus::{Cancelled, Valid};
+use marquee_ledger::orders::order::{GatewayRefundState, TicketStatus};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_payments::{Dispute, DisputeId, DisputeStatus, EventKind, RelayedCall};
 
 use super::legacy::LocalLeader;
 use super::*;
-use crate::payments::reconciliation::Discrepancy;
-use crate::payments::reconciliation::ReconciliationPage;
+use crate::payments::reconciliation::{Discrepancy, ReconciliationPage};
+use crate::payments::{charges, gateway_metadata, missed_events};
 
 type Stage = OutboxFixture<NonIdempotentGateway>;
 

@@ -1,45 +1,27 @@
 //! Tests of charges and refunds when nodes stop and the gateway expires idempotency keys.
 
-use crate::refunds::slots;
-use crate::messaging::forwarding;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use futures_util::FutureExt as _;
 use http::HeaderMap;
 use jiff::Timestamp;
+use marquee_ledger::catalog::layout::{Layout, Row, Seat, SeatKind};
+use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::command::{CancellingParty, HoldRequest, Holder, PaymentChoice, Secret, Selection};
-use marquee_ledger::catalog::layout::Layout;
-use marquee_ledger::catalog::layout::Row;
-use marquee_ledger::catalog::layout::Seat;
-use marquee_ledger::catalog::layout::SeatKind;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::RefundStatus as Returned;
-use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::orders::order::{Buyer, OrderStatus, PaymentStatus, RefundStatus as Returned};
 use marquee_ledger::{Change, EventId, HallId, Order};
-use marquee_payments::ChargeRequest;
-use marquee_payments::EventPage;
-use marquee_payments::GatewayError;
-use marquee_payments::GatewayEvent;
-use marquee_payments::GatewayFuture;
-use marquee_payments::Intent;
-use marquee_payments::IntentId;
-use marquee_payments::IntentStatus;
-use marquee_payments::PaymentRecord;
-use marquee_payments::PurchaseDetails;
-use marquee_payments::Refund;
-use marquee_payments::RefundId;
-use marquee_payments::RefundRequest;
-use marquee_payments::RefundStatus;
 use marquee_outbound::WebhookError;
+use marquee_payments::{
+    ChargeRequest, EventPage, GatewayError, GatewayEvent, GatewayFuture, Intent, IntentId, IntentStatus,
+    PaymentRecord, PurchaseDetails, Refund, RefundId, RefundRequest, RefundStatus,
+};
 use marquee_state::machine::{CommitListener as _, RegisteredCommand};
 use parking_lot::Mutex;
 
-use crate::payments::merchants::Merchant;
 use super::*;
+use crate::messaging::forwarding;
+use crate::payments::merchants::Merchant;
+use crate::refunds::slots;
 
 mod connected_accounts;
 mod faults;

@@ -1,21 +1,17 @@
 //! Tests of refunds that meet a dispute or fail.
 
-use crate::payments::charges;
 use marquee_cluster::queries::ReadQuery as _;
-use crate::payments::queries::debts::LegacyFaultsQuery;
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtKind;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::payments::debts::LegacyFault;
-use marquee_ledger::payments::debts::UNCONFIRMED_REFUND;
 use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
+use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed};
+use marquee_ledger::payments::debts::{
+    DebtAction, DebtKind, DebtSettlement, LegacyFault, UNCONFIRMED_REFUND,
+};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_payments::EventKind;
 
 use super::*;
+use crate::payments::charges;
+use crate::payments::queries::debts::LegacyFaultsQuery;
 
 type Stage = OutboxFixture<NonIdempotentGateway>;
 

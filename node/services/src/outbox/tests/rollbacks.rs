@@ -1,10 +1,9 @@
 //! Tests of payment and refund results that arrive around a rollback.
 
 use futures_util::future::BoxFuture;
-use marquee_cluster::rpc::leader_client::LocalHandler;
-use marquee_cluster::rpc::leader_client::RpcResponse;
 use marquee_cluster::rpc::RpcRequest;
 use marquee_cluster::rpc::handlers::handle_command;
+use marquee_cluster::rpc::leader_client::{LocalHandler, RpcResponse};
 use marquee_ledger::command::PaymentResult;
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_payments::EventKind;

@@ -1,21 +1,16 @@
 //! Queries for refunds that are owed but not being paid, and for orders that earlier releases left wrong.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeSet;
 
-use marquee_ledger::payments::debts::DebtKind;
-use marquee_ledger::payments::debts::LegacyFault;
-use marquee_ledger::orders::order::RefundId;
-use marquee_ledger::orders::order::RefundStatus;
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
+use marquee_ledger::orders::order::{RefundId, RefundStatus};
+use marquee_ledger::payments::debts::{DebtKind, LegacyFault};
 use marquee_ledger::{Money, Order, OrderId};
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Number of orders read at a time.
 const ORDER_BATCH_SIZE: usize = 200;

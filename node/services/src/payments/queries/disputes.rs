@@ -1,14 +1,11 @@
 //! Counts open payment disputes of any age.
 
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_ledger::OrderId;
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
 
 /// Summarizes the open disputes of each venue that has any.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]

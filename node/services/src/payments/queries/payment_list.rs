@@ -1,18 +1,16 @@
 //! Pages through the operator's three lists: pending payments, debts and chargeback balances.
 
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrderId;
 use marquee_ledger::orders::order::RefundId;
 use marquee_replication::GroupId;
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::ReadQuery;
 use super::debts::{ChargebacksQuery, DebtsQuery, OpenChargeback, OpenDebt};
 use super::payments::{PendingPayment, PendingPaymentsQuery};
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// An entry's unique sort key: the fields of [`OpenDebt::priority`], and the refund.
 type Position = ((bool, u64, OrderId), Option<RefundId>);
@@ -120,7 +118,8 @@ impl ReadQuery for PaymentPageQuery {
 /// # Errors
 /// If the group's leader does not respond.
 #[compile_once]
-pub async fn fetch_payment_page(replica: &Replica,
+pub async fn fetch_payment_page(
+    replica: &Replica,
     group: GroupId,
     query: &PaymentPageQuery,
 ) -> Result<PaymentPage, Failure> {

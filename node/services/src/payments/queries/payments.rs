@@ -1,21 +1,17 @@
 //! Payment queries, answered by the leader of the group whose outbox processes the payments.
 
 use marquee_cluster::box_office::admission::is_order_trusted;
+use marquee_cluster::queries::ReadQuery;
 use marquee_cluster::remote_query;
-use marquee_replication::GroupId;
-use marquee_state::directory::DirectoryView;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::change::OutboxTask;
+use marquee_ledger::orders::order::{PaymentStatus, RefundId};
 use marquee_ledger::payments::gateway_calls::GatewayCall;
 use marquee_ledger::store::command_log::ChainLink;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::{Money, Order, OrderId};
+use marquee_replication::GroupId;
+use marquee_state::directory::DirectoryView;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Number of tasks read at a time.
 const TASK_BATCH_SIZE: usize = 1_000;

@@ -1,10 +1,9 @@
 //! Editing a promo code's limits, dates and fees.
 
 use marquee_compile_once::compile_once;
+use marquee_formats::datetime::{parse_end_ms, parse_instant_ms};
 use marquee_ledger::pricing::Reduction;
-use marquee_ledger::pricing::promo_codes::CodeChange;
-use marquee_ledger::pricing::promo_codes::CodeEdit;
-use marquee_ledger::pricing::promo_codes::PromoCode;
+use marquee_ledger::pricing::promo_codes::{CodeChange, CodeEdit, PromoCode};
 use marquee_ledger::{Command, Currency, EventId, VenueId};
 use marquee_state::catalog::validation::FieldFaults;
 use serde::{Deserialize, Deserializer};
@@ -12,11 +11,7 @@ use utoipa::ToSchema;
 
 use super::form::{PromoCodeForm, WaivedFees, check_period, time_zone};
 use super::{change_code, find_codes, is_complete, venue_unreachable};
-use marquee_formats::datetime::parse_end_ms;
-use marquee_formats::datetime::parse_instant_ms;
-use crate::pricing::promo_codes::copy_to_venues;
-use crate::pricing::promo_codes::event_venues;
-use crate::pricing::promo_codes::storing_partition;
+use crate::pricing::promo_codes::{copy_to_venues, event_venues, storing_partition};
 use crate::{Problem, RequestContext};
 
 /// A change to a promo code. An omitted field keeps its value, and `null` removes a limit or a time.

@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use jiff::tz::TimeZone;
-use marquee_ledger::pricing::{Percent, Reduction};
-use marquee_ledger::pricing::promo_codes::MAX_CODE_CHARS;
-use marquee_ledger::pricing::promo_codes::MAX_CODE_CONCESSIONS;
-use marquee_ledger::pricing::promo_codes::MAX_CODE_TEXT_CHARS;
-use marquee_ledger::pricing::promo_codes::MAX_CODES_PER_COMMAND;
-use marquee_ledger::pricing::promo_codes::PromoCode;
+use marquee_formats::datetime::{parse_end_ms, parse_instant_ms};
 use marquee_ledger::catalog::terms::PRICE_MAX;
+use marquee_ledger::pricing::promo_codes::{
+    MAX_CODE_CHARS, MAX_CODE_CONCESSIONS, MAX_CODE_TEXT_CHARS, MAX_CODES_PER_COMMAND, PromoCode,
+};
+use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_ledger::{Currency, EventId, VenueId};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::FieldFaults;
@@ -18,8 +17,6 @@ use marquee_state::sanitize::{parse_percent, parse_promo_code};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use marquee_formats::datetime::parse_end_ms;
-use marquee_formats::datetime::parse_instant_ms;
 use crate::pricing::promo_codes::RANDOM_CODE_CHARS;
 use crate::{Problem, RequestContext};
 

@@ -3,18 +3,16 @@
 mod edit;
 mod form;
 
+pub use edit::{PromoCodePatch, edit_code};
+pub use form::{PercentInput, PromoCodeForm, WaivedFees};
 use marquee_compile_once::compile_once;
-use marquee_ledger::pricing::promo_codes::CodeChange;
-use marquee_ledger::pricing::promo_codes::PromoCode;
+use marquee_ledger::pricing::promo_codes::{CodeChange, PromoCode};
 use marquee_ledger::{EventId, RequestKey, VenueId};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::sanitize::parse_promo_code;
 
-use crate::pricing::promo_codes::CodeList;
-use crate::pricing::promo_codes::random_codes;
+use crate::pricing::promo_codes::{CodeList, random_codes};
 use crate::{Problem, RequestContext, kinds};
-pub use edit::{PromoCodePatch, edit_code};
-pub use form::{PercentInput, PromoCodeForm, WaivedFees};
 
 /// Returns an event's codes with their counters.
 ///
@@ -74,7 +72,8 @@ pub async fn create_codes(
 ) -> Result<(PromoCode, Vec<String>), Problem> {
     authorize_event(context, event)?;
     if form.venue_id.is_none() {
-        form.venue_id = crate::context::access::default_code_venue(context.replica(), context.account()?, event)?;
+        form.venue_id =
+            crate::context::access::default_code_venue(context.replica(), context.account()?, event)?;
     }
     let random_count = form.count.or_else(|| form.code.is_none().then_some(1));
     let mut definition = form.validate(context, event)?;

@@ -4,24 +4,15 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::{EventId, HallId, OrganizationId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::terms::{
+    ListChoice, PartialTerms, ResolvedTerms, Resolver, TermsField, TermsLayer, TermsPrice, TermsRequest,
+    TermsScope, TermsSource,
+};
 use marquee_state::organizations::{Permission, Resource};
 
 use super::layers::{authorize_scope, check_change};
 use super::rollout::{Goal, Rollout};
-use super::LayerChange;
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::PartialTerms;
-use super::ReportPage;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::Resolver;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsLayer;
-use marquee_state::catalog::terms::TermsPrice;
-use super::TermsReport;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsScope;
-use marquee_state::catalog::terms::TermsSource;
-use super::save_change;
+use super::{LayerChange, ReportPage, TermsReport, save_change};
 use crate::{Problem, RequestContext};
 
 /// Reports the performances that the changed layer's prices do not reach, with the effect of including them.

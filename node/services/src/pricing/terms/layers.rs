@@ -9,7 +9,9 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::{OrganizationId, PriceListId, RequestKey, VenueId};
 use marquee_state::catalog::cache::{CatalogIndex, stored_size};
 use marquee_state::catalog::migration::hash_record;
-use marquee_state::catalog::terms::{TermsRefusal, check_layer_change};
+use marquee_state::catalog::terms::{
+    ListChoice, TermsField, TermsLayer, TermsRefusal, TermsScope, check_layer_change,
+};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::catalog::{self, Outcome, Refusal};
 use marquee_state::keys::random_bytes;
@@ -17,12 +19,7 @@ use marquee_state::organizations::{Command, Edit, Grant, Permission, Resource, V
 use marquee_state::sanitize::strip_invisible_in_place;
 
 use super::rollout::Rollout;
-use marquee_state::catalog::terms::ListChoice;
-use super::ReportPage;
-use marquee_state::catalog::terms::TermsField;
-use marquee_state::catalog::terms::TermsLayer;
-use super::TermsReport;
-use marquee_state::catalog::terms::TermsScope;
+use super::{ReportPage, TermsReport};
 use crate::catalog::{CatalogWriter, WriteError};
 use crate::{Problem, RequestContext, kinds, organizations};
 

@@ -1,27 +1,20 @@
 //! The effect of a layer without regard to any one performance, for editors and warnings.
 
-use marquee_formats::forms::layer_start::DISTANT_START_MS;
 use std::collections::BTreeSet;
 
 use jiff::tz::TimeZone;
+use marquee_formats::forms::layer_start::DISTANT_START_MS;
+use marquee_formats::forms::warnings::{TermsWarning, WarningContext, terms_warnings};
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::PriceCategory;
+use marquee_state::catalog::terms::{
+    ListChoice, ResolvedTerms, Resolver, TermsLayer, TermsRequest, TermsScope,
+};
 use marquee_texts::Texts;
 
 use super::LayerChange;
-use marquee_state::catalog::terms::ListChoice;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::Resolver;
-use marquee_state::catalog::terms::TermsLayer;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsScope;
-use marquee_formats::forms::warnings::TermsWarning;
-use marquee_formats::forms::warnings::WarningContext;
-use marquee_formats::forms::warnings::terms_warnings;
 use crate::RequestContext;
-
-
 
 /// Returns the venues at which a layer can apply, without regard to a price list's conditions.
 #[must_use]

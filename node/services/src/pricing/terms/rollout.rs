@@ -16,18 +16,13 @@ use marquee_ledger::{HallId, OrganizationId, PerformanceId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, PerformanceOffer, Refusal};
 use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::terms::{PartialTerms, ResolvedTerms, Resolver, TermsRequest, TermsScope};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{Grant, Permission};
 use tokio::time::{Instant, timeout_at};
 
 use super::layers::{authorize_scope, check_change, covers};
-use super::LayerChange;
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::Resolver;
-use marquee_state::catalog::terms::TermsRequest;
-use marquee_state::catalog::terms::TermsScope;
-use super::exceptions;
+use super::{LayerChange, exceptions};
 use crate::catalog::{CatalogWriter, WriteError};
 use crate::{Problem, RequestContext};
 

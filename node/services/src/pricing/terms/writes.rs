@@ -7,13 +7,9 @@ use marquee_ledger::pricing::QuantityLimits;
 use marquee_state::catalog::ActionRequest;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Command, Outcome, Refusal};
+use marquee_state::catalog::terms::{PartialTerms, RecordExtension, ResolvedTerms, Resolver, TermsRequest};
 use marquee_state::catalog::validation::FieldFaults;
 
-use marquee_state::catalog::terms::PartialTerms;
-use marquee_state::catalog::terms::RecordExtension;
-use marquee_state::catalog::terms::ResolvedTerms;
-use marquee_state::catalog::terms::Resolver;
-use marquee_state::catalog::terms::TermsRequest;
 use crate::catalog::{ActionExtension, CatalogWriter, WriteError};
 
 impl CatalogWriter {

@@ -1,18 +1,15 @@
 //! The attendance of performances, from the counts that the ledger keeps.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeMap;
 
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, OrderId, PerformanceId};
 use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
 
 const ORDER_BATCH_SIZE: usize = 200;
 

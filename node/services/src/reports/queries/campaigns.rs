@@ -1,23 +1,18 @@
 //! Sales by campaign, and the campaigns of orders.
 
-use marquee_cluster::remote_query;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use marquee_ledger::reports::campaigns::Campaign;
-use marquee_ledger::reports::campaigns::CampaignSales;
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::queries::{ReadQuery, distinct_venues};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
+use marquee_ledger::reports::campaigns::{Campaign, CampaignSales};
 use marquee_ledger::{Currency, OrderId};
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::campaigns::{CampaignKey, CampaignRow, CampaignSubject};
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::distinct_venues;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 use crate::reports::queries::sales_statistics::DayRange;
 
 /// The number of index rows that a group reads for one report. Every buyer can invent a campaign.

@@ -1,15 +1,11 @@
 //! Queries for the organizer's dashboard.
 
+use marquee_cluster::queries::{ReadQuery, distinct_venues};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::{AccountId, PerformanceId};
 use marquee_state::webhooks::{DeliveryStatus, EndpointStatus};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::distinct_venues;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 
 /// Counts the admitted ticket holders of each performance.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -1,17 +1,15 @@
 //! Counts sold add-ons, and lists answered questions.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::extras::Subject;
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
 use crate::orders::queries::order_list::OrderFilter;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
 
 /// Covers the filter's performance, or else its event, or else its period. Other conditions are ignored.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use marquee_cluster::replica::Failure;
+use marquee_ledger::reports::sales_totals::{CurrencySales, UtcOffsets};
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::reports::sales_totals::CurrencySales;
-use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{Currency, FatalError, Order, OrderId, PerformanceId, SalesTotals};
 use serde::{Deserialize, Serialize};
 
 use crate::orders::search::order_search::SCAN_BATCH_SIZE;
-use marquee_cluster::replica::Failure;
 
 /// Revenue and order totals of one or more performances.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -180,19 +179,14 @@ pub fn try_for_each_order(
 
 #[cfg(test)]
 mod tests {
+    use marquee_cluster::replica::Replica;
+    use marquee_ledger::catalog::layout::{Layout, Row, Seat, SeatKind};
+    use marquee_ledger::catalog::terms::{Price, RefundPolicy, Terms};
     use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
-    use marquee_ledger::catalog::layout::Layout;
-use marquee_ledger::catalog::layout::Row;
-use marquee_ledger::catalog::layout::Seat;
-use marquee_ledger::catalog::layout::SeatKind;
     use marquee_ledger::orders::order::Buyer;
-    use marquee_ledger::catalog::terms::Price;
-use marquee_ledger::catalog::terms::RefundPolicy;
-use marquee_ledger::catalog::terms::Terms;
     use marquee_ledger::{Command, EventId, HallId, Outcome, Request};
 
     use super::*;
-    use marquee_cluster::replica::Replica;
 
     const PERFORMANCE: PerformanceId = PerformanceId::from_parts(2, 1, 2);
 

@@ -1,23 +1,16 @@
 //! Sales statistics queries, answered by the venue's home node.
 
+use marquee_cluster::queries::{ReadQuery, distinct_venues};
 use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::PerformanceId;
-use marquee_ledger::store::tables::AreaCount;
-use marquee_ledger::store::read::AreaCounts;
-use marquee_ledger::store::read::Performance;
-use marquee_ledger::store::read::SeatCounts;
 use marquee_ledger::pricing::stock::Stock;
+use marquee_ledger::store::read::{AreaCounts, Performance, SeatCounts};
+use marquee_ledger::store::tables::AreaCount;
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::ReadQuery;
-use marquee_cluster::queries::distinct_venues;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
 use crate::reports::queries::sales_statistics;
-use crate::reports::queries::sales_statistics::DayRange;
-use crate::reports::queries::sales_statistics::SalesSummary;
-use crate::reports::queries::sales_statistics::SeatSalesCounts;
+use crate::reports::queries::sales_statistics::{DayRange, SalesSummary, SeatSalesCounts};
 
 /// Fetches the sales of each set of performances in a period.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -2,15 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use marquee_cluster::replica::Failure;
+use marquee_ledger::reports::sales_totals::{CurrencySales, Day, MoneyTotals, TicketTypeSales};
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::reports::sales_totals::CurrencySales;
-use marquee_ledger::reports::sales_totals::Day;
-use marquee_ledger::reports::sales_totals::MoneyTotals;
-use marquee_ledger::reports::sales_totals::TicketTypeSales;
 use marquee_ledger::{Currency, PerformanceId, SalesTotals};
 use serde::{Deserialize, Serialize};
-
-use marquee_cluster::replica::Failure;
 
 /// Combined sales of a set of performances.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,23 +1,17 @@
 //! Sales figures and balance alerts from the sums of the sales index.
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeMap;
 
-use marquee_ledger::reports::sales_totals::DaySales;
-use marquee_ledger::reports::sales_totals::TicketTypeSales;
+use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Snapshot};
+use marquee_ledger::reports::sales_totals::{DaySales, TicketTypeSales};
 use marquee_ledger::{Currency, EventId, HallId, OrderId, PerformanceId};
 use marquee_state::sales_index::{AllTimeSales, SalesIndex};
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::indexed::IndexQuery;
-use marquee_cluster::queries::indexed::Selection;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Snapshot;
-use crate::reports::queries::revenue::RevenueTotals;
-use crate::reports::queries::revenue::compute_revenue;
-use crate::reports::queries::sales_statistics::DayRange;
-use crate::reports::queries::sales_statistics::SalesSummary;
-use crate::reports::queries::sales_statistics::add_sales;
+use crate::reports::queries::revenue::{RevenueTotals, compute_revenue};
+use crate::reports::queries::sales_statistics::{DayRange, SalesSummary, add_sales};
 
 /// The number of uncounted orders that one query reads. An event with more has no figure until they are counted.
 const UNCOUNTED_ORDERS_MAX: u64 = 2_000;

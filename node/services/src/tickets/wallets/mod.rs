@@ -4,9 +4,9 @@
 //! Every transfer increases the serial, which voids the pass for everyone. A [`series`] pass is bound to its
 //! barcode instead.
 
-pub mod use_cases;
 pub mod pass_updates;
 pub mod series;
+pub mod use_cases;
 
 use jiff::Timestamp;
 use marquee_cluster::queries::stored_orders::OrdersByIdQuery;
@@ -19,9 +19,9 @@ use marquee_state::keys::SecretKey;
 use marquee_state::wallets::PassId;
 use marquee_wallets::Pass;
 
-use crate::sales::SalesService;
 use crate::orders::permissions::CallerCredentials;
 use crate::orders::remote_records::RemoteRecords;
+use crate::sales::SalesService;
 
 /// Renders the contents of wallet passes.
 pub trait PassComposer: Send + Sync {

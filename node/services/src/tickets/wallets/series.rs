@@ -5,8 +5,8 @@ use marquee_ledger::Order;
 use marquee_state::wallets::PassId;
 
 use super::pass_ticket_code;
-use crate::sales::SalesService;
 use crate::orders::remote_records::RemoteRecords;
+use crate::sales::SalesService;
 
 /// The current state of a series pass.
 pub struct SeriesPass {

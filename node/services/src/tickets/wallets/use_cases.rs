@@ -9,8 +9,7 @@ use marquee_wallets::{Pass, WalletError};
 
 use crate::orders::permissions::CallerCredentials;
 use crate::orders::remote_records::RemoteRecords;
-use crate::tickets::wallets::fetch_orders;
-use crate::tickets::wallets::timestamp_from_ms;
+use crate::tickets::wallets::{fetch_orders, timestamp_from_ms};
 use crate::{NodeServices, Problem, kinds};
 
 /// A caller's request for the pass of a ticket.

@@ -9,9 +9,8 @@ mod steps;
 use std::process::ExitCode;
 
 use clap::Args;
-use marquee_api::operations::status_types::ChangePlanBody;
+use marquee_api::operations::status_types::{ChangePlanBody, PlanStepBody};
 use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_api::operations::status_types::PlanStepBody;
 use plan::{RemovalPlan, Step};
 use serde_json::json;
 use steps::StepRunner;

@@ -1,10 +1,8 @@
 //! Works out the steps of a node's removal from the cluster status. Planning again after an interruption yields the
 //! remaining steps.
 
-use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_services::operations::status_types::GroupStatusBody;
-use marquee_services::operations::status_types::NodeStatusBody;
 use marquee_api::operations::status_types::PlanStepBody;
+use marquee_services::operations::status_types::{ClusterStatusBody, GroupStatusBody, NodeStatusBody};
 
 /// One step. Venues, nodes and groups are given by id.
 #[derive(Debug, PartialEq, Eq)]

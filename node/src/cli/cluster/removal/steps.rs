@@ -2,10 +2,8 @@
 
 use std::time::Duration;
 
-use marquee_api::operations::status_types::ChangePlanBody;
+use marquee_api::operations::status_types::{ChangePlanBody, PlanStepBody, VenueMoveBody};
 use marquee_services::operations::status_types::ClusterStatusBody;
-use marquee_api::operations::status_types::PlanStepBody;
-use marquee_api::operations::status_types::VenueMoveBody;
 use serde_json::json;
 use tokio::time::sleep;
 

@@ -38,10 +38,9 @@ use std::sync::{Arc, OnceLock};
 
 use fastbloom::AtomicBloomFilter;
 use jiff::tz::TimeZone;
-use marquee_ledger::store::packed_map::PackedMap;
-use marquee_ledger::store::rows_read::CATALOG_CACHE_SCOPE;
-use marquee_ledger::store::rows_read::RowCounter;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::store::packed_map::PackedMap;
+use marquee_ledger::store::rows_read::{CATALOG_CACHE_SCOPE, RowCounter};
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
 use marquee_search::fold::fold;
 use marquee_search::matching::Document;

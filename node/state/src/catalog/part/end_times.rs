@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::gift_cards::products::UNDATED_MS;
 use marquee_ledger::store::packed_map::PackedMap;
-use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{FatalError, PerformanceId, VenueId};
 
 use super::ApplyContext;

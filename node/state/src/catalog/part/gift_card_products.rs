@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use marquee_ledger::gift_cards::products::CardProduct;
 use marquee_ledger::catalog::terms::PerformanceStatus;
+use marquee_ledger::gift_cards::products::CardProduct;
 use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
 
 use super::{ApplyContext, ApplyError};

@@ -3,14 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use marquee_ledger::operations::migration::MigrationAction;
-use marquee_ledger::operations::migration::MigrationPhase;
-use marquee_ledger::operations::migration::MigrationState;
-use marquee_ledger::operations::migration::MigrationStep;
-use marquee_ledger::AccountId;
-use marquee_ledger::FatalError;
-use marquee_ledger::HallId;
+use marquee_ledger::operations::migration::{MigrationAction, MigrationPhase, MigrationState, MigrationStep};
 use marquee_ledger::store::record;
+use marquee_ledger::{AccountId, FatalError, HallId};
 
 use super::{ApplyContext, ApplyError};
 use crate::catalog::command::{Change, Outcome, Refusal};

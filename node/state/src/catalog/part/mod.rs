@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use marquee_ledger::catalog::terms::{PerformanceStatus, Price};
 use marquee_ledger::gift_cards::products::CardProduct;
 use marquee_ledger::operations::migration::StoredAnswer;
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::Price;
 use marquee_ledger::{
     AccountId, EventId, FatalError, HallId, OrganizationId, PerformanceId, TableVisitor, VenueId,
 };

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use marquee_config::SalesDefaults;
 use marquee_ledger::Currency;
-use marquee_ledger::pricing::{PriceList, QuantityLimits, SaleKind, SalesRules, Tax};
 use marquee_ledger::catalog::terms::Price;
+use marquee_ledger::pricing::{PriceList, QuantityLimits, SaleKind, SalesRules, Tax};
 use marquee_schema::Stored;
 use serde::Deserialize;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::PriceListId;
-use marquee_ledger::pricing::Tax;
 use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::pricing::Tax;
 
 use super::{PartialTerms, RecordExtension, TermsField, TermsPrice, TermsRequest};
 use crate::catalog::command::{OfferedPrice, PerformanceOffer};

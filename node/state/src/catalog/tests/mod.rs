@@ -6,12 +6,12 @@ mod venue_updates;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use marquee_ledger::catalog::terms::{PerformanceStatus, RefundPolicy};
 use marquee_ledger::pricing::{Percent, Tax, TaxRounding};
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::RefundPolicy;
 use marquee_ledger::{AccountId, EventId, FatalError, HallId, LogPosition, PerformanceId, VenueId};
 use marquee_replication::Level;
 use marquee_search::matching::Query;
+use marquee_search::places::CityName;
 use redb::ReadableDatabase as _;
 
 use super::cache::{CatalogCache, DirtyEntities, EventScope};
@@ -22,11 +22,7 @@ use super::command::{
 use super::entity::{Aid, EventDetails, EventKind, HoldTimeouts, Point, Schedule, VenueDetails, VenueKind};
 use super::example::small_map;
 use super::part::{Catalog, LedgerAccess};
-use marquee_search::places::CityName;
-use super::query::EventFilter;
-use super::query::LocationFilter;
-use super::query::PostalCodeArea;
-use super::query::TimeBound;
+use super::query::{EventFilter, LocationFilter, PostalCodeArea, TimeBound};
 use super::rules::TaxSetting;
 use super::tables::{EntityKind, Snapshot};
 use crate::part::{EntryContext, NoDependencies, Part};
@@ -389,21 +385,13 @@ fn only_the_owner_or_an_operator_can_modify() {
 
 #[test]
 fn authorization_follows_roles_venue_limits_policies_and_shares() {
+    use marquee_ledger::OrganizationId;
+
     use crate::accounts::{Role, Roles};
-    use crate::organizations::Denial;
-use crate::organizations::Member;
-use crate::organizations::MemberRole;
-use crate::organizations::Membership;
-use crate::organizations::Organization;
-use marquee_ledger::OrganizationId;
-use crate::organizations::OrganizationProfile;
-use crate::organizations::OrganizationStatus;
-use crate::organizations::Permission;
-use crate::organizations::Principal;
-use crate::organizations::Resource;
-use crate::organizations::SecurityPolicy;
-use crate::organizations::VenueShare;
-use crate::organizations::authorize;
+    use crate::organizations::{
+        Denial, Member, MemberRole, Membership, Organization, OrganizationProfile, OrganizationStatus,
+        Permission, Principal, Resource, SecurityPolicy, VenueShare, authorize,
+    };
 
     let (mut bench, venue, hall, event, performance) = oakland_fixture();
     let second = bench.create_venue("Roxy", "Oakland", "94612", (37.8, -122.2), "America/Los_Angeles");

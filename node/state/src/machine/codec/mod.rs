@@ -10,14 +10,9 @@
 //! | an answer between nodes | [`Answer`] | the ledger's answer or the part's result, without its part |
 
 use bytes::Bytes;
-use marquee_ledger::store::codec::AsLogged;
-use marquee_ledger::store::codec::VenueReopening;
-use marquee_ledger::store::codec::decode_prefixed;
-use marquee_ledger::store::codec::encode_prefixed;
-use marquee_ledger::store::codec::has_prefix;
+use marquee_ledger::store::codec::{AsLogged, VenueReopening, decode_prefixed, encode_prefixed, has_prefix};
 use marquee_ledger::store::command_log::hash_command;
-use marquee_ledger::store::record::decode_without_checksum;
-use marquee_ledger::store::record::encode_without_checksum;
+use marquee_ledger::store::record::{decode_without_checksum, encode_without_checksum};
 use marquee_ledger::{FatalError, Request, RequestKey};
 use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};

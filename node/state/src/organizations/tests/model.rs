@@ -2,26 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::member::Member as OfficeMember;
-use marquee_ledger::box_office::member::OfficeRole;
-use marquee_ledger::{AccountId, EventId};
+use marquee_ledger::box_office::member::{ClerkPermissions, Member as OfficeMember, OfficeRole};
+use marquee_ledger::{AccountId, EventId, OrganizationId};
 use redb::ReadableDatabase as _;
 
 use super::{ANN, BOB, EVE, Fixture, email, invite, role, token_hash};
 use crate::organizations::MemberRole::{Finance, Manager, Owner};
 use crate::organizations::OrganizationStatus::{Active, Declined, Pending, Suspended};
-use crate::organizations::Capability;
-use crate::organizations::Command;
-use crate::organizations::Edit;
-use crate::organizations::MemberRole;
-use crate::organizations::Membership;
-use marquee_ledger::OrganizationId;
-use crate::organizations::OrganizationIndex;
-use crate::organizations::OrganizationStatus;
-use crate::organizations::Outcome;
-use crate::organizations::PayoutAccount;
-use crate::organizations::Snapshot;
+use crate::organizations::{
+    Capability, Command, Edit, MemberRole, Membership, OrganizationIndex, OrganizationStatus, Outcome,
+    PayoutAccount, Snapshot,
+};
 use crate::part::Part as _;
 
 const ACCOUNTS: [AccountId; 3] = [ANN, BOB, EVE];

@@ -5,8 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use marquee_ledger::reports::campaigns::CampaignOrder;
-use marquee_ledger::reports::campaigns::CampaignSales;
+use marquee_ledger::reports::campaigns::{CampaignOrder, CampaignSales};
 use marquee_ledger::reports::sales_totals::Day;
 use marquee_ledger::{Currency, EventId, FatalError, OrganizationId, PerformanceId};
 use marquee_schema::Stored;

@@ -9,8 +9,8 @@
 //! | [`View::DoorChecksums`] | performance, or [`WHOLE_VENUE`] |
 //! | [`View::DoorScans`] | performance, time of the last change, ticket |
 
-use marquee_ledger::imports::OldBarcode;
 use marquee_ledger::box_office::till::DoorNote;
+use marquee_ledger::imports::OldBarcode;
 use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::orders::supplement::OrderExtension;
 use marquee_ledger::store::record::encode_without_checksum;

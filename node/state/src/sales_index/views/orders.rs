@@ -11,9 +11,9 @@
 
 use std::ops::Range;
 
+use marquee_ledger::orders::eligibility::Channel;
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::store::read::Reader;
-use marquee_ledger::orders::eligibility::Channel;
 use marquee_ledger::{BookingNumber, EventId, FatalError, HoldId, Order, OrderId, PerformanceId};
 
 use super::View;

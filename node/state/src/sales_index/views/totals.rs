@@ -16,13 +16,10 @@
 use std::ops::RangeInclusive;
 
 use marquee_ledger::payments::debts::DebtKind;
+use marquee_ledger::reports::sales_totals::{
+    CurrencySales, Day, DaySales, MoneyTotals, TicketTypeSales, UtcOffsets,
+};
 use marquee_ledger::store::record::decode;
-use marquee_ledger::reports::sales_totals::CurrencySales;
-use marquee_ledger::reports::sales_totals::Day;
-use marquee_ledger::reports::sales_totals::DaySales;
-use marquee_ledger::reports::sales_totals::MoneyTotals;
-use marquee_ledger::reports::sales_totals::TicketTypeSales;
-use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{
     Currency, EventId, FatalError, HallId, Order, OrderId, OrganizationId, PerformanceId, SalesTotals,
 };

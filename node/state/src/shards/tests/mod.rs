@@ -366,12 +366,8 @@ fn canceled_move_serves_again_and_rejects_its_late_steps() {
 
 #[test]
 fn directory_runs_one_move_at_a_time_and_cannot_cancel_after_the_switch() {
-    use crate::directory::Command::BeginShardMove;
-use crate::directory::Command::EndShardMove;
-use crate::directory::Command::SwitchShard;
-use crate::directory::Command::WriteOff;
-    use crate::directory::Outcome;
-use crate::directory::Refusal as Refused;
+    use crate::directory::Command::{BeginShardMove, EndShardMove, SwitchShard, WriteOff};
+    use crate::directory::{Outcome, Refusal as Refused};
 
     let mut group = Group::new(1);
     let mut submit = |command: directory::Command| group.submit(command);

@@ -1,6 +1,5 @@
 //! Downloading images by URL from a local test server.
 
-use marquee_services::imports::schedule::images::import_images;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -10,15 +9,14 @@ use axum::response::{Html, Redirect};
 use axum::routing::get;
 use axum::serve::ListenerExt;
 use marquee_config::{AllowedEndpoints, SalesDefaults, Settings};
+use marquee_formats::file_format;
+use marquee_formats::file_format::{ImportFormat, ImportParams};
+use marquee_formats::import::SourceFile;
+use marquee_formats::import::builder::ImportContext;
 use marquee_ledger::AccountId;
 use marquee_services::catalog::CatalogWriter;
-use marquee_formats::file_format;
-use marquee_formats::file_format::ImportFormat;
-use marquee_formats::file_format::ImportParams;
-use marquee_formats::import::builder::ImportContext;
-use marquee_services::imports::schedule::images::ImageImportReport;
+use marquee_services::imports::schedule::images::{ImageImportReport, import_images};
 use marquee_services::imports::schedule::plan::Plan;
-use marquee_formats::import::SourceFile;
 use marquee_webhooks::{DestinationPolicy, DownloadError, Downloader};
 use serde_json::json;
 use tokio::net::TcpListener;

@@ -11,17 +11,15 @@ use std::time::{Duration, SystemTime};
 use http_body_util::Full;
 use image::{GenericImageView, ImageFormat, Rgb, RgbImage};
 use marquee_config::{Encryption, RateLimit, Settings};
-use marquee_state::accounts::Role;
+use marquee_http::App;
 use marquee_server::backup;
 use marquee_server::backup::KeyFile;
-use marquee_http::App;
-use marquee_server::node::backup_source;
-use marquee_server::node::store_options;
+use marquee_server::node::{backup_source, store_options};
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::operations::administration::CERTIFICATE_LIFETIME;
-use crate::operations::administration::create_and_sign_in;
 use crate::fixtures::test_node::{self, TestNode, TestResponse, build_request, send};
+use crate::operations::administration::{CERTIFICATE_LIFETIME, create_and_sign_in};
 
 /// An API client signed in as an organizer.
 struct OrganizerClient {

@@ -2,14 +2,14 @@
 
 use std::fs;
 
+use marquee_http::App;
 use marquee_ledger::AccountId;
 use marquee_server::backup;
-use marquee_state::backup::BackupRecord;
 use marquee_server::backup::FolderError;
+use marquee_services::catalog::CatalogWriter;
+use marquee_state::backup::BackupRecord;
 use marquee_state::catalog::Action;
 use marquee_state::catalog::presentation::ImageHash;
-use marquee_services::catalog::CatalogWriter;
-use marquee_http::App;
 use marquee_state::levels;
 use serde_json::json;
 

@@ -2,19 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use marquee_http::routes;
 use marquee_ledger::OrganizationId;
 use marquee_state::accounts::Role;
-use marquee_http::routes;
 use serde_json::{Value, json};
 
 use super::{create_as_organizer, import_with_update, movie_body, performance_body, send_as_organizer};
-use crate::search::queries::result_titles;
-use crate::search::queries::search_page;
-use crate::search::queries::wait_for_index;
+use crate::back_office::{expect_redirect, organizer_browser, signed_in_browser};
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
-use crate::back_office::expect_redirect;
-use crate::back_office::organizer_browser;
-use crate::back_office::signed_in_browser;
+use crate::search::queries::{result_titles, search_page, wait_for_index};
 use crate::web::pages::body_text;
 
 /// Tries every GET route as another organizer and returns those that reveal the event.

@@ -5,15 +5,13 @@ mod scheduled_publication;
 mod showcase;
 
 use marquee_config::SalesDefaults;
-use marquee_state::accounts::Role;
-use marquee_services::catalog::CatalogWriter;
 use marquee_formats::file_format;
-use marquee_formats::file_format::ImportFormat;
-use marquee_formats::file_format::ImportParams;
-use marquee_formats::import::builder::ImportContext;
-use marquee_services::imports::schedule::plan::Plan;
-use marquee_services::imports::schedule::plan::Report;
+use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::SourceFile;
+use marquee_formats::import::builder::ImportContext;
+use marquee_services::catalog::CatalogWriter;
+use marquee_services::imports::schedule::plan::{Plan, Report};
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};

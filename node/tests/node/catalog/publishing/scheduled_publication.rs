@@ -1,18 +1,14 @@
 //! Scheduled publication of drafts.
 
 use marquee_config::{ByteSize, PasswordCost};
-use marquee_services::accounts::NewAccount;
-use marquee_state::accounts::FollowTarget;
-use marquee_state::accounts::Password;
-use marquee_state::accounts::PasswordHasher;
-use marquee_state::accounts::Roles;
-use marquee_services::accounts::create_account;
+use marquee_http::App;
+use marquee_services::accounts::{NewAccount, create_account};
+use marquee_services::catalog::CatalogWriter;
+use marquee_services::catalog::publishing::publish_due;
+use marquee_services::messaging::follower_notifications::notify_followers;
+use marquee_state::accounts::{FollowTarget, Password, PasswordHasher, Roles};
 use marquee_state::catalog::Action;
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_services::catalog::CatalogWriter;
-use marquee_services::messaging::follower_notifications::notify_followers;
-use marquee_http::App;
-use marquee_services::catalog::publishing::publish_due;
 
 use crate::fixtures::sales_fixture::{ORGANIZER, event_facts};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
@@ -36,7 +32,10 @@ async fn followers_are_notified_at_publication_even_of_older_performances() {
     let account = create_account(replica, &passwords, None, ann, Roles::default()).await.unwrap().id;
     let what = FollowTarget::Venue(replica.catalog_cache().read().hall(stage.hall).unwrap().venue);
     replica
-        .submit_accounts(None, marquee_state::accounts::Command::Follow { account, what, language: "en".to_owned() })
+        .submit_accounts(
+            None,
+            marquee_state::accounts::Command::Follow { account, what, language: "en".to_owned() },
+        )
         .await
         .unwrap()
         .unwrap();

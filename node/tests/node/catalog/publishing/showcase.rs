@@ -3,9 +3,8 @@
 use serde_json::{Value, json};
 
 use super::{create_as_organizer, import_with_update, movie_body, performance_body, send_as_organizer};
-use crate::search::queries::search_page;
-use crate::search::queries::wait_for_index;
 use crate::fixtures::sales_fixture::SalesFixture;
+use crate::search::queries::{search_page, wait_for_index};
 use crate::web::pages::body_text;
 
 #[tokio::test]

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use axum::body::Body;
 use axum::http::{Method, Request};
-use marquee_ledger::store::rows_read;
 use marquee_http::monitor;
 use marquee_http::routing::find_route;
+use marquee_ledger::store::rows_read;
 use tower::ServiceExt as _;
 
 use super::{Cost, Report, TABLE};

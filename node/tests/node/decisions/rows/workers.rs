@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use marquee_cluster::replica::Replica;
 use marquee_ledger::store::rows_read;
-use marquee_ledger::store::rows_read::RowCounter;
-use marquee_ledger::store::rows_read::WORKER_SCOPE;
+use marquee_ledger::store::rows_read::{RowCounter, WORKER_SCOPE};
 use marquee_ledger::{Command, Request};
 use tokio::time::{Instant, advance, sleep};
 

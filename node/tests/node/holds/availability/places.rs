@@ -3,15 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use marquee_formats::jsonld::{DetailLevel, build_graph_with_availability};
 use marquee_ledger::OrganizationId;
-use marquee_formats::jsonld::DetailLevel;
-use marquee_formats::jsonld::build_graph_with_availability;
-use marquee_views::catalog::availability::tickets_left;
 use marquee_services::organizations::storefronts::storefront_path;
-use marquee_services::waitlist::notifications::join_waitlist;
-use marquee_services::waitlist::notifications::notify_due_waitlists;
+use marquee_services::waitlist::notifications::{join_waitlist, notify_due_waitlists};
 use marquee_state::catalog::Performance;
 use marquee_state::messages::WaitlistMember;
+use marquee_views::catalog::availability::tickets_left;
 use serde_json::{Value, json};
 
 use super::Expected;

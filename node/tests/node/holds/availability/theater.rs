@@ -2,23 +2,19 @@
 
 use http_body_util::Full;
 use marquee_config::{Mail, MailServer};
-use marquee_ledger::command::Secret as LedgerSecret;
+use marquee_http::App;
 use marquee_ledger::catalog::layout::SeatKind;
+use marquee_ledger::command::Secret as LedgerSecret;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::waitlist::Party;
 use marquee_ledger::{EventId, HallId, PerformanceId, VenueId};
 use marquee_mail::MailCatcher;
+use marquee_outbound::Secret;
+use marquee_payments::sandbox::{DEFAULT_API_KEY, SandboxOptions, Server};
+use marquee_replication::GroupId;
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::seat_map::SeatFlags;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::CreatedEntity;
-use marquee_state::catalog::SeatMap;
-use marquee_http::App;
-use marquee_outbound::Secret;
-use marquee_payments::sandbox::DEFAULT_API_KEY;
-use marquee_payments::sandbox::SandboxOptions;
-use marquee_payments::sandbox::Server;
-use marquee_replication::GroupId;
+use marquee_state::catalog::{Action, CreatedEntity, SeatMap};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 

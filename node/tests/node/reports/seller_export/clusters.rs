@@ -1,9 +1,7 @@
 //! Sellers whose venues are in several groups.
 
 use marquee_ledger::{AccountId, OrganizationId};
-use marquee_state::accounts::Role;
-use marquee_state::accounts::Roles;
-use marquee_state::accounts::SessionId;
+use marquee_state::accounts::{Role, Roles, SessionId};
 use serde_json::{Value, json};
 
 use super::Backup;

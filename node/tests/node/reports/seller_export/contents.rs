@@ -7,28 +7,25 @@ use std::process::Command;
 
 use marquee_ledger::{AccountId, OrderId, OrganizationId, PerformanceId};
 use marquee_state::accounts::Role;
-use marquee_state::catalog::Action;
-use marquee_state::catalog::Actor;
-use marquee_state::catalog::CreatedEntity;
-use marquee_state::catalog::Outcome;
+use marquee_state::catalog::{Action, Actor, CreatedEntity, Outcome};
 use serde_json::{Value, json};
 
 use super::{Backup, Export, Record, list_paths, name_seller};
+use crate::accounting::donations::add_benefit;
 use crate::box_office::{expect_str, open_till, till_path};
 use crate::fixtures::sales_fixture::{
     HoldTerms, ORGANIZER, STRANGER, SalesFixture, default_offer, event_facts,
 };
 use crate::gift_cards::sales::offer;
 use crate::gift_cards::spending::{import, issue, venue};
-use crate::accounting::donations::add_benefit;
-use crate::imports::orders::order_of;
-use crate::imports::orders::upload;
+use crate::imports::orders::{order_of, upload};
 
 /// Schedules an event of [`STRANGER`] in the fixture's hall.
 async fn schedule_guest(show: &SalesFixture) -> PerformanceId {
     let app = &show.house.app;
     let create = async |operator, action| {
-        let command = marquee_state::catalog::ActionRequest { by: Actor { account: STRANGER, operator }, action };
+        let command =
+            marquee_state::catalog::ActionRequest { by: Actor { account: STRANGER, operator }, action };
         let outcome = app.replica.submit_catalog(None, command).await.unwrap().unwrap();
         let Outcome::Created(created) = outcome else { panic!("{outcome:?}") };
         created[0]

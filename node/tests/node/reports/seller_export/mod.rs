@@ -9,15 +9,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 
+use marquee_http::App;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_state::accounts::Role;
-use marquee_http::App;
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::process::Command;
 
-use crate::fixtures::sales_fixture::SalesFixture;
 use crate::catalog::images::write_backup;
+use crate::fixtures::sales_fixture::SalesFixture;
 
 pub(crate) type Record = BTreeMap<String, String>;
 

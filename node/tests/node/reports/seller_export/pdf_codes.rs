@@ -4,9 +4,9 @@ use std::io::Read;
 use std::net::SocketAddr;
 
 use flate2::read::ZlibDecoder;
+use marquee_http::App;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::TicketId;
-use marquee_http::App;
 use marquee_print::qr_code::QrMatrix;
 use marquee_services::orders::account_lists::GROUP_TIMEOUT;
 use regex::bytes::Regex;

@@ -2,18 +2,18 @@
 
 use http_body_util::Full;
 use marquee_ledger::OrganizationId;
-use marquee_state::accounts::Role;
 use marquee_services::organizations::branding::Color;
+use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use super::providers::{MockProviders, run_shell};
 use super::{WalletFixture, expect_str};
-use crate::organizations::teams::call_ok;
+use crate::back_office::organizer_browser;
+use crate::catalog::images::generate_gif;
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::{TestResponse, build_request};
-use crate::catalog::images::generate_gif;
 use crate::messaging::transactional_email::{start_with_mail_settings, wait_for_email};
-use crate::back_office::organizer_browser;
+use crate::organizations::teams::call_ok;
 use crate::payments::payouts::call_gateway;
 use crate::web::pages::{Browser, body_text};
 

@@ -7,11 +7,11 @@ mod series;
 use std::net::SocketAddr;
 
 use marquee_config::Settings;
+use marquee_http::App;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_state::accounts::Role;
-use marquee_http::App;
 use marquee_state::wallets::{Command, DEVICES_MAX, Registration};
 use providers::{MockProviders, PASS_TYPE, UNREGISTERED_TOKEN, run_shell};
 use serde_json::{Value, json};
@@ -20,9 +20,8 @@ use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{self, TestResponse, build_request, send};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::imports::orders::{order_of, upload};
 use crate::messaging::holder_notifications::postpone_performance;
-use crate::imports::orders::order_of;
-use crate::imports::orders::upload;
 use crate::web::pages::{Browser, body_text};
 
 fn expect_str(value: &Value) -> &str {

@@ -7,8 +7,7 @@ use serde_json::{Value, json};
 
 use super::providers::MockProviders;
 use super::{MockPhone, WalletFixture, expect_str, pass_barcode};
-use crate::orders::purchase_page::Subscription;
-use crate::orders::purchase_page::open_link;
+use crate::orders::purchase_page::{Subscription, open_link};
 use crate::web::pages::Browser;
 
 fn title(pass: &Value) -> &str {

@@ -1,35 +1,21 @@
 //! The actions of the after-sales workload. Each returns `None` if it had no target or the ledger rejected it.
 
+use marquee_ledger::box_office::allotment::BranchCommand;
+use marquee_ledger::box_office::member::ClerkPermissions;
+use marquee_ledger::box_office::till::{
+    DeviceJob, Operation, ReceiptEvent, RequestedSeats, Return, Sale, Tender, TillCommand, TillTransaction,
+};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::catalog::terms::{HallOccupancy, Rescheduling};
 use marquee_ledger::command::{
     BestAvailable, Cancellation, CancellingParty, HoldRequest, Holder, PaymentChoice, Secret, Selection,
 };
-use marquee_ledger::payments::debts::DebtAction;
-use marquee_ledger::payments::debts::DebtSettlement;
-use marquee_ledger::box_office::allotment::BranchCommand;
-use marquee_ledger::door::DoorCommand;
-use marquee_ledger::door::Scan;
-use marquee_ledger::door::ScanUndo;
-use marquee_ledger::box_office::member::ClerkPermissions;
-use marquee_ledger::box_office::till::DeviceJob;
-use marquee_ledger::box_office::till::Operation;
-use marquee_ledger::box_office::till::ReceiptEvent;
-use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till::Return;
-use marquee_ledger::box_office::till::Sale;
-use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till::TillCommand;
-use marquee_ledger::box_office::till::TillTransaction;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeWon;
-use marquee_ledger::orders::order::GatewayRefundState::Disputed;
-use marquee_ledger::orders::order::GatewayRefundState::RefundFailed;
-use marquee_ledger::orders::order::GatewayRefundState::Refunded;
-use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::catalog::terms::HallOccupancy;
-use marquee_ledger::catalog::terms::Rescheduling;
+use marquee_ledger::door::{DoorCommand, Scan, ScanUndo};
+use marquee_ledger::orders::order::GatewayRefundState::{
+    DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded,
+};
+use marquee_ledger::orders::order::{Buyer, PaymentStatus};
+use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::{Command, Order, OrderId, Outcome, TicketId};
 
 use super::{Method, Purchase, Workload};

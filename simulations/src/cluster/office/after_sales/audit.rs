@@ -9,14 +9,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::accounting::Account;
-use marquee_ledger::money::Item;
-use marquee_ledger::money::OrderAccount;
-use marquee_ledger::money::Tender;
 use marquee_ledger::money::currency::PostingAccount;
+use marquee_ledger::money::{Item, OrderAccount, Tender};
 use marquee_ledger::orders::order::GatewayRefundState;
-use marquee_ledger::orders::order::GatewayRefundState::DisputeLost;
-use marquee_ledger::orders::order::GatewayRefundState::RefundFailed;
-use marquee_ledger::orders::order::GatewayRefundState::Refunded;
+use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, RefundFailed, Refunded};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, Order};
 

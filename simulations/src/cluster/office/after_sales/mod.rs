@@ -11,13 +11,11 @@ mod audit;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use marquee_ledger::box_office::allotment::AllotmentCommand;
-use marquee_ledger::box_office::allotment::AllotmentSeats;
-use marquee_ledger::door::Scan;
-use marquee_ledger::box_office::OfficeCommand;
-use marquee_ledger::box_office::OfficeOutcome;
-use marquee_ledger::orders::order::GatewayRefundState;
+use marquee_ledger::box_office::allotment::{AllotmentCommand, AllotmentSeats};
+use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::catalog::terms::Terms;
+use marquee_ledger::door::Scan;
+use marquee_ledger::orders::order::GatewayRefundState;
 use marquee_ledger::{Command, HallId, OrderId, PerformanceId, TillId};
 use parking_lot::Mutex;
 

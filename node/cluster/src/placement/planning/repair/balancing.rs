@@ -11,13 +11,9 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{DIRECTORY_GROUP, GroupKind, GroupRecord, Placement};
 
 use super::{RepairPlan, RepairPlanner, Wait, exchange};
+use crate::placement::planning::rebalance::{Constraints, Move, plan_constrained};
 use crate::placement::rules::permits_replica;
-use crate::placement::planning::rebalance::Constraints;
-use crate::placement::planning::rebalance::Move;
-use crate::placement::planning::rebalance::plan_constrained;
-use crate::placement::self_repair::state::MoveReason;
-use crate::placement::self_repair::state::ReplicaReason;
-use crate::placement::self_repair::state::Step;
+use crate::placement::self_repair::state::{MoveReason, ReplicaReason, Step};
 
 impl RepairPlanner<'_> {
     pub(super) fn plan_balancing(&self, plan: &mut RepairPlan) {

@@ -16,12 +16,10 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{Change, DirectoryView, GroupKind, GroupRecord, NodeStatus};
 use serde::{Deserialize, Serialize};
 
-use crate::placement::rules::best_candidate;
 use crate::placement::rebalancer::rebalance_replicas;
+use crate::placement::rules::best_candidate;
 use crate::placement::self_repair::GroupObservation;
-use crate::placement::self_repair::state::RepairState;
-use crate::placement::self_repair::state::ReplicaReason;
-use crate::placement::self_repair::state::Step;
+use crate::placement::self_repair::state::{RepairState, ReplicaReason, Step};
 
 /// A node must stay up for this long, or for the grace period if that is shorter, before healthy data moves to it.
 const STABLE_AFTER: Duration = Duration::from_secs(60);

@@ -5,8 +5,8 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::*;
-use crate::placement::rules::permits_replica;
 use crate::placement::planning::tests::build_view;
+use crate::placement::rules::permits_replica;
 
 const TICK: Duration = Duration::from_secs(60);
 const DEAD_AFTER: Duration = Duration::from_secs(300);

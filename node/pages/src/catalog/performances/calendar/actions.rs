@@ -7,18 +7,16 @@ use axum::response::Response;
 use jiff::civil::Date;
 use marquee_formats::datetime;
 use marquee_formats::forms::series::format_local_minute;
-use marquee_services::problem::Problem;
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
 use marquee_services::catalog::planner::{Slot, WEEK_DAYS, add_days, minute_of};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::command::Action;
 
 use super::{Calendar, parse_day};
 use crate::back_office::access::OrganizerContext;
-use crate::back_office::forms::form::FormValues;
-use crate::back_office::forms::form::first_pointer_segment;
+use crate::back_office::forms::form::{FormValues, first_pointer_segment};
 use crate::back_office::forms::form_state::FormState;
-use crate::site::page_context::PostedForm;
-use crate::site::page_context::redirect_to;
+use crate::site::page_context::{PostedForm, redirect_to};
 
 /// Applies a change and redirects to its week, or shows the form again.
 pub(crate) async fn submit_change(

@@ -10,10 +10,7 @@ use marquee_state::catalog::entity::Format;
 
 use super::preview::Preview;
 use super::{Calendar, input_time};
-use crate::back_office::forms::form::Field;
-use crate::back_office::forms::form::FieldGroup;
-use crate::back_office::forms::form::FieldOption;
-use crate::back_office::forms::form::FormView;
+use crate::back_office::forms::form::{Field, FieldGroup, FieldOption, FormView};
 use crate::back_office::forms::form_state::FormState;
 
 /// The number of newest events that are offered even without a recent performance.

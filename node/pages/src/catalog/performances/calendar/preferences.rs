@@ -2,8 +2,8 @@
 
 use axum::http::{HeaderMap, HeaderValue};
 use jiff::civil::Date;
-use marquee_http::routes;
 use marquee_http::credentials::cookies;
+use marquee_http::routes;
 
 use super::{Calendar, parse_day, parse_turnaround};
 

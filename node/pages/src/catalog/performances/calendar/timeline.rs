@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 
 use jiff::civil::Date;
-use marquee_services::problem::Problem;
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::catalog::planner::{DAY_MINUTES, Entry};
+use marquee_services::problem::Problem;
 use marquee_services::reports::figures::SeatStatusCounts;
 use marquee_state::organizations::Permission;
 
 use super::Calendar;
-use crate::back_office::view_models::OccupancyBar;
-use crate::back_office::view_models::performance_badge;
+use crate::back_office::view_models::{OccupancyBar, performance_badge};
 
 /// The minutes between two labels of the axis.
 const LABEL_MINUTES: i64 = 120;

@@ -3,6 +3,7 @@
 
 use std::ops::{ControlFlow, Range};
 
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::accounting::{Figure, JournalRow, JournalSelection};
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{FatalError, PerformanceId};
@@ -10,11 +11,7 @@ use marquee_state::sales_index::views::books::{SLOT_MS, UNKNOWN_SELLER, is_slot_
 use marquee_state::sales_index::{SalesIndex, Scope, View};
 
 use super::{BooksPage, BooksQuery, BooksReport, RowFilter, venue_owner};
-use crate::accounting::queries::journal::JournalFilter;
-use crate::accounting::queries::journal::PAGE_SIZE_MAX;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
+use crate::accounting::queries::journal::{JournalFilter, PAGE_SIZE_MAX};
 
 impl BooksQuery {
     /// Adds the sums that the index has for the first page. Returns the cursor from which the journal must still be

@@ -2,24 +2,19 @@
 
 mod from_index;
 
-use marquee_cluster::remote_query;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use jiff::tz::TimeZone;
+use marquee_cluster::queries::ReadQuery;
+use marquee_cluster::remote_query;
+use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::accounting::{AccountLine, AccountingPeriod, Channel, JournalRow, JournalSelection};
 use marquee_ledger::{EventId, OrganizationId, PerformanceId, VenueId};
 use serde::{Deserialize, Serialize};
 
-use marquee_cluster::queries::ReadQuery;
-use super::journal::JournalFilter;
-use super::journal::PAGE_SIZE_MAX;
-use super::journal::PeriodsQuery;
-use marquee_cluster::replica::Failure;
-use marquee_cluster::replica::Replica;
-use marquee_cluster::replica::Snapshot;
-use crate::accounting::queries::book_sums::BookBalances;
-use crate::accounting::queries::book_sums::BookSums;
+use super::journal::{JournalFilter, PAGE_SIZE_MAX, PeriodsQuery};
+use crate::accounting::queries::book_sums::{BookBalances, BookSums};
 
 /// Reads one page of a report.
 #[derive(Debug, Clone, Serialize, Deserialize)]

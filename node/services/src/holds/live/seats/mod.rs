@@ -18,8 +18,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
-use marquee_ledger::change::{SeatChange, SeatStatus};
 use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::change::{SeatChange, SeatStatus};
 use marquee_ledger::store::read::Availability;
 use marquee_ledger::{Change, PerformanceId};
 use parking_lot::Mutex;

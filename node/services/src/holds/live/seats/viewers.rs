@@ -8,13 +8,12 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use marquee_ledger::change::SeatStatus;
 use marquee_ledger::catalog::layout::SeatIndex;
+use marquee_ledger::change::SeatStatus;
 use tokio::sync::oneshot;
 
 use super::{ChannelState, SeatEvent, SeatStreamItem, SeatWatch};
-use crate::holds::live::pacer::StreamPacer;
-use crate::holds::live::pacer::Turn;
+use crate::holds::live::pacer::{StreamPacer, Turn};
 
 /// The maximum number of merged events that a channel caches.
 const MAX_MERGED_EVENTS: usize = 8;

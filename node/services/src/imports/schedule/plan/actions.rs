@@ -2,12 +2,11 @@
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::{EventId, HallId, VenueId};
-use crate::catalog::CatalogWriter;
-use crate::catalog::WriteError;
 use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
 
 use super::{CatalogComparison, ImportError, Plan, PlannedAction};
+use crate::catalog::{CatalogWriter, WriteError};
 
 impl Plan<'_> {
     /// Returns the updates of existing performances, including those that await the user's confirmation.
@@ -25,10 +24,7 @@ impl Plan<'_> {
     }
 
     /// Checks that all valid writes together fit the owner's quotas, and returns the writer for them.
-    pub(crate) fn check_quotas(
-        &self,
-        writer: &CatalogWriter,
-    ) -> Result<CatalogWriter, WriteError> {
+    pub(crate) fn check_quotas(&self, writer: &CatalogWriter) -> Result<CatalogWriter, WriteError> {
         let replica = writer.replica();
         let mut records: Vec<Action> =
             (0..self.venues.len()).filter_map(|nth| self.venue_action(replica, nth)).collect();

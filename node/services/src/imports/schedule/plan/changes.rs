@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 
 use marquee_cluster::replica::Failure;
+use marquee_formats::import::builder::{ImportContext, format_local_time};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
-use crate::sales::SalesService;
 
 use super::{CatalogComparison, PerformancePreview, Plan, PlannedAction, PlannedPerformance};
 use crate::imports::schedule::importer::Confirmation;
-use marquee_formats::import::builder::ImportContext;
-use marquee_formats::import::builder::format_local_time;
+use crate::sales::SalesService;
 
 /// The action planned for one object of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]

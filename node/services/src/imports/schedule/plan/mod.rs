@@ -13,9 +13,9 @@ use jiff::tz::TimeZone;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_config::SalesDefaults;
+use marquee_formats::import::check::CheckedImport;
+use marquee_formats::import::fields::ImportField;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
-use crate::catalog::CatalogWriter;
-use crate::catalog::WriteError;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, PerformanceOffer};
 use marquee_state::catalog::entity::{Event, Hall, Performance, Schedule, Venue};
 use marquee_state::catalog::terms::RecordExtension;
@@ -25,9 +25,8 @@ use marquee_state::quoted::QuotedText;
 
 pub(crate) use self::changes::MissingPerformance;
 pub use self::changes::{PerformanceChange, PlannedChange};
-use marquee_formats::import::fields::ImportField;
 pub use self::preview::PerformancePreview;
-use marquee_formats::import::check::CheckedImport;
+use crate::catalog::{CatalogWriter, WriteError};
 
 /// Maximum number of commands in flight.
 const CONCURRENT_WRITES_MAX: usize = 64;

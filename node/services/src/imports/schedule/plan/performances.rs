@@ -2,21 +2,17 @@
 
 use std::sync::Arc;
 
+use marquee_formats::calendar::local_time;
+use marquee_formats::import::check::CheckedPerformance;
+use marquee_formats::import::fields::{ImportField, performance_fields};
+use marquee_formats::import::patch::PatchTarget;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::terms::TermsRequest;
 
-use marquee_formats::import::fields::performance_fields;
 use super::preview::format_prices;
-use super::CatalogLookup;
-use marquee_formats::import::fields::ImportField;
-use super::Plan;
-use super::PlannedPerformance;
-use super::to_comparison;
-use marquee_formats::calendar::local_time;
-use marquee_formats::import::check::CheckedPerformance;
-use marquee_formats::import::patch::PatchTarget;
+use super::{CatalogLookup, Plan, PlannedPerformance, to_comparison};
 
 /// A hall counts as occupied if another performance starts within this interval before or after.
 const HALL_OCCUPIED_WINDOW_MS: u64 = 2 * 60 * MINUTE_MS;

@@ -3,15 +3,15 @@
 use std::fmt;
 
 use jiff::civil::DateTime;
+use marquee_formats::amount::format_decimal;
+use marquee_formats::datetime::format_long;
+use marquee_formats::import::builder::format_local_time;
+use marquee_formats::import::check::CheckedPerformance;
 use marquee_ledger::Currency;
 use marquee_state::catalog::command::OfferedPrice;
 use serde::Serialize;
 
 use super::{Plan, PlannedPerformance};
-use marquee_formats::amount::format_decimal;
-use marquee_formats::datetime::format_long;
-use marquee_formats::import::builder::format_local_time;
-use marquee_formats::import::check::CheckedPerformance;
 
 /// Preview of one performance as it would be sold. Times are ISO 8601, local to the venue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use marquee_ledger::PerformanceId;
 use marquee_ledger::store::packed_map::PackedMap;
 use marquee_ledger::store::record::encode_without_checksum;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::store::rows_read;
 
 use super::{CatalogCache, CatalogIndex, DAY_MS};

@@ -1,8 +1,7 @@
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
-use marquee_ledger::catalog::terms::PerformanceStatus;
-use marquee_ledger::catalog::terms::RefundPolicy;
+use marquee_ledger::catalog::terms::{PerformanceStatus, RefundPolicy};
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, VenueId};
 
 use super::*;

@@ -17,8 +17,8 @@
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
 
-use marquee_ledger::accounting::{Figure, JournalRow};
 use marquee_ledger::accounting::statement::StatementEntry;
+use marquee_ledger::accounting::{Figure, JournalRow};
 use marquee_ledger::store::record::decode;
 use marquee_ledger::{Currency, FatalError, OrganizationId, PerformanceId};
 

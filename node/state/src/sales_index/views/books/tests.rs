@@ -1,12 +1,7 @@
 use marquee_ledger::accounting::{
     Channel, JournalAccount, JournalEntry, JournalLine, PaymentMethod, TaxClass,
 };
-use marquee_ledger::money::Initiator;
-use marquee_ledger::money::Movement;
-use marquee_ledger::money::Seller;
-use marquee_ledger::money::Tender;
-use marquee_ledger::money::Transaction;
-use marquee_ledger::money::TransactionCause;
+use marquee_ledger::money::{Initiator, Movement, Seller, Tender, Transaction, TransactionCause};
 use marquee_ledger::{EventId, OrderId};
 use redb::{Database, ReadableDatabase, TableDefinition};
 
