@@ -56,7 +56,7 @@ macro_rules! id {
 
         impl $name {
             /// Prefix of the id's text form.
-            pub const PREFIX: &'pub static str = concat!($prefix, "_");
+            pub const PREFIX: &'static str = concat!($prefix, "_");
 
             /// Builds an id from its parts. See the module documentation for the layout.
             #[must_use]

@@ -1,8 +1,7 @@
 //! Generates the implementations and the golden-bytes test of a validated type.
 
 use proc_macro2::TokenStream;
-use quote::quote;
-use quote::quote::format_ident;
+use quote::{format_ident, quote};
 use syn::Ident;
 
 use crate::parse::{FieldStyle, ParsedRecord, ParsedType};

@@ -38,7 +38,7 @@ macro_rules! accounts {
 
             /// Returns the name that exports and the API use.
             #[must_use]
-            pub const fn name(self) -> &'pub static str {
+            pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$base => JournalAccount::$base.name(),)*
                     $(Self::$added => $word,)*

@@ -462,7 +462,7 @@ fn restrict_refund_terms(order: &mut Order, old: &Order, starts_at_ms: u64) {
 
 impl Order {
     /// Returns whether the tickets keep their refund terms in an exchange for those of `new`.
-    pub(super) fn passes_rights_to(&self, new: &Self) -> bool {
+    pub(crate) fn passes_rights_to(&self, new: &Self) -> bool {
         self.performance == new.performance
     }
 

@@ -21,7 +21,7 @@ macro_rules! by_level {
     ($($(#[$doc:meta])* $name:ident($($argument:ident: $type:ty),*) -> $result:ty = $legacy:ident | $current:ident;)*) => {
         impl LedgerEntry<'_> {$(
             $(#[$doc])*
-            pub(in crate::apply) fn $name(&mut self, $($argument: $type),*) -> $result {
+            pub(crate) fn $name(&mut self, $($argument: $type),*) -> $result {
                 if self.level < levels::TRANSACTIONS { self.$legacy($($argument),*) } else { self.$current($($argument),*) }
             }
         )*}

@@ -192,7 +192,7 @@ steps! {
 
 // Steps of the command handlers.
 steps! {
-    pub(in crate::apply),
+    pub(crate),
     below TRANSACTIONS {
         // Promo codes: a use was a ticket that the code covers.
         unlocked_seats(entry: &mut LedgerEntry<'_>, hold: Option<HoldId>, request: PriceRequest<'_>, seats: &[PricedSeat])

@@ -232,7 +232,7 @@ impl LedgerEntry<'_> {
 
     /// Amends the documents of the unchanged `orders` if `transactions` convert their purchase. Saving a changed order
     /// amends its own.
-    pub(super) fn bill_conversion(
+    pub(crate) fn bill_conversion(
         &mut self,
         transactions: &[Transaction],
         orders: &[Order],

@@ -37,7 +37,6 @@ use super::queries::venues::VenueStateQuery;
 use super::queries::{Query, RemoteQuery};
 use super::rpc::leader_client::{LeaderClient, RpcError};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
-use crate::box_office::admission;
 use crate::box_office::assignments::Assignments;
 use crate::load::LoadShedder;
 use crate::load::pacing::Pacer;

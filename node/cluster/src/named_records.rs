@@ -18,7 +18,7 @@ use crate::replica::{Failure, Replica, Snapshot};
 
 /// Fetches the record with this name.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct NamedRecordQuery(pub(crate) String);
+pub(crate) struct NamedRecordQuery(pub(crate) String);
 
 remote_query!(NamedRecord(NamedRecordQuery));
 

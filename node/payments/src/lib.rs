@@ -65,7 +65,6 @@ pub use gateway::{
 };
 pub use guarded::{GuardOptions, GuardedGateway};
 pub use http::InvalidOptions;
-use marquee_outbound::signature;
 pub use relay::{RelayTransport, RelayedCall, RelayedGateway};
 pub use trace_headers::TraceHeaders;
 

@@ -9,11 +9,12 @@
 //! store until the next restart.
 
 use std::collections::BTreeSet;
+use std::fmt;
+use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, mpsc};
 use std::thread::{self, JoinHandle};
-use std::{fmt, fs};
 
 use parking_lot::{Mutex, RwLock};
 use redb::backends::InMemoryBackend;

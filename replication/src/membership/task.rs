@@ -13,6 +13,7 @@ use rand::{RngExt, SeedableRng};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep_until};
 
+use super::anti_entropy;
 use super::box_offices::DirectPings;
 use super::identity::MemberIdentity;
 use super::neighbors::{NeighborMonitor, PING_INTERVAL};
@@ -22,7 +23,7 @@ use super::runtime::{
 };
 use super::settings::{HEADER_BYTES, foca_config, suspicion_timeout};
 use super::timers::TimerQueue;
-use super::{Liveness, Members, MembershipCounters, MembershipOptions, anti_entropy};
+use super::{Liveness, Members, MembershipCounters, MembershipOptions};
 use crate::identity::NodeId;
 use crate::transport::Transport;
 

@@ -23,10 +23,11 @@
 pub(super) mod scrub;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::io;
 use std::ops::Range;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::{fmt, io};
 
 use parking_lot::Mutex;
 use redb::StorageBackend;

@@ -32,13 +32,14 @@ mod upgrade;
 mod xts;
 
 use std::any::Any;
+use std::fmt;
 use std::fs::{self, File, OpenOptions, Permissions};
+use std::io;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak, mpsc};
 use std::time::Duration;
-use std::{fmt, io};
 
 use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};

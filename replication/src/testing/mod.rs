@@ -5,9 +5,8 @@ mod disk;
 mod recorder;
 mod rng;
 
+pub use crate::feed::fuzz::{check_feed_frame, sample_feed_frames};
+pub use crate::group::fuzz::{check_group_frame, sample_group_frames};
 pub use disk::{PowerSupply, SimulatedDisk, corrupt_pages};
 pub use recorder::RecordingMachine;
 pub use rng::SeededRng;
-
-pub use crate::feed::fuzz::{check_feed_frame, sample_feed_frames};
-pub use crate::group::network::fuzz::{check_group_frame, sample_group_frames};

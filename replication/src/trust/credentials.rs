@@ -10,10 +10,11 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::sign::CertifiedKey;
 use zeroize::Zeroizing;
 
+use super::Fingerprint;
 use super::authority::Validity;
 use super::certificate_names::{ClusterName, NodeCertificate, read_cluster_name};
 use super::error::TrustError;
-use super::{Fingerprint, tls};
+use super::tls;
 use crate::identity::{NodeId, NodeStart};
 
 /// The PKCS #8 prefix that precedes the 32 bytes of a private Ed25519 key (RFC 8410, section 7).

@@ -59,7 +59,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns whether no money of the order has moved since the upgrade, so that the journal still has the older amounts.
-    pub(super) fn awaits_conversion(
+    pub(crate) fn awaits_conversion(
         &self,
         order: &Order,
         known: &OrderDocuments,
@@ -384,7 +384,7 @@ impl LedgerEntry<'_> {
         Ok(open)
     }
 
-    pub(super) fn transfer_due_ms(&self, order: &Order) -> Result<Option<u64>, FatalError> {
+    pub(crate) fn transfer_due_ms(&self, order: &Order) -> Result<Option<u64>, FatalError> {
         Ok(order.transfer_due().map(|due| due.due_at_ms))
     }
 }

@@ -45,7 +45,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Gives the journal the converted amounts that the order's new document has.
-    pub(super) fn convert_billed_purchase(&mut self, order: &mut Order) -> Result<(), ApplyError> {
+    pub(crate) fn convert_billed_purchase(&mut self, order: &mut Order) -> Result<(), ApplyError> {
         if !order.was_booked() {
             return Ok(());
         }

@@ -38,7 +38,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns `host`, unless an older payment is stored among the guest's references. Repeating that changes nothing.
-    pub(super) fn host_of_reference(
+    pub(crate) fn host_of_reference(
         &self,
         command: &StatementCommand,
         host: OrganizationId,

@@ -98,7 +98,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Rejects a reported sale that no plan can book. A refusal would be fatal once the sale is being booked.
-    pub(super) fn check_sale_plan(
+    pub(crate) fn check_sale_plan(
         &mut self,
         allotment: &Allotment,
         sale: &CounterSale,
@@ -109,7 +109,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns the new card sales that the next entry voids, as after a declined card. They get no notification.
-    pub(super) fn voided_sales(&self, entries: &[SalesLogEntry]) -> Result<Vec<OrderId>, FatalError> {
+    pub(crate) fn voided_sales(&self, entries: &[SalesLogEntry]) -> Result<Vec<OrderId>, FatalError> {
         let mut orders = Vec::new();
         for pair in entries.windows(2) {
             if let [SalesLogEntry::Sold(sale), SalesLogEntry::Voided(id) | SalesLogEntry::VoidedBy(id, _)] =
@@ -299,7 +299,7 @@ impl LedgerEntry<'_> {
         Ok(is_unused && is_owed)
     }
 
-    pub(super) fn book_branch_void(
+    pub(crate) fn book_branch_void(
         &mut self,
         order: &mut Order,
         cause: &Cause<'_>,

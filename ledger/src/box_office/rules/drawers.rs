@@ -13,7 +13,7 @@ use crate::store::rows::{CashFromSafe, OfficeRows};
 
 impl LedgerEntry<'_> {
     /// Journals a receipt of one of the venue's own tills, unless it concerns an order. A closing empties the drawer.
-    pub(super) fn journal_drawer(&mut self, till: TillId, receipt: &Receipt) -> Result<(), FatalError> {
+    pub(crate) fn journal_drawer(&mut self, till: TillId, receipt: &Receipt) -> Result<(), FatalError> {
         let closed = match &receipt.event {
             ReceiptEvent::Opened | ReceiptEvent::Moved { .. } => None,
             ReceiptEvent::Closed { session } => Some(session),

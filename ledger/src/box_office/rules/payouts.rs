@@ -41,11 +41,11 @@ impl LedgerEntry<'_> {
         self.save_order(order)
     }
 
-    pub(super) fn refund_by_plan(&self, order: &Order) -> Result<RefundSource, FatalError> {
+    pub(crate) fn refund_by_plan(&self, order: &Order) -> Result<RefundSource, FatalError> {
         Ok(RefundSource::Purchase(Box::new(self.load_purchase(order)?), self.steps))
     }
 
-    pub(super) fn commit_payout(
+    pub(crate) fn commit_payout(
         &mut self,
         order: &mut Order,
         cash_increment: i64,
@@ -54,7 +54,7 @@ impl LedgerEntry<'_> {
         self.commit_paid_refunds(order, None, cash_increment, clerk)
     }
 
-    pub(super) fn commit_shares(
+    pub(crate) fn commit_shares(
         &mut self,
         payers: &[(OrderId, i64)],
         cash_increment: i64,

@@ -10,7 +10,7 @@ use crate::store::tables::PerformanceRecord;
 
 impl LedgerEntry<'_> {
     /// Marks the fixed order fees of a basket, so that its other order fees end with their own tickets.
-    pub(super) fn mark_shared_fees(
+    pub(crate) fn mark_shared_fees(
         &self,
         purchase: &mut Purchase,
         orders: &[Order],

@@ -6,7 +6,6 @@ use super::{ChangeContext, Effect, Plan, PlannedRefund};
 use crate::accounting::TaxClass;
 use crate::change::OrderNotice;
 use crate::gift_cards::CardRefund;
-use crate::money::currency::PostingAccount;
 use crate::money::quote::RefundQuote;
 use crate::money::{
     Amount, Balances, Charge, ChargeKind, Line, Movement, OrderAccount, OrderReference, PurchaseState,

@@ -84,7 +84,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    pub(super) fn commit_transfer(
+    pub(crate) fn commit_transfer(
         &mut self,
         order: &mut Order,
         amount: Option<i64>,

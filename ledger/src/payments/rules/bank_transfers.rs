@@ -136,7 +136,7 @@ impl LedgerEntry<'_> {
         Ok(self.tables.offices.one::<OpenTransfer>(hold.performance.office().0, order.0)?.is_some())
     }
 
-    pub(super) fn move_transfer_deadlines(
+    pub(crate) fn move_transfer_deadlines(
         &mut self,
         performance: PerformanceId,
         starts_at_ms: u64,
@@ -167,7 +167,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(super) fn commit_withdrawal(&mut self, order: Order, cause: &Cause<'_>) -> CommandResult {
+    pub(crate) fn commit_withdrawal(&mut self, order: Order, cause: &Cause<'_>) -> CommandResult {
         let mut order = self.payer_of(order)?;
         let hold = self.pending_hold(&order)?;
         let refund = self.reverse_transfer(&mut order, WITHDRAWN_CODE, cause)?;
@@ -181,7 +181,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Refunding { refund, amount: Money { amount: order.owed(), currency: order.currency } })
     }
 
-    pub(super) fn commit_transfer_end(&mut self, order: &mut Order) -> Result<(), FatalError> {
+    pub(crate) fn commit_transfer_end(&mut self, order: &mut Order) -> Result<(), FatalError> {
         order.status = OrderStatus::Declined;
         // The first order of a basket reverses the whole sale.
         if !matches!(order.payment, PaymentStatus::Declined { .. }) && !order.is_basket_member() {

@@ -29,7 +29,7 @@ impl LedgerEntry<'_> {
         )
     }
 
-    pub(super) fn commit_debt_action(
+    pub(crate) fn commit_debt_action(
         &mut self,
         mut order: Order,
         action: DebtAction,
@@ -91,7 +91,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns whether a rollback may have lost a chargeback of the order, and the bank transfer that repaid it.
-    pub(super) fn may_lack_repayment(&self, order: &Order) -> bool {
+    pub(crate) fn may_lack_repayment(&self, order: &Order) -> bool {
         matches!(order.payment, PaymentStatus::Captured { .. })
             && !order.is_paid_without_gateway()
             && (order.recovered_refunds() > 0 || self.check_sales_open(order.id.partition()).is_err())
@@ -114,7 +114,7 @@ impl LedgerEntry<'_> {
         Ok(amount)
     }
 
-    pub(super) fn commit_retry(
+    pub(crate) fn commit_retry(
         &mut self,
         order: &mut Order,
         debt: Debt,

@@ -47,7 +47,7 @@ impl LedgerEntry<'_> {
         self.book_gateway_update(order, update)
     }
 
-    pub(super) fn commit_gateway_report(
+    pub(crate) fn commit_gateway_report(
         &mut self,
         mut order: Order,
         update: GatewayUpdate<'_>,

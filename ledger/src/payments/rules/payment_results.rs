@@ -323,7 +323,7 @@ impl LedgerEntry<'_> {
         self.drop_party_of_buyer(order)
     }
 
-    pub(super) fn commit_unfulfilled(
+    pub(crate) fn commit_unfulfilled(
         &mut self,
         order: &mut Order,
         amount: i64,
@@ -392,7 +392,7 @@ impl SeatAvailability {
 }
 
 impl Order {
-    pub(super) fn is_impossible_payment(&self, amount: i64) -> bool {
+    pub(crate) fn is_impossible_payment(&self, amount: i64) -> bool {
         amount <= 0 || amount > AMOUNT_MAX.max(self.total)
     }
 }

@@ -71,7 +71,7 @@ impl LedgerEntry<'_> {
 
     /// Returns the indices of the seats that an online hold has only through its code: all seats in a presale,
     /// held-back seats and hidden ticket types. `hold` is `None` for a new hold.
-    pub(super) fn unlocked_seats(
+    pub(crate) fn unlocked_seats(
         &mut self,
         hold: Option<HoldId>,
         request: PriceRequest<'_>,

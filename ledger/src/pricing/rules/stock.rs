@@ -186,7 +186,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Removes the add-ons that have ended for good from an order's claim.
-    pub(super) fn drop_refunded_add_ons(
+    pub(crate) fn drop_refunded_add_ons(
         &self,
         stock: &Stock,
         order: &Order,

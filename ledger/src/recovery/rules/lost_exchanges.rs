@@ -107,7 +107,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns [`ExchangeHistory::reductions`], also for an order that still awaits its payment.
-    pub(super) fn inherited_reductions(&mut self, order: &Order) -> Result<Vec<i64>, FatalError> {
+    pub(crate) fn inherited_reductions(&mut self, order: &Order) -> Result<Vec<i64>, FatalError> {
         let purchase = match read_purchase(&*self.tables.offices, order)? {
             Some(stored) if stored.account(order.id).is_some() => stored,
             _ if order.was_booked() => return Ok(Vec::new()),
@@ -178,7 +178,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns an upper bound for [`Replacement::price`], which can include the add-ons of other orders.
-    pub(super) fn max_replaced_price(&self, old: &Order) -> Result<i64, FatalError> {
+    pub(crate) fn max_replaced_price(&self, old: &Order) -> Result<i64, FatalError> {
         Ok(old.total + self.other_orders(old)?.iter().map(Order::extras).sum::<i64>())
     }
 

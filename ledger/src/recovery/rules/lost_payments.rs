@@ -38,7 +38,7 @@ pub(crate) const LOST_REFUND_REASON: &str = "Recovered from the payment gateway 
 pub(crate) const LOST_ORDER_REASON: &str = "The booking was lost in a system failure.";
 
 impl LedgerEntry<'_> {
-    pub(super) fn commit_lost_refunds(
+    pub(crate) fn commit_lost_refunds(
         &mut self,
         id: OrderId,
         intent: &str,
@@ -67,7 +67,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    pub(super) fn commit_lost_payment(&mut self, lost: &PaymentRecovery) -> CommandResult {
+    pub(crate) fn commit_lost_payment(&mut self, lost: &PaymentRecovery) -> CommandResult {
         let mut order = self.rebuild_order(lost, None)?;
         // A charge's metadata omits plain lines.
         order
@@ -277,7 +277,7 @@ fn check_purchase(
 }
 
 impl PaymentRecovery {
-    pub(super) const fn has_impossible_amount(&self) -> bool {
+    pub(crate) const fn has_impossible_amount(&self) -> bool {
         self.paid.amount > AMOUNT_MAX
     }
 }

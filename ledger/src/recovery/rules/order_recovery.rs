@@ -140,7 +140,7 @@ impl LedgerEntry<'_> {
 
 impl Order {
     /// Returns whether the total is in range, and equals the sums of the order's lines and of its till payments.
-    pub(super) fn has_consistent_amounts(&self) -> bool {
+    pub(crate) fn has_consistent_amounts(&self) -> bool {
         let total = i128::from(self.total);
         let listed = self.till_payments();
         let paid: i128 = listed.iter().map(|payment| i128::from(payment.amount)).sum();

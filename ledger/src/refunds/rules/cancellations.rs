@@ -179,7 +179,7 @@ impl LedgerEntry<'_> {
 
     /// Refunds the add-ons of an order without valid tickets if its purchase has no other ticket for the canceled
     /// performance. They stayed for the ticket of a linked order, which a rebooked or older exchange moved away.
-    pub(super) fn refund_stranded_add_ons(
+    pub(crate) fn refund_stranded_add_ons(
         &mut self,
         order: &mut Order,
         reason: &str,
@@ -227,7 +227,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Refunding { refund, amount: Money { amount, currency: order.currency } })
     }
 
-    pub(super) fn commit_reduction(
+    pub(crate) fn commit_reduction(
         &mut self,
         order: &mut Order,
         amount: Option<i64>,
@@ -252,7 +252,7 @@ impl LedgerEntry<'_> {
         Ok(refunded)
     }
 
-    pub(super) fn commit_refund_result(
+    pub(crate) fn commit_refund_result(
         &mut self,
         id: OrderId,
         refund: RefundId,
@@ -359,7 +359,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(super) fn commit_cancellation(
+    pub(crate) fn commit_cancellation(
         &mut self,
         order: &mut Order,
         tickets: &[usize],

@@ -30,7 +30,7 @@ macro_rules! remote_query {
     };
     (@register $name:ident, $result:expr, $query:ty, $sent:ty) => {
         impl $crate::queries::NamedQuery for $query {
-            const NAME: &'pub static str = stringify!($name);
+            const NAME: &'static str = stringify!($name);
             const RESULT_NAME: Option<&'static str> = $result;
         }
 

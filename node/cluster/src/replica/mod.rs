@@ -768,7 +768,7 @@ impl CatalogSource for Replica {
         self.catalog_cache()
     }
 
-    fn stored_seat_map(&self, hall: marquee_ledger::HallId, version: u32) -> Option<SeatMap> {
-        self.seat_map(hall, version).ok()?
+    fn stored_seat_map(&self, hall: marquee_ledger::HallId, version: u32) -> Result<Option<SeatMap>, String> {
+        self.seat_map(hall, version).map_err(|failure| failure.to_string())
     }
 }

@@ -60,7 +60,7 @@ pub trait ResourceId {
 
 macro_rules! named {
     ($($id:ident $what:literal),* $(,)?) => {
-        $(impl ResourceId for ids::$id { const WHAT: &'pub static str = $what; })*
+        $(impl ResourceId for ids::$id { const WHAT: &'static str = $what; })*
     };
 }
 

@@ -450,7 +450,7 @@ macro_rules! words {
 
             /// Returns the name used in API documents and URLs.
             #[must_use]
-            pub const fn word(self) -> &'pub static str {
+            pub const fn word(self) -> &'static str {
                 match self {
                     $(Self::$variant => $word),+
                 }

@@ -10,6 +10,9 @@ pub trait CatalogSource: Sync {
     /// Returns the node's copy of the catalog.
     fn catalog(&self) -> &CatalogCache;
 
-    /// Returns one version of a hall's seat map, or `None` if this node cannot read it.
-    fn stored_seat_map(&self, hall: HallId, version: u32) -> Option<SeatMap>;
+    /// Returns one version of a hall's seat map, or `None` if this node lacks it.
+    ///
+    /// # Errors
+    /// Returns a message if reading the state fails.
+    fn stored_seat_map(&self, hall: HallId, version: u32) -> Result<Option<SeatMap>, String>;
 }

@@ -8,7 +8,14 @@ use std::mem::take;
 
 use super::{Answer, Command, GroupStateMachine};
 use crate::accounts::second_factor::SecondFactorAction;
-use crate::{accounts, catalog, directory, messages, sales_index, shards, support, wallets, webhooks};
+use crate::accounts;
+use crate::catalog;
+use crate::directory;
+use crate::messages;
+use crate::sales_index;
+use crate::shards;
+use crate::wallets;
+use crate::webhooks;
 
 /// Prefixes of table names, without the group's namespace.
 type Prefixes = &'static [&'static str];

@@ -40,7 +40,6 @@ pub use erasure::erases_data;
 pub use extension::{OperatorControls, OrganizationExtension};
 pub use host_name::{HostCheck, HostClaim, HostNames};
 pub(crate) use index::OrganizationIndex;
-use marquee_ledger::OrganizationId;
 pub use part::Organizations;
 pub use payment_block::{PaymentBlock, PaymentBlockReason};
 pub use permissions::{MemberRole, Permission};

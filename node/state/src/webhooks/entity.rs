@@ -21,7 +21,7 @@ macro_rules! id {
 
         impl $name {
             /// The prefix of the id's text form.
-            pub const PREFIX: &'pub static str = $prefix;
+            pub const PREFIX: &'static str = $prefix;
         }
 
         impl fmt::Display for $name {

@@ -21,7 +21,7 @@ const NO_ROUNDING: i64 = 0;
 
 impl LedgerEntry<'_> {
     /// Returns whether a declined card would cost the customer tickets that are paid for.
-    pub(super) fn waits_for_card(&self, till: &Till, back: &CheckedReturn) -> bool {
+    pub(crate) fn waits_for_card(&self, till: &Till, back: &CheckedReturn) -> bool {
         let ReturnTarget::Tickets(order, chosen) = &back.undo else { return false };
         !chosen.is_empty() && !till.unpaid.iter().any(|unpaid| unpaid.order == order.id && unpaid.amount > 0)
     }

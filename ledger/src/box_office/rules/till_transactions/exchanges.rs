@@ -181,7 +181,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns whether the old tickets stay valid until the card payment of the difference is confirmed.
-    pub(super) const fn defers_exchange(&self, card_due: i64) -> bool {
+    pub(crate) const fn defers_exchange(&self, card_due: i64) -> bool {
         card_due > 0
     }
 
@@ -304,7 +304,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Returns whether booking `new` would journal the tax that its receipt shows. The receipt may be signed already.
-    pub(super) fn has_receipt_tax(&self, pending: &PendingExchange, new: Order) -> Result<bool, FatalError> {
+    pub(crate) fn has_receipt_tax(&self, pending: &PendingExchange, new: Order) -> Result<bool, FatalError> {
         let old = self.load_linked_order(pending.replacement.order)?;
         let state = self.load_purchase(&old)?;
         let imported_rate = self.imported_rate(&old)?;

@@ -271,7 +271,7 @@ impl LedgerEntry<'_> {
         Ok(order)
     }
 
-    pub(super) fn mark_unconfirmed(&mut self, till: TillId, order: OrderId) -> Result<(), FatalError> {
+    pub(crate) fn mark_unconfirmed(&mut self, till: TillId, order: OrderId) -> Result<(), FatalError> {
         self.tables.offices.put_record(till.office().0, order.0, &UnconfirmedSale)
     }
 

@@ -24,11 +24,11 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Fetches the activity of the venues with these numbers. The result omits those that the group does not sell.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct VenueActivityQuery(Vec<u32>);
+pub(crate) struct VenueActivityQuery(Vec<u32>);
 
 /// The facts about a venue that start or hold back a switch, or keep a box office in use.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct VenueActivity {
+pub(crate) struct VenueActivity {
     pub(super) has_open_till: bool,
     pub(super) has_waiting_room: bool,
     /// The groups that host the venue's branches.

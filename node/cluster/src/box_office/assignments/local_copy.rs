@@ -24,7 +24,7 @@ type Revision = (u64, u64);
 
 /// Fetches the assignments, unless the caller has their current revision.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct AssignmentsQuery {
+pub(crate) struct AssignmentsQuery {
     known: Option<Revision>,
     /// Limits the result to one box office. A confined one must name itself.
     pub(crate) office: Option<NodeId>,

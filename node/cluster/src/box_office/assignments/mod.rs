@@ -29,9 +29,7 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{Change, Command, NamedRecord, Placement};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::activity::VenueActivityQuery;
 pub use self::activity::{has_no_copy, is_copy_of_closed_office, is_unused};
-pub(crate) use self::local_copy::AssignmentsQuery;
 pub use self::local_copy::{load_stored_copy, run_copy_worker};
 pub use self::opening::run_opening_worker;
 pub use self::requests::{AssignmentError, assign, close, open, suggested_staff_url, suspend, unassign};

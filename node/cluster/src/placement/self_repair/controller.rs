@@ -42,12 +42,12 @@ pub async fn run_repair_controller(peers: Arc<dyn PeerLiveness>, replica: Replic
 
 /// Reads a group's actual membership. Like every query, it succeeds only if a quorum confirms the leader.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct ObserveGroupQuery;
+pub(crate) struct ObserveGroupQuery;
 
 /// The result of [`ObserveGroupQuery`].
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct GroupObservation {
+pub(crate) struct GroupObservation {
     pub(crate) leader: Option<NodeId>,
     pub(crate) voters: BTreeSet<NodeId>,
     pub(crate) learners: BTreeSet<NodeId>,

@@ -11,6 +11,7 @@ mod report;
 pub(crate) mod state;
 
 pub use controller::run_repair_controller;
-pub(crate) use controller::{GroupObservation, ObserveGroupQuery, busy_venues};
+pub(crate) use controller::GroupObservation;
+pub(crate) use controller::busy_venues;
 pub use report::{RepairMessage, RepairReportQuery, fetch_report};
 pub use state::{pin_manual_change, pin_manual_changes, set_paused};

@@ -257,8 +257,7 @@ impl<'k> ImportBuilder<'k> {
         let map = self
             .reader
             .replica
-            .seat_map(hall.id, hall.latest_map_version())
-            .map_err(|failure| failure.to_string())?;
+            .stored_seat_map(hall.id, hall.latest_map_version())?;
         let mut map = map.ok_or_else(|| {
             format!(
                 "the seat map of {} is not on this node: run the import on a node that sells its venue",
@@ -507,7 +506,7 @@ impl<'k> ImportBuilder<'k> {
         let halls: Vec<_> =
             replica.catalog().read().halls_of(venue).filter(|hall| hall.name == name).cloned().collect();
         let round_trip = |hall: HallId, version: u32| {
-            let stored = replica.stored_seat_map(hall, version)?;
+            let stored = replica.stored_seat_map(hall, version).ok()??;
             let text = String::from_utf8(serde_json::to_vec(&pretix::write(name, &stored)).ok()?).ok()?;
             let plan = serde_json::from_str::<pretix::PlanDocument>(&text).ok()?.read().ok()?;
             Some(plan.map)

@@ -14,7 +14,7 @@ macro_rules! fields {
         pub(crate) enum Field { $($field),* }
 
         impl Field {
-            pub(crate) const fn name(self) -> &'pub(crate) static str {
+            pub(crate) const fn name(self) -> &'static str {
                 FIELD_NAMES[self as usize]
             }
         }
