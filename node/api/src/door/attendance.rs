@@ -1,5 +1,6 @@
 //! A performance's attendance and scan conflicts, and undoing its scans.
 
+use marquee_http::catalog::hall_body::run_blocking;
 use jiff::Timestamp;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
@@ -146,9 +147,13 @@ async fn list_scan_conflicts(
     RequestLanguage(texts): RequestLanguage,
 ) -> Result<axum::Json<PagedList<ScanConflict>>, Problem> {
     let conflicts = attendance::list_conflicts(&context, id).await?;
+    let now_ms = context.now_ms();
+    run_blocking(move || {
     let items = conflicts.into_iter().map(|(ticket, used)| ScanConflict {
-        ticket: ticket.map(|ticket| ScannedTicket::new(ticket, texts, context.now_ms())),
+        ticket: ticket.map(|ticket| ScannedTicket::new(ticket, texts, now_ms)),
         passages: used.scans().into_iter().map(|(scan, undone)| GateScan::new(scan, undone)).collect(),
     });
     Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
+    })
+    .await
 }

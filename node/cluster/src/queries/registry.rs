@@ -34,7 +34,7 @@ macro_rules! remote_query {
             const RESULT_NAME: Option<&'static str> = $result;
         }
 
-        inventory::submit!($crate::queries::registry::Registration::of::<$sent>());
+        $crate::queries::registry::submit!($crate::queries::registry::Registration::of::<$sent>());
     };
 }
 
@@ -43,6 +43,8 @@ macro_rules! remote_query {
 pub struct Registration {
     /// The query's name on the wire.
     pub name: &'static str,
+    /// See [`NamedQuery::RESULT_NAME`](super::NamedQuery::RESULT_NAME).
+    pub result_name: Option<&'static str>,
     /// Whether a confined box office may send some queries of this type.
     pub has_confined_access: bool,
     decode: fn(&Bytes) -> Option<Box<dyn ReceivedQuery>>,
@@ -54,7 +56,7 @@ impl Registration {
     /// Describes the type `Q`.
     #[must_use]
     pub const fn of<Q: RemoteQuery>() -> Self {
-        Self { name: Q::NAME, has_confined_access: Q::CONFINED_ACCESS.is_some(), decode: decode_as::<Q> }
+        Self { name: Q::NAME, result_name: Q::RESULT_NAME, has_confined_access: Q::CONFINED_ACCESS.is_some(), decode: decode_as::<Q> }
     }
 
     /// Returns the query types of all crates, in no particular order.

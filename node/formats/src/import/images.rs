@@ -3,19 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use futures_util::{StreamExt, stream};
-use marquee_ledger::{EventId, VenueId};
-use marquee_state::catalog::EntityKind;
-use marquee_state::catalog::images::{ImageMetadataEdit, ImageOwner};
-use marquee_state::catalog::presentation::ImageHash;
-use marquee_state::quoted::QuotedText;
 
-use super::check::CheckedImport;
 use crate::json_document::JsonValue;
 
 /// The first image URL found for each event or venue.
 #[derive(Debug, Default)]
-pub struct ImageUrls(BTreeMap<ImportedItem, String>);
+pub struct ImageUrls(pub BTreeMap<ImportedItem, String>);
 
 /// An index into the events or venues of a `CheckedImport`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

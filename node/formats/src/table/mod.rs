@@ -29,6 +29,8 @@ pub struct HeaderRule {
     pub count_known: fn(&StringRecord) -> usize,
     /// Fewer known columns may be a coincidence, and count as none.
     pub known_min: usize,
+    /// Whether the first line with known columns is the header row, even if a later line has more of them.
+    pub takes_first: bool,
 }
 
 pub struct TableReader<'t> {
@@ -94,14 +96,14 @@ struct ParsedLine {
     values: usize,
 }
 
-/// Returns the index and the delimiter of the first line with the most known columns. Without known columns, the
-/// header row is the first line that is too wide for a title.
+/// Returns the index and the delimiter of the header row. Without known columns, that is
+/// the first line that is too wide for a title.
 fn find_header_row(text: &str, rule: HeaderRule) -> Option<(usize, u8)> {
     let lines = text.lines().take(HEADER_SEARCH_LINES).enumerate();
     let lines: Vec<ParsedLine> = lines.filter_map(|(index, line)| parse_line(index, line, rule)).collect();
     let values_max = lines.iter().map(|line| line.values).max()?;
-    let known =
-        lines.iter().filter(|line| line.known_columns > 0).min_by_key(|line| Reverse(line.known_columns));
+    let mut candidates = lines.iter().filter(|line| line.known_columns > 0);
+    let known = if rule.takes_first { candidates.next() } else { candidates.min_by_key(|line| Reverse(line.known_columns)) };
     let header = known.or_else(|| lines.iter().find(|line| 2 * line.values > values_max))?;
     Some((header.index, header.delimiter))
 }
@@ -162,7 +164,15 @@ mod tests {
     const RULE: HeaderRule = HeaderRule {
         count_known: |cells| cells.iter().filter(|cell| ["event", "hall", "start"].contains(cell)).count(),
         known_min: 2,
+        takes_first: false,
     };
+
+    #[test]
+    fn rows_above_a_wider_header_are_read_if_the_rule_takes_the_first() {
+        let text = "event,hall\nFaust,Main\nevent,hall,start\nMedea,Main,19:30\n";
+        let header_line = |rule| TableReader::open(text.into(), rule, false).unwrap().header_line;
+        assert_eq!([HeaderRule { takes_first: true, ..RULE }, RULE].map(header_line), [1, 3]);
+    }
 
     /// Returns the header row and the other rows, each as its line number and cells.
     fn read(text: &str) -> Vec<String> {

@@ -23,6 +23,11 @@ export function formParams() {
   return params;
 }
 
+// The choice applies to one file.
+chooser.addEventListener("input", () => {
+  encoding.value = "";
+});
+
 /** Converts a text file to UTF-8 if the user chose its encoding. Otherwise the server detects it. @param {File} file @returns {Promise<Blob>} */
 export async function withChosenEncoding(file) {
   if (!encoding.value || /\.xlsx$/i.test(file.name)) return file;

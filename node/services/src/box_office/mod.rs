@@ -2,14 +2,11 @@
 //!
 //! - Access: [`staff`] authenticates office members, [`staff_access`] authorizes them, and [`members`] manages them and
 //!   their keys. [`contact_privacy`] decides which details of customers they see.
-//! - Counter: [`operations`](tills::operations), [`baskets`](tills::baskets), [`quotes`](tills::quotes), [`receipts`](tills::receipts), [`staff_search`], [`reservations`] and
-//!   [`phone_orders`]. A till's devices are its [`printer`](tills::printer), its card [`terminal`](tills::terminal) and a fiscal [`signer`](tills::signer).
-//! - Door: [`check_ins`](crate::door::check_ins) decides scans, and [`scanning`](crate::door::scanning) stores rules and notes. Offline scanners read a [`snapshot`](crate::door::snapshot).
-//!   [`old_barcodes`](crate::door::old_barcodes) finds imported tickets, and [`scan_reset`](crate::door::scan_reset) undoes the scans of a postponed performance.
+//! - Counter: [`tills`] with their receipts and devices, [`staff_search`], [`reservations`] and [`phone_orders`].
 //! - Branches: [`allotments`] has the requests of a venue and its branches, and [`branches`] synchronizes them.
 //!
-//! A function that takes a [`RequestContext`] authorizes the request, and a [`TillClerk`](staff_access::TillClerk) is
-//! already authorized. For the others, the caller does.
+//! A function that takes a [`RequestContext`] authorizes the request. A [`TillClerk`](staff_access::TillClerk) is already
+//! authorized. The caller of any other function must authorize the request.
 
 pub mod allotments;
 pub mod branches;

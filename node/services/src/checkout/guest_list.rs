@@ -1,5 +1,6 @@
 //! Reads and extends a performance's [guest list](marquee_ledger::checkout::guest_list), on the venue's home node.
 
+use crate::refunds::use_cases::refund;
 use std::collections::BTreeMap;
 
 use marquee_cluster::replica::Failure;

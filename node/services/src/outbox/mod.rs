@@ -125,7 +125,7 @@ pub(crate) struct Inner {
 pub(crate) struct RunHandle {
     tracker: TaskTracker,
     stopping: CancellationToken,
-    refunds: slots::RefundSlots,
+    pub(crate) refunds: slots::RefundSlots,
 }
 
 /// The dispatcher's progress. It survives a restart of the dispatcher, so that no task runs twice at the same

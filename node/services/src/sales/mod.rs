@@ -78,7 +78,7 @@ pub(crate) struct SalesSettings {
     /// The seller's street address from the settings.
     seller_address: String,
     /// Whether e-mail is enabled.
-    writes: bool,
+    pub(crate) writes: bool,
 }
 
 impl SalesSettings {

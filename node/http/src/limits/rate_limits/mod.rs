@@ -332,8 +332,7 @@ impl RateLimiter {
     }
 }
 
-/// An authentication attempt. It counts against the limits as a failure until [`record_result`](Self::record_result) records
-/// a result other than wrong credentials.
+/// An authentication attempt. It counts against the limits as a failure unless `return_tokens` is called.
 #[derive(Debug)]
 #[must_use]
 pub struct AuthAttempt<'l> {

@@ -254,7 +254,7 @@ pub async fn confirm_email(
         };
         let selection =
             Selection::new(Some(customer.seller), others.into_iter().chain([customer.id.partition()]));
-        let (found, gaps) = person_records(replica, &selection, query).await;
+        let (found, gaps) = person_records(&replica, &selection, query).await;
         require_complete(&gaps)?;
         records = found;
     } else if key.is_none() {

@@ -60,11 +60,11 @@ pub(super) fn skip_images(checked: &CheckedImport) -> ImageImportReport {
 }
 
 /// Returns the key of the event or venue, and its id if it is in the catalog.
-fn resolve_image_owner(
-    checked: &CheckedImport,
+fn resolve_image_owner<'c>(
+    checked: &'c CheckedImport,
     of: ImportedItem,
     writer: &CatalogWriter,
-) -> (&str, Option<ImageOwner>) {
+) -> (&'c str, Option<ImageOwner>) {
     let keyed = |kind, key: &str| {
         writer.replica().catalog_cache().read().id_by_external_key(writer.actor().account, kind, key)
     };

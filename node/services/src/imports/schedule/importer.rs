@@ -113,11 +113,11 @@ impl<'n> Importer<'n> {
     ) -> Result<(Plan<'c>, ImportOutcome), ImportFailure> {
         let context = self.context();
         let mut plan =
-            Plan::new(checked, context.replica, context.owner, context.now_ms, self.selling, options.update)?;
+            Plan::new(checked, self.writer.replica(), context.owner, context.now_ms, self.selling, options.update)?;
         plan.protect_sales(self.sales, &options.confirmed)?;
         plan.check_offers()?;
         if options.draft {
-            plan = plan.into_drafts(context.replica).map_err(ImportFailure::Published)?;
+            plan = plan.into_drafts(self.writer.replica()).map_err(ImportFailure::Published)?;
         }
         check_restrictions(self.writer, &plan, options.draft).map_err(ImportError::for_file)?;
         plan.check_quotas(self.writer).map_err(ImportError::for_file)?;

@@ -126,7 +126,7 @@ impl Plan<'_> {
     pub(crate) fn missing_performances(&self, context: ImportContext<'_>) -> Vec<MissingPerformance> {
         let in_file: BTreeSet<PerformanceId> =
             self.performances.iter().filter_map(PlannedPerformance::id).collect();
-        let catalog = context.replica.catalog_cache().read();
+        let catalog = context.replica.catalog().read();
         let mut missing = Vec::new();
         for event in &self.checked.events {
             let Some(id) = event.known else { continue };
