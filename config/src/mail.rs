@@ -114,7 +114,7 @@ impl Mail {
                 ),
                 rule(
                     format!("cluster.mail.servers[{nth}]"),
-                    server.per_second.is_none_or(|letters| (1..=10_000).contains(&letters)),
+                    server.per_second.is_none_or(|emails| (1..=10_000).contains(&emails)),
                     "per_second must be from 1 to 10000",
                 ),
             ]

@@ -87,7 +87,7 @@ mod tests {
                      [cluster.relay]\nurl = 'https://r.example/in'\nsecret = { env = 'S' }\nsms = ['+49']";
         let relay = Settings::parse(whole, "x").unwrap().cluster.relay;
         assert!(relay.allows_sms_to("+491713920012") && !relay.allows_sms_to("+12025550143"));
-        for (right, wrong, told) in [
+        for (right, wrong, expected) in [
             ("\nurl", "\n#", "is required when"),
             ("https:", "http:", "https://"),
             ("secret", "#", "a secret"),
@@ -96,7 +96,7 @@ mod tests {
             ("+49", "DE", "phone number prefixes"),
         ] {
             let mistake = Settings::parse(&whole.replace(right, wrong), "x").unwrap_err();
-            assert!(mistake.detail.contains(told), "{mistake}");
+            assert!(mistake.detail.contains(expected), "{mistake}");
         }
     }
 }

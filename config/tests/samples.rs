@@ -30,17 +30,17 @@ fn every_sample_parses() {
 fn defaults_shown_in_samples_are_correct() {
     for name in SAMPLE_FILES {
         let text = read_sample(name);
-        let told = uncomment_defaults(&text);
-        assert!(name != "node.toml" || told.len() < text.len(), "{name} shows no defaults");
-        assert_eq!(Settings::parse(&told, name), Settings::parse(&text, name), "{name}");
+        let reported = uncomment_defaults(&text);
+        assert!(name != "node.toml" || reported.len() < text.len(), "{name} shows no defaults");
+        assert_eq!(Settings::parse(&reported, name), Settings::parse(&text, name), "{name}");
     }
 }
 
 #[test]
 fn production_sample_lists_every_setting() {
-    let told = uncomment_defaults(&read_sample("node.toml").replace("\n##", "\n"));
+    let reported = uncomment_defaults(&read_sample("node.toml").replace("\n##", "\n"));
     // `http.tls` and `http.acme` are alternatives.
-    Settings::parse(&told.replace("\ntls = ", "\n#tls = "), "node.toml")
+    Settings::parse(&reported.replace("\ntls = ", "\n#tls = "), "node.toml")
         .expect("the disabled examples are valid");
     let tables = [
         "node",
@@ -80,7 +80,7 @@ fn production_sample_lists_every_setting() {
         let probe = format!("[{table}]\nno_such_setting = 1");
         let answer = Settings::parse(&probe, "probe").expect_err("an unknown key should be rejected").detail;
         let (_, known) = answer.split_once("expected one of: ").expect("the list of known settings");
-        let (_, rest) = told.split_once(&format!("\n[{table}]\n")).expect("the sample has the table");
+        let (_, rest) = reported.split_once(&format!("\n[{table}]\n")).expect("the sample has the table");
         let section = rest.split("\n[").next().unwrap_or_default();
         for key in known.split(", ").filter(|key| !tables.contains(&format!("{table}.{key}").as_str())) {
             assert!(

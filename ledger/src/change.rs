@@ -10,7 +10,7 @@ use crate::money::currency::Money;
 use crate::operations::migration::MigrationState;
 use crate::orders::order::{OrderStatus, RefundId};
 use crate::payments::connected_charge::ConnectedCharge;
-use crate::recovery::lost_payments::Purchase;
+use crate::recovery::lost_payments::LostPurchase;
 
 /// A change made by a log entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -291,7 +291,7 @@ pub enum OutboxTask {
         /// request. `None` below feature level 9 and after anonymization.
         #[stored(since = 9)]
         #[serde(default)]
-        purchase: Option<Box<Purchase>>,
+        purchase: Option<Box<LostPurchase>>,
     },
     /// Requests a refund from the gateway. Completed by [`SettleRefund`](crate::Command::SettleRefund).
     #[stored(since = 0, fields = 5)]

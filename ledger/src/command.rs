@@ -19,7 +19,7 @@ use crate::checkout::basket::{BasketOrder, PlacedBasket};
 use crate::checkout::comps::CompRequest;
 use crate::checkout::guest_list::GuestAddition;
 use crate::checkout::input::{Checkout, HoldOptions, HoldResize, Repricing};
-use crate::checkout::order_input::OrderPlacement;
+use crate::checkout::order_input::NewOrder;
 use crate::customers::contact::ContactInput;
 use crate::customers::contact_records::ContactCorrection;
 use crate::customers::marketing::MarketingChoice;
@@ -602,7 +602,7 @@ pub enum Command {
     TransferTickets(Box<StaffTransfer>),
     /// Places an online order.
     #[stored(since = 20, prefixed)]
-    Order(Box<OrderPlacement>),
+    Order(Box<NewOrder>),
     /// Makes holds a [basket](crate::checkout::basket), which counts as one open hold. They move to the latest of their expiry
     /// times, within [`MAX_HOLD_MS`](crate::checkout::basket::MAX_HOLD_MS). No hold loses time.
     #[stored(since = 20, fields = 2, prefixed)]
@@ -778,7 +778,8 @@ pub enum Command {
     /// Makes or quotes a till's trade that has several orders, a package or cards. Returns its last receipt. The caller
     /// must check that all items have the same seller.
     #[stored(since = 20, prefixed)]
-    TradeAtTill(Box<TillBasket>),
+    #[serde(rename = "TradeAtTill")]
+    TransactAtTill(Box<TillBasket>),
     /// Stores contact details with a reservation or a sale at a venue's own box office.
     #[stored(since = 21, fields = 2, prefixed)]
     WithContact {
@@ -918,7 +919,7 @@ impl Command {
             Self::RecordPayment(payment) => payment.order.partition(),
             Self::ReversePayment(reversal) => reversal.order.partition(),
             Self::MarkRefundsPaid(payment) => payment.order.partition(),
-            Self::TradeAtTill(request) => request.till.partition(),
+            Self::TransactAtTill(request) => request.till.partition(),
             Self::SettleAtTill(settlement) => settlement.till.partition(),
             Self::Invoice(request) => request.document.order.partition(),
             Self::PauseSales { venue, .. }

@@ -119,7 +119,7 @@ pub const CAMPAIGNS: Level = Level(18);
 pub(crate) const IMPORT_GUARDS: Level = Level(20);
 
 /// From this feature level on, an order can have an extension record, and a reservation can have a payment link.
-pub const ORDER_EXTENSIONS: Level = Level(20);
+pub const ORDER_SUPPLEMENTS: Level = Level(20);
 
 /// From this feature level on, several holds can be ordered with one payment.
 pub const BASKETS: Level = Level(20);

@@ -390,7 +390,7 @@ impl Document {
 
 /// Indexed facts beyond those of a [`Document`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub struct DocumentExtension {
+pub struct DocumentSupplement {
     /// Each late sale lasts from one of the document's starts to its end of sales. Until then, searches from the current
     /// time on still find that start.
     pub late_sales: Vec<Range<Timestamp>>,

@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use tantivy::TantivyError;
 
-use crate::document::{Document, DocumentExtension, DocumentKey};
+use crate::document::{Document, DocumentKey, DocumentSupplement};
 use crate::index::Index;
 
 impl Document {
@@ -13,12 +13,12 @@ impl Document {
     /// to be reindexed.
     #[must_use]
     pub fn fingerprint(&self) -> u64 {
-        self.fingerprint_with(&DocumentExtension::default())
+        self.fingerprint_with(&DocumentSupplement::default())
     }
 
     /// Like [`fingerprint`](Self::fingerprint), for a document that is indexed with an extension.
     #[must_use]
-    pub fn fingerprint_with(&self, extension: &DocumentExtension) -> u64 {
+    pub fn fingerprint_with(&self, supplement: &DocumentSupplement) -> u64 {
         let mut hasher = DefaultHasher::new();
         let Self {
             key,
@@ -41,7 +41,7 @@ impl Document {
             let degrees = place.point.map(|point| (point.lat_deg().to_bits(), point.lon_deg().to_bits()));
             degrees.hash(&mut hasher);
         }
-        (starts, extension).hash(&mut hasher);
+        (starts, supplement).hash(&mut hasher);
         prices.map(|prices| (prices.currency, prices.min_minor, prices.max_minor)).hash(&mut hasher);
         (language, accessibility.bits(), popularity).hash(&mut hasher);
         (rating.mean.to_bits(), rating.count).hash(&mut hasher);

@@ -21,7 +21,7 @@ use crate::analysis::{
 };
 use crate::audience::{Audience, CHILD_AGE_MAX, Suitability};
 use crate::document::{
-    Accessibility, Currency, DESCRIPTION_CHARS_MAX, Document, DocumentExtension, DocumentKey, Kind,
+    Accessibility, Currency, DESCRIPTION_CHARS_MAX, Document, DocumentKey, DocumentSupplement, Kind,
     LIST_ITEMS_MAX, NAME_CHARS_MAX, START_TIMES_MAX, VenueLocation,
 };
 use crate::fold::fold;
@@ -287,12 +287,12 @@ impl Fields {
     pub(crate) fn build_document(
         &self,
         document: &Document,
-        extension: &DocumentExtension,
+        supplement: &DocumentSupplement,
     ) -> TantivyDocument {
         let mut d = TantivyDocument::new();
         d.add_bytes(self.key, &document.key.to_bytes());
         d.add_bytes(self.group, &document.key.to_bytes()[..17]);
-        d.add_u64(self.fingerprint, document.fingerprint_with(extension));
+        d.add_u64(self.fingerprint, document.fingerprint_with(supplement));
         d.add_u64(self.group_high, (document.key.id >> 64) as u64);
         d.add_u64(self.group_low, document.key.id as u64);
         if document.key.at != 0 {
@@ -302,16 +302,16 @@ impl Fields {
         self.add_text_fields(document, &mut d);
         self.add_tags(document, &mut d);
         self.add_numeric_fields(document, &mut d);
-        let suitability = Suitability::of(document, &extension.age_rating);
+        let suitability = Suitability::of(document, &supplement.age_rating);
         d.add_u64(self.suitability, suitability.to_number());
         if suitability.suits(Audience::Aged(CHILD_AGE_MAX)) {
             d.add_text(self.tags, tag::CHILDREN);
         }
-        for period in extension.late_sales.iter().take(START_TIMES_MAX) {
+        for period in supplement.late_sales.iter().take(START_TIMES_MAX) {
             d.add_i64(self.late_starts, period.start.as_second());
             d.add_i64(self.late_ends, period.end.as_second());
         }
-        if !extension.late_sales.is_empty() {
+        if !supplement.late_sales.is_empty() {
             d.add_text(self.tags, tag::LATE_SALE);
         }
         d

@@ -6,7 +6,7 @@ use tantivy::directory::error::LockError;
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy, NoMergePolicy};
 use tantivy::{IndexWriter, TantivyError, Term};
 
-use crate::document::{Document, DocumentExtension, DocumentKey, EntityClass};
+use crate::document::{Document, DocumentKey, DocumentSupplement, EntityClass};
 use crate::index::{Generation, IndexError, SharedIndexState, encode_commit_payload};
 
 /// A rebuild reports progress at this interval, in documents.
@@ -49,16 +49,20 @@ impl Writer {
     /// # Errors
     /// Returns [`IndexError::Superseded`] after a rebuild, and [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
-        self.put_with(document, &DocumentExtension::default())
+        self.put_with(document, &DocumentSupplement::default())
     }
 
     /// Like [`put`](Self::put), with further facts.
     ///
     /// # Errors
     /// The same as for [`put`](Self::put).
-    pub fn put_with(&mut self, document: &Document, extension: &DocumentExtension) -> Result<(), IndexError> {
+    pub fn put_with(
+        &mut self,
+        document: &Document,
+        supplement: &DocumentSupplement,
+    ) -> Result<(), IndexError> {
         self.remove(document.key)?;
-        self.inner.add_document(self.generation.fields.build_document(document, extension))?;
+        self.inner.add_document(self.generation.fields.build_document(document, supplement))?;
         Ok(())
     }
 
@@ -136,16 +140,20 @@ impl IndexRebuild {
     /// # Errors
     /// Returns [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
-        self.put_with(document, &DocumentExtension::default())
+        self.put_with(document, &DocumentSupplement::default())
     }
 
     /// Like [`put`](Self::put), with further facts.
     ///
     /// # Errors
     /// The same as for [`put`](Self::put).
-    pub fn put_with(&mut self, document: &Document, extension: &DocumentExtension) -> Result<(), IndexError> {
+    pub fn put_with(
+        &mut self,
+        document: &Document,
+        supplement: &DocumentSupplement,
+    ) -> Result<(), IndexError> {
         let inner = self.inner.as_mut().ok_or(IndexError::Superseded)?;
-        inner.add_document(self.generation.fields.build_document(document, extension))?;
+        inner.add_document(self.generation.fields.build_document(document, supplement))?;
         self.documents += 1;
         if self.documents.is_multiple_of(PROGRESS_INTERVAL_DOCS) {
             (self.progress)(self.documents);

@@ -5,7 +5,7 @@
 //! is either, and reports only sum its lines.
 //!
 //! Entries are numbered consecutively from 1. After a [rollback](crate::recovery::rollback), the numbers continue from
-//! [`series_start`], so no number names two entries. Entries hold no personal data, and nothing changes or deletes them.
+//! [`sequence_start`], so no number names two entries. Entries hold no personal data, and nothing changes or deletes them.
 
 mod chart;
 pub mod documents;
@@ -255,6 +255,6 @@ impl JournalHead {
 /// Returns the first entry number after a rollback with this epoch. It leaves 100 numbers for each millisecond since
 /// any earlier rollback, and has no more than the 15 digits that spreadsheets keep.
 #[must_use]
-pub const fn series_start(epoch: u64) -> u64 {
+pub const fn sequence_start(epoch: u64) -> u64 {
     epoch.saturating_mul(100).saturating_add(1)
 }

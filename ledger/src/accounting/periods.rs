@@ -34,7 +34,7 @@ pub struct SellerClosing {
 /// Locates a guest's periods. An item key has no room for both an organization's id and an entry number.
 #[derive(Clone, Copy, Stored, Deserialize)]
 #[stored(since = 15, fields = 2)]
-pub(crate) struct GuestSeries {
+pub(crate) struct GuestNumberSequence {
     /// Counts from 1. The owner's series is 0.
     pub(crate) number: u64,
     /// The owner's periods that end with this entry or earlier are also the guest's.
@@ -145,7 +145,7 @@ pub(crate) fn read_series(
     rows: &impl OfficeRows,
     scope: u128,
     guest: OrganizationId,
-) -> Result<GuestSeries, FatalError> {
+) -> Result<GuestNumberSequence, FatalError> {
     if let Some(series) = rows.one(scope, guest.0)? {
         return Ok(series);
     }
@@ -153,7 +153,7 @@ pub(crate) fn read_series(
     let first_unshared =
         rows.some::<PeriodStarts>(scope, 0, 1)?.pop().map_or(u128::MAX, |(key, _starts)| key);
     let shared = rows.items_down_from::<AccountingPeriod>(scope, first_unshared.saturating_sub(1), 1)?.pop();
-    Ok(GuestSeries { number: (highest >> 64) as u64 + 1, shared_through: shared.unwrap_or(0) as u64 })
+    Ok(GuestNumberSequence { number: (highest >> 64) as u64 + 1, shared_through: shared.unwrap_or(0) as u64 })
 }
 
 /// See [`Reader::seller_periods`].

@@ -42,7 +42,7 @@ use marquee_schema::Level;
 use redb::WriteTransaction;
 
 use crate::change::Change;
-use crate::checkout::order_input::OrderPlacement;
+use crate::checkout::order_input::NewOrder;
 use crate::command::{Answer, Cancellation, Command, Outcome, Request, Secret};
 use crate::error::FatalError;
 use crate::holds::category_counts::SeatCounter;
@@ -141,7 +141,7 @@ pub struct LedgerEntry<'a> {
     pub(crate) credit: Option<(CardId, Secret)>,
     /// The tiers that were sold out before a performance's stock changed. `None` if the limits changed.
     pub(crate) sold_out_before: BTreeMap<PerformanceId, Option<Vec<String>>>,
-    tells_programs: bool,
+    emits_webhook_events: bool,
     pub(crate) writes_to_all: bool,
     pub(crate) guards_counter_sales: bool,
 }
@@ -256,7 +256,7 @@ impl Ledger {
             released_claims: Vec::new(),
             credit: None,
             sold_out_before: BTreeMap::new(),
-            tells_programs: level >= levels::WEBHOOKS,
+            emits_webhook_events: level >= levels::WEBHOOKS,
             writes_to_all: level >= levels::HOLDER_NOTIFICATIONS,
             guards_counter_sales: level >= levels::COUNTER_SALES,
         })
@@ -310,8 +310,8 @@ impl LedgerEntry<'_> {
     }
 
     /// Turns webhook events ([`levels::WEBHOOKS`]) on or off for this entry, regardless of its feature level.
-    pub const fn set_webhook_events(&mut self, tells: bool) {
-        self.tells_programs = tells;
+    pub const fn set_webhook_events(&mut self, sends_webhooks: bool) {
+        self.emits_webhook_events = sends_webhooks;
     }
 
     /// Turns notifications about ticket transfers and late payment declines ([`levels::HOLDER_NOTIFICATIONS`]) on or off
@@ -439,7 +439,7 @@ impl LedgerEntry<'_> {
             Command::Reprice(request) => self.reprice_hold(request, None),
             Command::ExpireHolds { limit } => self.expire_holds(*limit),
             Command::PlaceOrder(_) | Command::Buy { .. } | Command::WithPass { purchase: Some(_), .. } => {
-                self.place_order(&OrderPlacement::from_command(command).ok_or(Refusal::UnknownHold)?)
+                self.place_order(&NewOrder::from_command(command).ok_or(Refusal::UnknownHold)?)
             }
             Command::IssueComps(request) => self.issue_comps(request),
             Command::SettlePayment { order, result } => self.settle_payment(*order, result),
@@ -508,7 +508,7 @@ impl LedgerEntry<'_> {
                 self.record_sellers(*venue, *venue_owner, events)
             }
             Command::WithCampaign { command, campaign } => {
-                let Some(mut placement) = OrderPlacement::from_command(command) else {
+                let Some(mut placement) = NewOrder::from_command(command) else {
                     return Err(Refusal::UnexpectedCampaign.into());
                 };
                 placement.campaign = Some(campaign.clone());
@@ -529,7 +529,7 @@ impl LedgerEntry<'_> {
             Command::RecordPayment(payment) => self.record_dated_payment(payment),
             Command::ReversePayment(reversal) => self.reverse_payment(reversal),
             Command::MarkRefundsPaid(payment) => self.mark_refunds_paid(payment),
-            Command::TradeAtTill(request) => self.trade_at_till(request),
+            Command::TransactAtTill(request) => self.transact_at_till(request),
             Command::SettleAtTill(settlement) => self.settle_at_till(settlement),
             Command::CorrectAnswers(correction) => self.correct_answers(correction),
             Command::NameTickets(change) => self.name_tickets(change),

@@ -17,7 +17,7 @@ use crate::holds::inventory::{Inventory, NO_OWNER, SeatOwner};
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, pack};
 use crate::levels;
 use crate::orders::order::Order;
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
 use crate::store::rows::OfficeRows;
@@ -110,25 +110,25 @@ impl LedgerEntry<'_> {
         self.tables.orders.insert(&id_key(order.id.0), &record::encode(order))
     }
 
-    pub(crate) fn load_extension(&self, id: OrderId) -> Result<OrderExtension, FatalError> {
+    pub(crate) fn load_supplement(&self, id: OrderId) -> Result<OrderSupplement, FatalError> {
         Ok(self.tables.offices.one(OfficeId::for_venue(id.partition()).0, id.0)?.unwrap_or_default())
     }
 
-    pub(crate) fn save_extension(
+    pub(crate) fn save_supplement(
         &mut self,
         id: OrderId,
-        extension: &OrderExtension,
+        supplement: &OrderSupplement,
     ) -> Result<(), FatalError> {
         let office = OfficeId::for_venue(id.partition()).0;
-        let stored = self.load_extension(id)?;
-        if stored == *extension {
+        let stored = self.load_supplement(id)?;
+        if stored == *supplement {
             return Ok(());
         }
-        self.update_links(CustomerRecord::Order(id), stored.customer, extension.customer)?;
-        if extension.is_empty() {
-            self.tables.offices.delete_record::<OrderExtension>(office, id.0)
+        self.update_links(CustomerRecord::Order(id), stored.customer, supplement.customer)?;
+        if supplement.is_empty() {
+            self.tables.offices.delete_record::<OrderSupplement>(office, id.0)
         } else {
-            self.tables.offices.put_record(office, id.0, extension)
+            self.tables.offices.put_record(office, id.0, supplement)
         }
     }
 
@@ -193,7 +193,9 @@ impl LedgerEntry<'_> {
     /// Enqueues a notification for the buyer and the seller's webhook endpoints. Does nothing if webhook
     /// events are off and the buyer has no notification language, or while a till waits for the order's card payment.
     pub(crate) fn notify_buyer(&mut self, order: &Order, notice: OrderNotice) -> Result<(), FatalError> {
-        if (self.tells_programs || !order.buyer.language.is_empty()) && !self.is_unconfirmed_sale(order)? {
+        if (self.emits_webhook_events || !order.buyer.language.is_empty())
+            && !self.is_unconfirmed_sale(order)?
+        {
             self.add_task(OutboxTask::Notify {
                 order: order.id,
                 notice,
@@ -205,7 +207,7 @@ impl LedgerEntry<'_> {
 
     /// Enqueues an event for the seller's webhook endpoints.
     pub(crate) fn enqueue_webhook_event(&mut self, report: SellerEvent) -> Result<(), FatalError> {
-        if self.tells_programs {
+        if self.emits_webhook_events {
             let index = self.notification_index(report.partition());
             self.add_task(OutboxTask::Report { report, at_ms: self.at.now_ms, index })?;
         }
@@ -238,7 +240,7 @@ impl LedgerEntry<'_> {
         tickets: &[usize],
         notice: TicketNotice,
     ) -> Result<(), FatalError> {
-        let mut transferred = tickets.iter().filter(|index| order.tickets[**index].gift.is_some());
+        let mut transferred = tickets.iter().filter(|index| order.tickets[**index].transferred.is_some());
         transferred.try_for_each(|index| self.notify_holder(order.id, *index, notice))
     }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use redb::ReadableTable;
 
 use super::Findings;
-use crate::accounting::{Account, JournalEntry, JournalRow, Method, TaxClass, series_start};
+use crate::accounting::{Account, JournalEntry, JournalRow, Method, TaxClass, sequence_start};
 use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
@@ -115,7 +115,7 @@ fn sum_rows(
         let number = number as u64;
         if last_numbers.insert(venue, number).unwrap_or(0) + 1 != number {
             let rollbacks = ledger.rollbacks(venue).unwrap_or_default();
-            findings.check(rollbacks.iter().any(|rollback| series_start(rollback.epoch) == number), || {
+            findings.check(rollbacks.iter().any(|rollback| sequence_start(rollback.epoch) == number), || {
                 format!("the accounting journal of venue {venue} has a gap before entry {number}")
             });
         }

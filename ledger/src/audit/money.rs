@@ -136,7 +136,7 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
         PaymentState::Unpaid => false,
     };
     match order.status {
-        OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Declined => {
+        OrderStatus::AwaitingPayment | OrderStatus::Expired | OrderStatus::Declined => {
             check(all(TicketStatus::Pending), "it is not paid, but a ticket is not pending");
             check(
                 order.capture_posting().is_none() || is_transfer_open(order),
@@ -165,8 +165,8 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
 
 /// Returns whether payments and write-offs cover the total of a bank transfer.
 fn is_transfer_settled(order: &Order) -> bool {
-    let amount = |deed| if let OrderAction::InvoiceWrittenOff(amount) = deed { amount } else { 0 };
-    let written_off: i64 = order.remarks().map(|(_at_ms, remark)| amount(remark.deed)).sum();
+    let amount = |action| if let OrderAction::InvoiceWrittenOff(amount) = action { amount } else { 0 };
+    let written_off: i64 = order.remarks().map(|(_at_ms, remark)| amount(remark.action)).sum();
     order.receivable() == 0
         && order.invoice_payments() + order.paid_by_cards() + written_off >= order.amount_due()
 }

@@ -12,7 +12,7 @@ use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::imports::OldBarcode;
 use crate::imports::records::OrderOrigin;
 use crate::operations::migration::venue_from_key;
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::packages::{Package, Renewal};
 use crate::pricing::stock::Stock;
 use crate::store::read::Reader;
@@ -43,7 +43,7 @@ pub(super) fn check(
             | CustomerLink::KIND
             | CustomerOfEmail::KIND
             | ReservationCustomer::KIND
-            | OrderExtension::KIND
+            | OrderSupplement::KIND
             | Stock::KIND
             | OrderOrigin::KIND
             | OldBarcode::KIND
@@ -77,9 +77,9 @@ pub(super) fn check(
                     renewal.customer,
                 )?))
             }
-            OrderExtension::KIND => {
-                let extension: OrderExtension = record::decode(bytes.value())?;
-                customers::check_record(ledger, CustomerRecord::Order(OrderId(item)), extension.customer)
+            OrderSupplement::KIND => {
+                let supplement: OrderSupplement = record::decode(bytes.value())?;
+                customers::check_record(ledger, CustomerRecord::Order(OrderId(item)), supplement.customer)
             }
             ReservationCustomer::KIND => {
                 let ReservationCustomer(id) = record::decode(bytes.value())?;

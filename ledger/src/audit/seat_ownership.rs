@@ -397,7 +397,7 @@ impl SeatAuditor<'_> {
                 order.tickets.len()
             }
             OrderStatus::Booked => order.valid_tickets().count(),
-            OrderStatus::Lapsed
+            OrderStatus::Expired
             | OrderStatus::Declined
             | OrderStatus::Unfulfilled
             | OrderStatus::Cancelled => 0,

@@ -332,8 +332,12 @@ impl CounterSale {
             remark: None,
         });
         let sold = self.sold_by.clone().map(|actor| {
-            let remark =
-                AuditRemark { deed: OrderAction::Sold, reason: String::new(), by: None, actor: Some(actor) };
+            let remark = AuditRemark {
+                action: OrderAction::Sold,
+                reason: String::new(),
+                by: None,
+                actor: Some(actor),
+            };
             Posting { at_ms, lines: Vec::new(), remark: Some(remark) }
         });
         let mut order = Order {

@@ -30,7 +30,8 @@ pub struct Member {
     /// Name printed on receipts and used by clerks to sign in. Unique within the office, ignoring ASCII case.
     pub name: String,
     /// The member's role.
-    pub duty: OfficeRole,
+    #[serde(rename = "duty")]
+    pub role: OfficeRole,
     /// A single-use invitation that can be exchanged for an access key.
     pub invitation: Option<HashedCredential>,
     /// The member's access keys, oldest first.
@@ -176,7 +177,8 @@ pub enum MemberCommand {
         /// See [`Member::name`].
         name: String,
         /// The new member's role.
-        duty: OfficeRole,
+        #[serde(rename = "duty")]
+        role: OfficeRole,
         /// Hash of the member's invitation. Clerks use a password instead.
         invitation: Option<u128>,
         /// See [`Member::permissions`].

@@ -398,9 +398,9 @@ impl Reader<'_> {
     fn read_office_records<T: OfficeRecord, U>(
         &self,
         scope: u128,
-        told: impl Fn(u128, T) -> U,
+        convert: impl Fn(u128, T) -> U,
     ) -> Result<Vec<U>, FatalError> {
         let rows = self.with_office_table(|rows| rows.all(scope))?;
-        Ok(rows.into_iter().map(|(item, row)| told(item, row)).collect())
+        Ok(rows.into_iter().map(|(item, row)| convert(item, row)).collect())
     }
 }

@@ -111,7 +111,7 @@ impl Session {
             ReceiptEvent::Moved { .. } => {
                 before.map(|session| Self { moved: session.moved.saturating_add(amount), ..session })
             }
-            ReceiptEvent::Traded { sold, returned, tender, .. } => before.map(|mut session| {
+            ReceiptEvent::Transacted { sold, returned, tender, .. } => before.map(|mut session| {
                 let PaymentTotals { cash, card, rounding } = receipt.payment_totals();
                 session.cash = session.cash.saturating_add(cash);
                 session.card = session.card.saturating_add(card);
@@ -185,7 +185,7 @@ impl Receipt {
     #[must_use]
     pub fn redacted(&self) -> Option<Self> {
         let mut event = self.event.clone();
-        if let ReceiptEvent::Traded { reason, tender, .. } = &mut event {
+        if let ReceiptEvent::Transacted { reason, tender, .. } = &mut event {
             reason.clear();
             if let Tender::Invoice { to: text } | Tender::Free { reason: text } = tender {
                 text.clear();
@@ -197,7 +197,7 @@ impl Receipt {
     /// Returns the cash and card amounts of a sale, return or exchange. They are zero for any other receipt.
     #[must_use]
     pub fn payment_totals(&self) -> PaymentTotals {
-        let ReceiptEvent::Traded { sold, returned, tender, .. } = &self.event else {
+        let ReceiptEvent::Transacted { sold, returned, tender, .. } = &self.event else {
             return PaymentTotals::default();
         };
         tender.totals(self.amount, sold.iter().chain(returned).flat_map(|lines| &lines.payments))
@@ -206,7 +206,7 @@ impl Receipt {
     /// Returns the order whose invoice or bank transfer the receipt pays, if any.
     #[must_use]
     pub fn paid_order_id(&self) -> Option<OrderId> {
-        let ReceiptEvent::Traded { sold: Some(paid), .. } = &self.event else { return None };
+        let ReceiptEvent::Transacted { sold: Some(paid), .. } = &self.event else { return None };
         (paid.places.is_empty() && paid.lines.is_empty()).then_some(paid.order)
     }
 
@@ -214,7 +214,7 @@ impl Receipt {
     #[must_use]
     pub fn ticket_order_id(&self) -> Option<OrderId> {
         match &self.event {
-            ReceiptEvent::Traded { sold, .. } => {
+            ReceiptEvent::Transacted { sold, .. } => {
                 sold.as_ref().filter(|_sold| self.paid_order_id().is_none()).map(|sold| sold.order)
             }
             ReceiptEvent::HandedOut { order } => Some(*order),
@@ -238,7 +238,8 @@ pub enum ReceiptEvent {
     },
     /// A sale, a return, or an exchange that combines both.
     #[stored(since = 7, fields = 4)]
-    Traded {
+    #[serde(rename = "Traded")]
+    Transacted {
         /// The tickets sold.
         sold: Option<ReceiptLines>,
         /// The tickets returned.
@@ -315,7 +316,7 @@ pub enum Tender {
         reason: String,
     },
     /// Card for a part of a sale, and cash for the rest. It also refunds such a sale. It cannot pay for a
-    /// [`Trade`](Operation::Trade) that has both a sale and a return.
+    /// [`Trade`](Operation::Transact) that has both a sale and a return.
     #[stored(since = 12, fields = 2)]
     Split {
         /// The card part of a sale, in minor units. A return ignores it.
@@ -415,7 +416,8 @@ pub enum Operation {
     Move(i64, String),
     /// Performs a sale, a return or an exchange atomically.
     #[stored(since = 7)]
-    Trade(Box<TillTransaction>),
+    #[serde(rename = "Trade")]
+    Transact(Box<TillTransaction>),
     /// Prints the tickets of an order.
     #[stored(since = 7)]
     HandOut(OrderId),

@@ -2,7 +2,7 @@
 //!
 //! The orders form a [basket](crate::checkout::basket), whose first order has the payment. Each order gets a receipt with its
 //! share of that payment. The last receipt has the cash rounding, the change, the terminal's amount and the print job.
-//! A receipt's amount leaves out gift cards and passes, which its [`ReceiptExtension`] lists.
+//! A receipt's amount leaves out gift cards and passes, which its [`ReceiptSupplement`] lists.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -21,14 +21,15 @@ use crate::pricing::OrderLine;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 
-/// Arguments of [`Command::TradeAtTill`](crate::Command::TradeAtTill).
+/// Arguments of [`Command::TransactAtTill`](crate::Command::TransactAtTill).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 9)]
 pub struct TillBasket {
     /// An open till of the venue's own office.
     pub till: TillId,
     /// The sale or return.
-    pub trade: BasketTrade,
+    #[serde(rename = "trade")]
+    pub till_transaction: BasketTransaction,
     /// Pays the part of a sale that cards leave. A return uses the original methods instead.
     pub tender: Tender,
     /// The amount shown to the clerk, before cash rounding. The trade is rejected if the actual amount differs.
@@ -47,7 +48,7 @@ pub struct TillBasket {
 
 /// The content of a [`TillBasket`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-pub enum BasketTrade {
+pub enum BasketTransaction {
     /// Sells all items or none.
     #[stored(since = 20)]
     Sale(BasketSale),
@@ -135,7 +136,7 @@ pub struct BasketAmounts {
 /// Accompanies each receipt of a [`TillBasket`], and any other receipt that refunds to a card.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-pub struct ReceiptExtension {
+pub struct ReceiptSupplement {
     /// The number of the trade's first receipt.
     pub first_receipt: u64,
     /// The number of the trade's last receipt.
@@ -158,10 +159,26 @@ pub(crate) struct OwedPayout(pub(crate) i64);
 impl TillBasket {
     /// Creates a trade with the default permissions, whose receipts are neither signed nor printed.
     #[must_use]
-    pub fn new(till: TillId, trade: BasketTrade, tender: Tender, secret: Secret, clerk: String) -> Self {
+    pub fn new(
+        till: TillId,
+        till_transaction: BasketTransaction,
+        tender: Tender,
+        secret: Secret,
+        clerk: String,
+    ) -> Self {
         let permissions = ClerkPermissions::default();
         let job = DeviceJob::default();
-        Self { till, trade, tender, expected: None, secret, clerk, permissions, job, is_quote: false }
+        Self {
+            till,
+            till_transaction,
+            tender,
+            expected: None,
+            secret,
+            clerk,
+            permissions,
+            job,
+            is_quote: false,
+        }
     }
 }
 
@@ -179,11 +196,11 @@ impl BasketItem {
 /// Each query fails on a storage error or a corrupt record.
 impl Reader<'_> {
     /// Returns `None` for a plain receipt.
-    pub fn receipt_extension(
+    pub fn receipt_supplement(
         &self,
         till: TillId,
         number: u64,
-    ) -> Result<Option<ReceiptExtension>, FatalError> {
+    ) -> Result<Option<ReceiptSupplement>, FatalError> {
         self.read_office_record(till.0, number.into())
     }
 
@@ -197,9 +214,9 @@ impl Reader<'_> {
     pub fn receipts_paid_by_cards(&self, till: TillId, first: u64, last: u64) -> Result<i64, FatalError> {
         let Some(rows) = self.open_office_table()? else { return Ok(0) };
         let mut sum = 0;
-        for number in rows.items_between::<ReceiptExtension>(till.0, first.into(), last.into())? {
-            let extension: Option<ReceiptExtension> = rows.one(till.0, number)?;
-            sum += extension.iter().flat_map(|extension| &extension.cards).map(|part| part.1).sum::<i64>();
+        for number in rows.items_between::<ReceiptSupplement>(till.0, first.into(), last.into())? {
+            let supplement: Option<ReceiptSupplement> = rows.one(till.0, number)?;
+            sum += supplement.iter().flat_map(|supplement| &supplement.cards).map(|part| part.1).sum::<i64>();
         }
         Ok(sum)
     }

@@ -128,8 +128,8 @@ impl Reader<'_> {
         {
             up_to = number - 1;
             let event = self.till_receipt(till, number)?.map(|(receipt, _annotations)| receipt.event);
-            let Some(ReceiptEvent::Traded { sold, returned, .. }) = event else { continue };
-            let has_cards = self.receipt_extension(till, number)?.is_some_and(|more| !more.cards.is_empty());
+            let Some(ReceiptEvent::Transacted { sold, returned, .. }) = event else { continue };
+            let has_cards = self.receipt_supplement(till, number)?.is_some_and(|more| !more.cards.is_empty());
             if let Some(sold) = sold.filter(|sold| sold.amount != 0 || has_cards) {
                 match (number >= first, voided.remove(&sold.order)) {
                     (true, false) if has_sold_cards(&sold)? => cards_sold += sold.amount,
@@ -165,8 +165,10 @@ impl Reader<'_> {
         {
             up_to = number - 1;
             let event = self.till_receipt(till, number)?.map(|(receipt, _annotations)| receipt.event);
-            if let Some(ReceiptEvent::Traded {
-                returned: Some(lines), tender: Tender::Invoice { .. }, ..
+            if let Some(ReceiptEvent::Transacted {
+                returned: Some(lines),
+                tender: Tender::Invoice { .. },
+                ..
             }) = event
                 && self
                     .office_order(till.office(), lines.order)?

@@ -9,7 +9,7 @@ use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use crate::catalog::terms::Terms;
-use crate::checkout::order_input::{OrderPlacement, OrderSeats};
+use crate::checkout::order_input::{NewOrder, OrderSeats};
 use crate::command::{PaymentChoice, Secret};
 use crate::error::FatalError;
 use crate::gift_cards::CardCredential;
@@ -20,7 +20,7 @@ use crate::levels;
 use crate::money::currency::{Money, PostingAccount};
 use crate::money::read_other_orders;
 use crate::orders::order::{Buyer, Order, OrderStatus};
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::pricing::{FeePart, SaleKind, share_order_fee};
 use crate::refusal::Refusal;
 use crate::reports::campaigns::Campaign;
@@ -53,7 +53,8 @@ pub struct BasketOrder {
     /// Further data to store with every order. Ignored for an exchange.
     #[stored(since = 21)]
     #[serde(default)]
-    pub extension: OrderExtension,
+    #[serde(rename = "extension")]
+    pub supplement: OrderSupplement,
 }
 
 /// One hold of a [`BasketOrder`].
@@ -138,36 +139,36 @@ impl BasketOrder {
             campaign: None,
             cards: Vec::new(),
             expected_rest: None,
-            extension: OrderExtension::EMPTY,
+            supplement: OrderSupplement::EMPTY,
         }
     }
 
     /// Returns the order of the only hold, or `None` unless there is exactly one. The caller must apply the cards.
     #[must_use]
-    pub(crate) fn into_placement(self) -> Option<OrderPlacement> {
-        let Self { holds, buyer, mut payment, campaign, cards: _, expected_rest: _, extension } = self;
+    pub(crate) fn into_placement(self) -> Option<NewOrder> {
+        let Self { holds, buyer, mut payment, campaign, cards: _, expected_rest: _, supplement } = self;
         let [BasketHold { hold, secret, answers, names }] = <[BasketHold; 1]>::try_from(holds).ok()?;
         if let Some(checkout) = &mut payment.checkout {
             checkout.answers.splice(0..0, answers);
         }
-        Some(OrderPlacement {
+        Some(NewOrder {
             seats: OrderSeats::Held { hold, secret },
             buyer,
             payment,
             campaign,
-            extension,
+            supplement,
             names,
         })
     }
 }
 
-impl From<OrderPlacement> for BasketOrder {
+impl From<NewOrder> for BasketOrder {
     /// Returns a basket of one hold. It is empty if the seats are not held yet.
-    fn from(placement: OrderPlacement) -> Self {
-        let OrderPlacement { seats, buyer, payment, campaign, extension, names } = placement;
+    fn from(placement: NewOrder) -> Self {
+        let NewOrder { seats, buyer, payment, campaign, supplement, names } = placement;
         let entry = seats.hold().map(|hold| BasketHold { names, ..BasketHold::new(hold, seats.secret()) });
         let holds = entry.into_iter().collect();
-        Self { holds, buyer, payment, campaign, cards: Vec::new(), expected_rest: None, extension }
+        Self { holds, buyer, payment, campaign, cards: Vec::new(), expected_rest: None, supplement }
     }
 }
 

@@ -38,7 +38,7 @@ impl Order {
     /// Returns whether an organizer or a till gave the tickets away. Their lines are discounted to zero, and may be named
     /// after a price tier that is not the reason.
     #[must_use]
-    pub fn is_given_away(&self) -> bool {
+    pub fn is_complimentary(&self) -> bool {
         self.is_comp() || (self.is_paid_at_counter() && self.choice.method == "free")
     }
 }

@@ -6,14 +6,14 @@ use serde::Deserialize;
 use crate::command::{Command, HoldRequest, OrderRequest, PaymentChoice, Secret};
 use crate::ids::HoldId;
 use crate::orders::order::Buyer;
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::reports::campaigns::Campaign;
 use crate::waiting_room::RoomPass;
 
 /// Everything that is needed to place an order.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-pub struct OrderPlacement {
+pub struct NewOrder {
     /// The seats to order.
     pub seats: OrderSeats,
     /// Ignored for an exchange, which keeps the old order's buyer.
@@ -23,7 +23,8 @@ pub struct OrderPlacement {
     /// The campaign that the buyer came from. Ignored for an exchange.
     pub campaign: Option<Box<Campaign>>,
     /// Further data to store with the order. Ignored for an exchange.
-    pub extension: OrderExtension,
+    #[serde(rename = "extension")]
+    pub supplement: OrderSupplement,
     /// The [attendees](crate::tickets::attendees) in the order of the tickets. Ignored for an exchange.
     #[stored(since = 22)]
     #[serde(default)]
@@ -51,7 +52,7 @@ pub enum OrderSeats {
     },
 }
 
-impl OrderPlacement {
+impl NewOrder {
     /// Creates a placement without optional data.
     #[must_use]
     pub fn new(seats: OrderSeats, buyer: Buyer, payment: PaymentChoice) -> Self {
@@ -60,7 +61,7 @@ impl OrderPlacement {
             buyer,
             payment,
             campaign: None,
-            extension: OrderExtension::default(),
+            supplement: OrderSupplement::default(),
             names: Vec::new(),
         }
     }
@@ -68,8 +69,8 @@ impl OrderPlacement {
     /// Returns the shortest command that carries the placement.
     #[must_use]
     pub fn into_command(self) -> Command {
-        let Self { seats: _, buyer: _, payment: _, campaign, extension, names } = &self;
-        if campaign.is_some() || !extension.is_empty() || !names.is_empty() {
+        let Self { seats: _, buyer: _, payment: _, campaign, supplement, names } = &self;
+        if campaign.is_some() || !supplement.is_empty() || !names.is_empty() {
             return Command::Order(Box::new(self));
         }
         let Self { seats, buyer, payment, .. } = self;
@@ -103,7 +104,7 @@ impl OrderPlacement {
     }
 }
 
-impl From<OrderRequest> for OrderPlacement {
+impl From<OrderRequest> for NewOrder {
     fn from(OrderRequest { hold, secret, buyer, payment }: OrderRequest) -> Self {
         Self::new(OrderSeats::Held { hold, secret }, buyer, payment)
     }

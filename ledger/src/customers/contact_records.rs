@@ -10,8 +10,8 @@ use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::orders::order::{Buyer, Order};
-use crate::orders::supplement::OrderExtension;
-use crate::packages::{KeptDate, Package, PackageSale, Renewal, RenewalStatus};
+use crate::orders::supplement::OrderSupplement;
+use crate::packages::{Package, PackageSale, Renewal, RenewalStatus, ReservedDate};
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
 
@@ -112,18 +112,18 @@ impl LinkedRecords {
                     let Some(order) = load(id)?.filter(|order| order.buyer.is_customer(email)) else {
                         continue;
                     };
-                    let extension: OrderExtension =
+                    let supplement: OrderSupplement =
                         rows.one(order.performance.office().0, id.0)?.unwrap_or_default();
                     if purchases.insert(order.first_order()) {
                         let copies = order.copies_of_buyer(Some(rows), load)?;
                         pending.extend(copies.iter().map(|copy| CustomerRecord::Order(copy.id)));
                     }
                     if let Some(sale) =
-                        extension.package.as_ref().filter(|sale| sets.insert(sale.first_order()))
+                        supplement.package.as_ref().filter(|sale| sets.insert(sale.first_order()))
                     {
                         pending.extend(links_of_set(rows, sale)?);
                     }
-                    linked.contact.merge(&extension.contact);
+                    linked.contact.merge(&supplement.contact);
                     linked.orders.push(order);
                 }
                 CustomerRecord::Renewal(package, id) => {
@@ -155,7 +155,7 @@ fn links_of_set(rows: &impl OfficeRows, sale: &PackageSale) -> Result<Vec<Custom
     }
     links.extend(sale.added_to.map(CustomerRecord::Order));
     for date in rows.one::<Package>(venue, sale.package.0)?.into_iter().flat_map(|package| package.added) {
-        let kept = rows.one::<KeptDate>(date.performance.0, first.0)?;
+        let kept = rows.one::<ReservedDate>(date.performance.0, first.0)?;
         links.extend(kept.and_then(|kept| kept.order).map(CustomerRecord::Order));
     }
     Ok(links)
@@ -169,7 +169,7 @@ impl Reader<'_> {
         let mut linked = self
             .with_office_table(|rows| LinkedRecords::read(rows, &|id| self.order(id), vec![record], email))?;
         for order in &linked.orders {
-            linked.contact.merge(&self.order_extension(order.id)?.contact);
+            linked.contact.merge(&self.order_supplement(order.id)?.contact);
         }
         for renewal in &mut linked.renewals {
             *renewal = self.with_customers_details(renewal.clone())?;

@@ -12,7 +12,7 @@ use crate::error::FatalError;
 use crate::ids::{CustomerId, EventId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId};
 use crate::money::Seller;
 use crate::orders::order::{Buyer, Order};
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::packages::{Package, Renewal, Subscriber};
 use crate::store::rows::{OfficeRecord, group_scope};
 
@@ -157,7 +157,7 @@ pub(crate) trait CustomerRows {
     /// Returns the id that a record stores. The order itself need not be stored yet.
     fn linked_id(&self, record: CustomerRecord) -> Result<Option<CustomerId>, FatalError> {
         Ok(match record {
-            CustomerRecord::Order(id) => self.stored_extension(id)?.customer,
+            CustomerRecord::Order(id) => self.stored_supplement(id)?.customer,
             CustomerRecord::Renewal(package, id) => {
                 self.office_row::<Renewal>(package.0, id.0)?.and_then(|renewal| renewal.customer)
             }
@@ -171,7 +171,7 @@ pub(crate) trait CustomerRows {
         self.linked_id(record)?.map_or(Ok(None), |id| self.find_customer(id))
     }
 
-    fn stored_extension(&self, id: OrderId) -> Result<OrderExtension, FatalError> {
+    fn stored_supplement(&self, id: OrderId) -> Result<OrderSupplement, FatalError> {
         Ok(self.office_row(OfficeId::for_venue(id.partition()).0, id.0)?.unwrap_or_default())
     }
 
@@ -184,7 +184,7 @@ pub(crate) trait CustomerRows {
     fn copy_in(&self, record: CustomerRecord) -> Result<ContactDetails, FatalError> {
         let mut copy = ContactDetails::default();
         match record {
-            CustomerRecord::Order(id) => copy = self.stored_extension(id)?.contact,
+            CustomerRecord::Order(id) => copy = self.stored_supplement(id)?.contact,
             CustomerRecord::Renewal(package, id) => {
                 copy = self.office_row::<Renewal>(package.0, id.0)?.map_or(copy, |renewal| renewal.contact);
             }

@@ -44,7 +44,7 @@ impl Reader<'_> {
 
     /// Returns whether an order has a [copy](RecordPerson::copy) of details, without decoding the order.
     pub fn has_copy_of_details(&self, order: OrderId) -> Result<bool, FatalError> {
-        Ok(self.stored_extension(order)?.contact.last_entered_ms().is_some())
+        Ok(self.stored_supplement(order)?.contact.last_entered_ms().is_some())
     }
 
     /// Returns one record that stores the customer's id. Every customer has one.

@@ -187,7 +187,8 @@ pub enum Denial {
     Cancelled,
     /// The code is outdated, because the ticket was transferred or reissued.
     #[stored(since = 7)]
-    GivenAway,
+    #[serde(rename = "GivenAway")]
+    Transferred,
     /// The payment is disputed, or the venue has blocked the order.
     #[stored(since = 7)]
     Blocked,
@@ -212,11 +213,11 @@ impl Order {
     pub fn denial_reason(&self, index: u8, serial: u32) -> Option<Denial> {
         let Some(ticket) = self.tickets.get(usize::from(index)) else { return Some(Denial::Unknown) };
         match self.permits(Action::Admit, Party::Scanner, index.into(), false) {
-            Ok(()) => (ticket.serial != serial).then_some(Denial::GivenAway),
+            Ok(()) => (ticket.serial != serial).then_some(Denial::Transferred),
             Err(Prohibition::NotPaid) => Some(Denial::Unknown),
             Err(Prohibition::TicketCancelled) => Some(Denial::Cancelled),
             Err(Prohibition::TicketUsed) => Some(Denial::Used),
-            Err(Prohibition::TicketOffered | Prohibition::TicketTransferred) => Some(Denial::GivenAway),
+            Err(Prohibition::TicketOffered | Prohibition::TicketTransferred) => Some(Denial::Transferred),
             Err(
                 Prohibition::Disputed
                 | Prohibition::SoldAtCounter

@@ -7,7 +7,7 @@ use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::box_office::till::{DoorNote, Till};
 use crate::catalog::terms::PerformanceStatus;
 use crate::change::OrderNotice;
-use crate::checkout::order_input::OrderPlacement;
+use crate::checkout::order_input::NewOrder;
 use crate::command::{CancellingParty, HoldRequest, PaymentChoice, PricedSeat, Secret};
 use crate::customers::contact_records::CustomerRecord;
 use crate::error::FatalError;
@@ -92,7 +92,7 @@ impl LedgerEntry<'_> {
     /// Orders the hold of an exchange for the old order's buyer. The request's buyer and answers are ignored.
     pub(crate) fn order_exchange(
         &mut self,
-        request: &OrderPlacement,
+        request: &NewOrder,
         id: HoldId,
         hold: Hold,
         replacement: &Replacement,
@@ -183,7 +183,7 @@ impl LedgerEntry<'_> {
         }
         order.check_exchange_event(self.inventory(performance)?.offer.terms.event, party, self.level)?;
         let mut chosen = resolve_ticket_indices(&order, tickets)?;
-        let is_own = |index: &usize| order.tickets[*index].gift.is_none();
+        let is_own = |index: &usize| order.tickets[*index].transferred.is_none();
         if tickets.is_empty() && chosen.iter().any(is_own) {
             chosen.retain(is_own);
         }
@@ -262,8 +262,8 @@ impl LedgerEntry<'_> {
         }
         // The new order must inherit an id, not another copy of the details.
         self.customer_to_inherit(CustomerRecord::Order(old.id))?;
-        let extension = self.load_extension(old.id)?.for_exchange();
-        self.save_extension(order.id, &extension)?;
+        let supplement = self.load_supplement(old.id)?.for_exchange();
+        self.save_supplement(order.id, &supplement)?;
         self.track_copy_of_buyer(&old, order)
     }
 

@@ -71,9 +71,10 @@ impl Reader<'_> {
 
 /// Returns whether the order's account placed it. A guest or a clerk can enter anybody's e-mail address.
 fn has_original_account(order: &Order) -> bool {
-    let is_reassignment =
-        |deed: &OrderAction| matches!(deed, OrderAction::BuyerChanged { .. } | OrderAction::LinkedToAccount);
+    let is_reassignment = |action: &OrderAction| {
+        matches!(action, OrderAction::BuyerChanged { .. } | OrderAction::LinkedToAccount)
+    };
     order.replacement().is_none()
         && order.sold_by().is_none()
-        && !order.remarks().any(|(_at_ms, remark)| is_reassignment(&remark.deed))
+        && !order.remarks().any(|(_at_ms, remark)| is_reassignment(&remark.action))
 }

@@ -235,8 +235,8 @@ impl SeatSearch<'_> {
     }
 
     fn vacant_before(&self, seat: SeatIndex) -> Option<SeatIndex> {
-        let parted = self.inventory.plan.seats[seat as usize].apart;
-        (!parted).then(|| seat - 1).filter(|seat| self.inventory.is_vacant(*seat))
+        let diverged = self.inventory.plan.seats[seat as usize].apart;
+        (!diverged).then(|| seat - 1).filter(|seat| self.inventory.is_vacant(*seat))
     }
 
     fn vacant_after(&self, seat: SeatIndex) -> Option<SeatIndex> {

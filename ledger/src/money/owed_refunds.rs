@@ -62,7 +62,8 @@ impl Order {
     fn dropped_amounts(&self) -> impl Iterator<Item = (u64, i64)> {
         let is_drop = move |at_ms: u64| {
             let is_reversal = |(remarked_ms, remark): (u64, &AuditRemark)| {
-                remarked_ms == at_ms && matches!(remark.deed, OrderAction::InvoicePaid(amount) if amount < 0)
+                remarked_ms == at_ms
+                    && matches!(remark.action, OrderAction::InvoicePaid(amount) if amount < 0)
             };
             self.remarks().any(is_reversal)
                 || self.refunds.iter().any(|refund| refund.requested_at_ms == at_ms)
@@ -76,7 +77,7 @@ impl Order {
     /// Returns the payer, time and amount of each refund that the order drew from another order's payment.
     fn drawn_refunds(&self) -> impl Iterator<Item = (OrderId, u64, i64)> {
         self.remarks().filter_map(|(at_ms, remark)| {
-            let OrderAction::RefundedThrough { order, amount } = remark.deed else { return None };
+            let OrderAction::RefundedThrough { order, amount } = remark.action else { return None };
             Some((order, at_ms, amount))
         })
     }

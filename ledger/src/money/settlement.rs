@@ -95,7 +95,7 @@ impl PurchaseState {
             return 0;
         }
         let recorded = order.remarks().filter_map(|(_at_ms, remark)| {
-            let OrderAction::InvoicePaid(amount) = remark.deed else { return None };
+            let OrderAction::InvoicePaid(amount) = remark.action else { return None };
             (!matches!(remark.actor, Some(Actor::Clerk { .. }))).then_some(amount)
         });
         // The receivable on `order` can exceed the lines that have not moved, so the sum comes before the lower limit.
@@ -136,13 +136,13 @@ impl Order {
     /// Returns whether staff took back a recorded payment of the order.
     #[must_use]
     pub fn has_reversed_payment(&self) -> bool {
-        self.remarks().any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::InvoicePaid(..0)))
+        self.remarks().any(|(_at_ms, remark)| matches!(remark.action, OrderAction::InvoicePaid(..0)))
     }
 
     /// Returns whether a till took a payment for the order's invoice or bank transfer.
     pub(crate) fn has_invoice_payment_at_till(&self) -> bool {
         self.remarks().any(|(_at_ms, remark)| {
-            matches!((remark.deed, &remark.actor), (OrderAction::InvoicePaid(_), Some(Actor::Clerk { .. })))
+            matches!((remark.action, &remark.actor), (OrderAction::InvoicePaid(_), Some(Actor::Clerk { .. })))
         })
     }
 }

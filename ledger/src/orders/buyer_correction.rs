@@ -23,7 +23,7 @@ impl Order {
         }
         // Staff may have given the order to someone else, and the first buyer must not take it back.
         let is_changed_by_staff = self.remarks().any(|(_at_ms, remark)| {
-            matches!(remark.deed, OrderAction::BuyerChanged { .. }) && remark.by.is_some()
+            matches!(remark.action, OrderAction::BuyerChanged { .. }) && remark.by.is_some()
         });
         let is_late = now_ms.saturating_sub(self.placed_at_ms) >= BUYER_CORRECTION_WINDOW_MS;
         if is_late || is_changed_by_staff {

@@ -419,7 +419,7 @@ impl Order {
         match ticket.status {
             TicketStatus::Pending => TicketState::Pending,
             TicketStatus::Cancelled => TicketState::Cancelled,
-            TicketStatus::Valid => match (ticket.gift.is_some(), ticket.offered.is_some()) {
+            TicketStatus::Valid => match (ticket.transferred.is_some(), ticket.offered.is_some()) {
                 (false, false) => TicketState::Own,
                 (false, true) => TicketState::Offered,
                 (true, false) => TicketState::Transferred,

@@ -55,7 +55,8 @@ pub enum Actor {
 #[stored(since = 6, fields = 3)]
 pub struct AuditRemark {
     /// The action taken.
-    pub deed: OrderAction,
+    #[serde(rename = "deed")]
+    pub action: OrderAction,
     /// Free-text reason for the action.
     pub reason: String,
     /// The acting account, if it was a user other than the buyer.
@@ -185,7 +186,7 @@ impl Order {
     #[must_use]
     pub fn sold_by(&self) -> Option<&Actor> {
         let (_at_ms, sale) =
-            self.remarks().next().filter(|(_at_ms, remark)| remark.deed == OrderAction::Sold)?;
+            self.remarks().next().filter(|(_at_ms, remark)| remark.action == OrderAction::Sold)?;
         sale.actor.as_ref()
     }
 
@@ -199,7 +200,7 @@ impl Order {
     /// Returns the secret that each change of the buyer replaced, oldest first.
     pub(crate) fn former_secrets(&self) -> impl Iterator<Item = Secret> {
         self.remarks().filter_map(|(_at_ms, remark)| {
-            if let OrderAction::BuyerChanged { former } = remark.deed { Some(former) } else { None }
+            if let OrderAction::BuyerChanged { former } = remark.action { Some(former) } else { None }
         })
     }
 
@@ -210,12 +211,12 @@ impl Order {
         let is_receipt = |remark: &AuditRemark| matches!(remark.actor, Some(Actor::Clerk { receipt: Some(issued), .. }) if issued == receipt);
         if !self.remarks().any(|(_at_ms, remark)| is_receipt(remark)) {
             // The receipt predates feature level 9, when transfers left no remark.
-            let is_transferred = self.tickets.get(index).is_some_and(|ticket| ticket.gift.is_some());
+            let is_transferred = self.tickets.get(index).is_some_and(|ticket| ticket.transferred.is_some());
             let mut later = self.remarks().filter(|(at_ms, _remark)| *at_ms >= issued_at_ms);
-            return is_transferred || later.any(|(_at_ms, remark)| remark.deed.replaces_code(index));
+            return is_transferred || later.any(|(_at_ms, remark)| remark.action.replaces_code(index));
         }
         let mut later = self.remarks().skip_while(|(_at_ms, remark)| !is_receipt(remark));
-        later.any(|(_at_ms, remark)| remark.deed.replaces_code(index))
+        later.any(|(_at_ms, remark)| remark.action.replaces_code(index))
     }
 }
 

@@ -136,7 +136,8 @@ pub enum OrderStatus {
     AwaitingPayment,
     /// The hold expired while the payment was pending. A late payment books the same seats or is refunded.
     #[stored(since = 0)]
-    Lapsed,
+    #[serde(rename = "Lapsed")]
+    Expired,
     /// Paid; the tickets are valid.
     #[stored(since = 0)]
     Booked,
@@ -200,7 +201,8 @@ pub struct Ticket {
     pub offered: Option<Buyer>,
     /// The completed transfer, if the current holder is not the buyer.
     #[serde(default)]
-    pub gift: Option<TicketTransfer>,
+    #[serde(rename = "gift")]
+    pub transferred: Option<TicketTransfer>,
     /// Records that the buyer will attend although the performance was rescheduled. Holds the time of that
     /// rescheduling (its `bought_before_ms`), or 0 if the buyer has not confirmed. Requires feature level 6.
     #[stored(since = 6)]
@@ -231,7 +233,7 @@ impl Ticket {
             status,
             serial: 0,
             offered: None,
-            gift: None,
+            transferred: None,
             comes_ms: 0,
             is_charged_back: false,
             cancelled_with_performance: false,
@@ -247,7 +249,7 @@ impl Ticket {
 
     /// Gives the ticket a code that it never had, not even in lost history. `epoch` is the venue's rollback epoch.
     pub(crate) fn replace_code(&mut self, epoch: u64) {
-        let skipped = crate::recovery::rollback::series_start(epoch).saturating_sub(self.serial);
+        let skipped = crate::recovery::rollback::sequence_start(epoch).saturating_sub(self.serial);
         self.skipped_serials += skipped;
         self.serial += skipped + 1;
     }
@@ -483,7 +485,7 @@ impl Order {
             | OrderStatus::Booked
             | OrderStatus::Cancelled
             | OrderStatus::Unfulfilled => true,
-            OrderStatus::Declined | OrderStatus::Lapsed => false,
+            OrderStatus::Declined | OrderStatus::Expired => false,
         }
     }
 
@@ -491,7 +493,7 @@ impl Order {
     /// transfer does not change the holder.
     #[must_use]
     pub fn holder<'t>(&'t self, ticket: &'t Ticket) -> &'t Buyer {
-        ticket.gift.as_ref().map_or(&self.buyer, |gift| &gift.holder)
+        ticket.transferred.as_ref().map_or(&self.buyer, |transferred| &transferred.holder)
     }
 
     /// Returns the tickets that `account` holds, with their indices: those it bought and has not transferred,
@@ -566,7 +568,7 @@ impl Order {
     pub const fn occupies_seats(&self) -> bool {
         match self.status {
             OrderStatus::AwaitingPayment | OrderStatus::Booked => true,
-            OrderStatus::Lapsed
+            OrderStatus::Expired
             | OrderStatus::Declined
             | OrderStatus::Unfulfilled
             | OrderStatus::Cancelled => false,

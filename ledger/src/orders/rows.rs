@@ -17,7 +17,7 @@ use crate::ids::{OfficeId, OrderId};
 use crate::imports::records::OrderOrigin;
 use crate::orders::answers::AnswerChange;
 use crate::orders::order::RefundId;
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::payments::bank_transfer::{PaymentEvent, PaymentEvents};
 use crate::pricing::promo_codes::ReturnedUses;
 use crate::recovery::lost_payments::{PurchaseHistory, TaskHistories};
@@ -54,7 +54,8 @@ pub struct OrderRows {
     pub(crate) origin: Option<OrderOrigin>,
     #[stored(since = 20)]
     #[serde(default)]
-    pub(crate) extension: OrderExtension,
+    #[serde(rename = "extension")]
+    pub(crate) supplement: OrderSupplement,
     /// The cards that the order funded.
     #[stored(since = 20)]
     #[serde(default)]
@@ -84,14 +85,14 @@ impl Reader<'_> {
         answer_changes.iter_mut().for_each(|change| change.reason.clear());
         let funded = self.order(id)?.map(|order| self.cards_of_purchase(&order, 0)).transpose()?;
         let cards = funded.into_iter().flatten().map(|state| state.card);
-        let extension = self.stored_extension(id)?;
+        let supplement = self.stored_supplement(id)?;
         Ok(OrderRows {
             cards: cards.filter(|card| card.order == Some(id)).collect(),
             answer_changes,
             customer: self.customer_to_adopt(id)?,
-            contact: extension.contact.clone(),
-            attendees: extension.attendees.clone(),
-            extension: extension.for_adoption(),
+            contact: supplement.contact.clone(),
+            attendees: supplement.attendees.clone(),
+            supplement: supplement.for_adoption(),
             campaign: self.order_campaign(id)?.map(Campaign::without_details),
             returned_uses: returned.tickets,
             origin: self.read_office_record(office, id.0)?,

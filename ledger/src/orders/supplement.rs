@@ -19,7 +19,7 @@ use crate::tickets::attendees::Attendees;
 /// An order's further fields. An order for which all have their default values has no row.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-pub struct OrderExtension {
+pub struct OrderSupplement {
     /// For a phone order, the name of the clerk who sent its payment link.
     pub taken_by: Option<String>,
     /// The set that the tickets were sold in.
@@ -35,7 +35,7 @@ pub struct OrderExtension {
     #[serde(default)]
     pub is_subscription_ended: bool,
     /// The details that staff or an import entered for the buyer. A checkout cannot set them. An order with a
-    /// `customer` stores none, and [`Reader::order_extension`] fills in theirs unless the order has another payer.
+    /// `customer` stores none, and [`Reader::order_supplement`] fills in theirs unless the order has another payer.
     #[stored(since = 21)]
     #[serde(default)]
     pub contact: ContactDetails,
@@ -58,7 +58,7 @@ pub struct OrderExtension {
     pub ended_consents: Vec<EndedConsent>,
 }
 
-impl OrderExtension {
+impl OrderSupplement {
     /// The default, for constant functions.
     pub(crate) const EMPTY: Self = Self {
         taken_by: None,
@@ -166,14 +166,14 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn order_extension(&self, id: OrderId) -> Result<OrderExtension, FatalError> {
-        let mut extension = self.stored_extension(id)?;
-        if let Some(customer) = extension.customer
+    pub fn order_supplement(&self, id: OrderId) -> Result<OrderSupplement, FatalError> {
+        let mut supplement = self.stored_supplement(id)?;
+        if let Some(customer) = supplement.customer
             && let Some(customer) = self.customer(customer)?
             && self.stored_order(id)?.is_none_or(|order| customer.owns(&order.buyer))
         {
-            extension.contact = customer.contact;
+            supplement.contact = customer.contact;
         }
-        Ok(extension)
+        Ok(supplement)
     }
 }

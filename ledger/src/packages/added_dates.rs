@@ -6,7 +6,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::KeptSeats;
+use super::ReservedSeats;
 use crate::catalog::terms::PerformanceStatus;
 use crate::command::Secret;
 use crate::ids::{AccountId, HoldId, OrderId, PerformanceId, RenewalId};
@@ -48,8 +48,8 @@ pub(crate) enum KeepingCursor {
 /// The state of one subscription on an added date.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 4)]
-pub(crate) struct KeptDate {
-    pub(crate) kept: KeptSeats,
+pub(crate) struct ReservedDate {
+    pub(crate) kept: ReservedSeats,
     /// The open reservation of the seats.
     pub(crate) reservation: Option<HoldId>,
     /// The order for this date, while it or its replacement has a valid ticket.
@@ -65,9 +65,9 @@ impl AddedDateRequest {
     }
 }
 
-impl KeptDate {
+impl ReservedDate {
     pub(crate) const fn new(date: &AddedDate) -> Self {
-        let kept = KeptSeats { performance: date.performance, kill: date.kill, seats: Vec::new() };
+        let kept = ReservedSeats { performance: date.performance, kill: date.kill, seats: Vec::new() };
         Self { kept, reservation: None, order: None, is_released: false }
     }
 }

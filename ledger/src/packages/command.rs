@@ -169,7 +169,8 @@ pub enum PackageRefusal {
     /// The subscription has ended, or already has a ticket or reservation for the added date, or all its seats are taken.
     #[error("no seats are kept for this subscriber on this date")]
     #[stored(since = 21)]
-    NoKeptSeats,
+    #[serde(rename = "NoKeptSeats")]
+    NoReservedSeats,
 }
 
 impl PackageCommand {

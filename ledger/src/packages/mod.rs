@@ -18,16 +18,16 @@ mod seat_move;
 mod subscribers;
 
 pub use added_dates::AddedDateRequest;
-pub(crate) use added_dates::{AddedDate, KeepingCursor, KeptDate, is_upcoming};
+pub(crate) use added_dates::{AddedDate, KeepingCursor, ReservedDate, is_upcoming};
 pub use command::{PackageAction, PackageCommand, PackageHoldRequest, PackageRefusal};
 use marquee_schema::Stored;
 pub(crate) use pricing::{PackageDate, PricedSet, SetSeat};
 pub use queries::{OfferPrice, PackageOffer};
-pub(crate) use renewal::{KeptSeats, RenewalPhase, select_typed_seats};
 pub use renewal::{Renewal, RenewalStatus, RenewalTerms, Subscriber};
+pub(crate) use renewal::{RenewalPhase, ReservedSeats, select_typed_seats};
 pub(crate) use sale::{PackageHold, Subscription, derive_bits};
-pub use sale::{PackageSale, SeriesTicket};
-pub use seat_move::{MovableSeries, SeatMoveRefusal, SeatMoveRequest};
+pub use sale::{PackageSale, SubscriptionTicket};
+pub use seat_move::{MovableSubscription, SeatMoveRefusal, SeatMoveRequest};
 pub(crate) use seat_move::{MovedSeats, SEAT_MOVE_GATEWAY};
 use serde::Deserialize;
 pub use subscribers::{ActiveSubscription, AddedDateStatus};
@@ -38,7 +38,7 @@ use crate::money::currency::Currency;
 use crate::refusal::Refusal;
 
 /// Maximum number of performances in a series, and in a buyer's choice.
-pub const MAX_SERIES_DATES: usize = crate::checkout::basket::MAX_HOLDS;
+pub const MAX_FIXED_PACKAGE_DATES: usize = crate::checkout::basket::MAX_HOLDS;
 /// Maximum number of performances that a buyer can choose from.
 pub const MAX_CHOICE_DATES: usize = 200;
 /// Maximum number of prices per package.
@@ -61,7 +61,8 @@ pub const MAX_RENEWALS: usize = 20_000;
 pub enum PackageKind {
     /// The same seats at all remaining performances.
     #[stored(since = 20)]
-    Series,
+    #[serde(rename = "Series")]
+    Fixed,
     /// Any seats at performances that the buyer chooses, with the same ticket types at each.
     #[stored(since = 20, fields = 1)]
     Choice {
@@ -181,8 +182,8 @@ impl PackageDefinition {
     /// # Errors
     /// Returns the first rule that is broken.
     pub fn check(&self) -> Result<(), PackageRefusal> {
-        let is_series = self.kind == PackageKind::Series;
-        let max_dates = if is_series { MAX_SERIES_DATES } else { MAX_CHOICE_DATES };
+        let is_fixed = self.kind == PackageKind::Fixed;
+        let max_dates = if is_fixed { MAX_FIXED_PACKAGE_DATES } else { MAX_CHOICE_DATES };
         if self.name.trim().is_empty()
             || self.name.chars().count() > MAX_NAME_CHARS
             || self.name.contains(char::is_control)
@@ -202,7 +203,7 @@ impl PackageDefinition {
             Err(PackageRefusal::InvalidPrices)
         } else if self.on_sale_from_ms > self.on_sale_until_ms {
             Err(PackageRefusal::InvalidSalesPeriod)
-        } else if self.renewal.is_some() && !is_series {
+        } else if self.renewal.is_some() && !is_fixed {
             Err(PackageRefusal::InvalidRenewal)
         } else {
             Ok(())
@@ -213,8 +214,8 @@ impl PackageDefinition {
 impl Package {
     /// Returns whether the package is a fixed series.
     #[must_use]
-    pub fn is_series(&self) -> bool {
-        self.definition.kind == PackageKind::Series
+    pub fn is_fixed(&self) -> bool {
+        self.definition.kind == PackageKind::Fixed
     }
 
     /// Checks that the public can buy the package. A renewal has its own deadline instead.

@@ -1,7 +1,8 @@
 //! The shares of a package's prices, and the price of a complete set. Every channel uses these pure functions.
 
 use super::{
-    MAX_SERIES_DATES, Package, PackageDefinition, PackageKind, PackagePrice, PackageRefusal, count_distinct,
+    MAX_FIXED_PACKAGE_DATES, Package, PackageDefinition, PackageKind, PackagePrice, PackageRefusal,
+    count_distinct,
 };
 use crate::box_office::counter_pricing::{PricedSale, at_configured_price};
 use crate::catalog::terms::{PRICE_MAX, PerformanceStatus, Terms};
@@ -104,16 +105,16 @@ impl PackageDefinition {
         }
         let events = count_distinct(dates.iter().map(|date| date.terms.event));
         match self.kind {
-            PackageKind::Series => check_one_seat_map(dates.iter().filter(|date| date.remains))?,
+            PackageKind::Fixed => check_one_seat_map(dates.iter().filter(|date| date.remains))?,
             PackageKind::Choice { min_events }
-                if (2..=events.min(MAX_SERIES_DATES)).contains(&usize::from(min_events)) => {}
+                if (2..=events.min(MAX_FIXED_PACKAGE_DATES)).contains(&usize::from(min_events)) => {}
             PackageKind::Choice { .. } => return Err(PackageRefusal::InvalidMinimum),
         }
         let step = dates[0].terms.currency.price_step();
         let split = |price: &PackagePrice| -> Option<Vec<i64>> {
             let mut singles = dates.iter().map(|date| date.single_ticket(price).map(|ticket| ticket.price));
             let weights = match self.kind {
-                PackageKind::Series => singles.collect::<Option<Vec<i64>>>()?,
+                PackageKind::Fixed => singles.collect::<Option<Vec<i64>>>()?,
                 PackageKind::Choice { min_events } => {
                     singles.any(|single| single.is_some()).then(|| vec![1; usize::from(min_events)])?
                 }
@@ -146,7 +147,7 @@ impl Package {
             dates.push((date, seats.ok_or(Refusal::UnknownPrice)?));
         }
         self.check_complete(&dates)?;
-        if self.is_series() {
+        if self.is_fixed() {
             check_one_seat_map(remaining.iter())?;
             dates = remaining.iter().map(|date| (date, dates[0].1.clone())).collect();
         }
@@ -206,7 +207,7 @@ impl Package {
     /// Divides each person's price of a chosen set among their tickets, in proportion to the single prices. All `dates`
     /// have the same ticket types.
     pub(crate) fn weigh_choice(&self, dates: &mut [Vec<SetSeat>]) {
-        if self.is_series() {
+        if self.is_fixed() {
             return;
         }
         let mut people: Vec<Vec<&mut SetSeat>> = Vec::new();
@@ -240,7 +241,7 @@ impl Package {
     ) -> Result<Vec<SetSeat>, Refusal> {
         let definition = &self.definition;
         let part = match definition.kind {
-            PackageKind::Series => definition.performances.iter().position(|id| *id == date.performance),
+            PackageKind::Fixed => definition.performances.iter().position(|id| *id == date.performance),
             PackageKind::Choice { min_events } => position.checked_rem(usize::from(min_events)),
         };
         let part = part.filter(|_part| date.terms.currency == self.currency).ok_or(Refusal::UnknownPrice)?;
@@ -266,7 +267,7 @@ impl Package {
             types
         });
         let is_complete = match self.definition.kind {
-            PackageKind::Series => dates.len() == 1,
+            PackageKind::Fixed => dates.len() == 1,
             PackageKind::Choice { min_events } => {
                 count_distinct(dates.iter().map(|(date, _seats)| date.terms.event)) >= usize::from(min_events)
                     && count_distinct(dates.iter().map(|(date, _seats)| date.performance)) == dates.len()

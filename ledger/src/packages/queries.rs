@@ -7,7 +7,7 @@ use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use super::pricing::check_one_seat_map;
-use super::{Package, PackageDate, PackageDefinition, PackageHold, PackageKind, Renewal, SeriesTicket};
+use super::{Package, PackageDate, PackageDefinition, PackageHold, PackageKind, Renewal, SubscriptionTicket};
 use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
@@ -133,11 +133,11 @@ impl Reader<'_> {
             }
         }
         // A series has the same seats on every date.
-        if chosen.len() < 2 || (package.is_series() && price_lists.len() > 1) {
+        if chosen.len() < 2 || (package.is_fixed() && price_lists.len() > 1) {
             return Ok(None);
         }
         let singles: i64 = chosen.iter().flat_map(|(_date, seats)| seats).map(|seat| seat.price).sum();
-        let chosen = if package.is_series() { &chosen[..1] } else { &chosen[..] };
+        let chosen = if package.is_fixed() { &chosen[..1] } else { &chosen[..] };
         let Ok(set) = package.price_set(&remaining, chosen, SaleKind::Online, now_ms, Steps::at(level))
         else {
             return Ok(None);
@@ -181,7 +181,7 @@ impl Reader<'_> {
     /// Returns the renewals that later series have for the subscription of an order, each with its series.
     pub fn next_renewals(&self, order: OrderId) -> Result<Vec<(Package, Renewal)>, FatalError> {
         let mut renewals = Vec::new();
-        let Some(first) = self.order_extension(order)?.package.and_then(|sale| sale.first_order()) else {
+        let Some(first) = self.order_supplement(order)?.package.and_then(|sale| sale.first_order()) else {
             return Ok(renewals);
         };
         for package in self.packages(order.partition())? {
@@ -191,30 +191,31 @@ impl Reader<'_> {
     }
 
     /// See [`PackageSale::barcode`](super::PackageSale::barcode).
-    pub fn series_barcode(&self, order: &Order, index: u8) -> Result<Option<String>, FatalError> {
+    pub fn subscription_barcode(&self, order: &Order, index: u8) -> Result<Option<String>, FatalError> {
         if !order.is_package() {
             return Ok(None);
         }
-        Ok(self.order_extension(order.id)?.package.and_then(|sale| sale.barcode(order, index)))
+        Ok(self.order_supplement(order.id)?.package.and_then(|sale| sale.barcode(order, index)))
     }
 
     /// Returns the series barcode of each of an order's tickets, including those that no longer admit.
-    pub fn series_tickets(&self, order: &Order) -> Result<Vec<SeriesTicket>, FatalError> {
+    pub fn subscription_tickets(&self, order: &Order) -> Result<Vec<SubscriptionTicket>, FatalError> {
         if !order.is_package() || !order.was_booked() {
             return Ok(Vec::new());
         }
-        let Some(sale) = self.order_extension(order.id)?.package else { return Ok(Vec::new()) };
-        Ok((0..=u8::MAX).map_while(|index| sale.series_ticket(order, index)).collect())
+        let Some(sale) = self.order_supplement(order.id)?.package else { return Ok(Vec::new()) };
+        Ok((0..=u8::MAX).map_while(|index| sale.subscription_ticket(order, index)).collect())
     }
 
     /// Verifies a series barcode, and returns its ticket for a performance.
-    pub fn ticket_by_series_barcode(
+    pub fn ticket_by_subscription_barcode(
         &self,
         performance: PerformanceId,
         barcode: &str,
-    ) -> Result<Option<SeriesTicket>, FatalError> {
-        let Some(first) = SeriesTicket::first_ticket(barcode) else { return Ok(None) };
-        let orders = self.order_extension(first.order())?.package.map(|sale| sale.orders).unwrap_or_default();
+    ) -> Result<Option<SubscriptionTicket>, FatalError> {
+        let Some(first) = SubscriptionTicket::first_ticket(barcode) else { return Ok(None) };
+        let orders =
+            self.order_supplement(first.order())?.package.map(|sale| sale.orders).unwrap_or_default();
         let Some((_date, id)) = orders.into_iter().find(|(date, _order)| *date == performance) else {
             return Ok(None);
         };
@@ -222,7 +223,7 @@ impl Reader<'_> {
         // Hashes are compared in constant time.
         let scanned = blake3::hash(barcode.as_bytes());
         Ok(self
-            .series_tickets(&order)?
+            .subscription_tickets(&order)?
             .into_iter()
             .find(|ticket| blake3::hash(ticket.barcode.as_bytes()) == scanned))
     }
@@ -258,7 +259,7 @@ impl Reader<'_> {
 }
 
 fn offer_prices(package: &Package, dates: &[PackageDate], now_ms: u64, level: Level) -> Vec<OfferPrice> {
-    if package.is_series() && check_one_seat_map(dates.iter()).is_err() {
+    if package.is_fixed() && check_one_seat_map(dates.iter()).is_err() {
         return Vec::new();
     }
     (0..package.shares.len())

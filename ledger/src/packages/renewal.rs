@@ -59,7 +59,7 @@ pub struct Renewal {
     pub missing_seats: u16,
     /// 0 before the invitation, 1 after it, and 2 after the reminder.
     pub notices: u8,
-    pub(crate) kept: Vec<KeptSeats>,
+    pub(crate) kept: Vec<ReservedSeats>,
     /// The holds of the latest attempt, which may have ended.
     pub(crate) holds: Vec<HoldId>,
     /// The subscriber's details, which the renewed subscription inherits. A renewal with a `customer` stores none,
@@ -90,7 +90,7 @@ pub enum RenewalStatus {
 /// A renewal's part of a kill, which the renewals of one command share.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-pub(crate) struct KeptSeats {
+pub(crate) struct ReservedSeats {
     pub(crate) performance: PerformanceId,
     pub(crate) kill: u128,
     pub(crate) seats: Vec<SeatIndex>,

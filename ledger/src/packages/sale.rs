@@ -17,7 +17,8 @@ pub struct PackageHold {
     /// The package that priced the set.
     pub package: PackageId,
     /// Whether the package is a fixed series.
-    pub is_series: bool,
+    #[serde(rename = "is_series")]
+    pub is_fixed: bool,
     /// The renewal that booking the set completes.
     pub renewal: Option<RenewalId>,
     /// All holds of the set.
@@ -37,7 +38,8 @@ pub struct PackageSale {
     /// The package that priced the set.
     pub package: PackageId,
     /// Whether the package is a fixed series.
-    pub is_series: bool,
+    #[serde(rename = "is_series")]
+    pub is_fixed: bool,
     /// The renewal that the set completes.
     pub renewal: Option<RenewalId>,
     /// The orders as they were placed, without later exchanges. In a series, all list the seats in the same order.
@@ -50,7 +52,7 @@ pub struct PackageSale {
 
 /// The meaning of a series barcode at one performance.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SeriesTicket {
+pub struct SubscriptionTicket {
     /// `S`, the seat's first ticket id, and 80 bits that are derived from the order's secret, in hexadecimal.
     pub barcode: String,
     /// The ticket to scan, which may be canceled or exchanged.
@@ -68,7 +70,7 @@ impl PackageSale {
     /// Returns the series barcode of a ticket, if it still admits to the order's performance.
     #[must_use]
     pub fn barcode(&self, order: &Order, index: u8) -> Option<String> {
-        let ticket = self.series_ticket(order, index)?;
+        let ticket = self.subscription_ticket(order, index)?;
         (order.ticket_state(index.into()) == TicketState::Own).then_some(ticket.barcode)
     }
 
@@ -76,15 +78,15 @@ impl PackageSale {
         self.orders.first().map(|(_performance, order)| *order)
     }
 
-    pub(super) fn series_ticket(&self, order: &Order, index: u8) -> Option<SeriesTicket> {
-        if !self.is_series || !self.orders.contains(&(order.performance, order.id)) {
+    pub(super) fn subscription_ticket(&self, order: &Order, index: u8) -> Option<SubscriptionTicket> {
+        if !self.is_fixed || !self.orders.contains(&(order.performance, order.id)) {
             return None;
         }
         let ticket = order.tickets.get(usize::from(index))?;
         let first = self.first_order()?.ticket(index).0;
         let proof = derive_bits("marquee 2027 series barcode", order.secret.0, &first.to_be_bytes()) >> 48;
-        let is_own = ticket.gift.is_none() && ticket.offered.is_none();
-        Some(SeriesTicket {
+        let is_own = ticket.transferred.is_none() && ticket.offered.is_none();
+        Some(SubscriptionTicket {
             barcode: format!("S{first:032X}{proof:020X}"),
             ticket: order.id.ticket(index),
             serial: if is_own { ticket.serial } else { 0 },
@@ -92,7 +94,7 @@ impl PackageSale {
     }
 }
 
-impl SeriesTicket {
+impl SubscriptionTicket {
     /// Returns the ticket that a text names if it has the form of a series barcode. The barcode is not verified.
     #[must_use]
     pub fn first_ticket(barcode: &str) -> Option<TicketId> {

@@ -6,7 +6,7 @@ use marquee_schema::Stored;
 use redb::ReadableTable;
 use serde::Deserialize;
 
-use super::{KeptDate, Package, RenewalStatus, SeatMap, SubscribedSeats, is_upcoming};
+use super::{Package, RenewalStatus, ReservedDate, SeatMap, SubscribedSeats, is_upcoming};
 use crate::catalog::layout::SeatIndex;
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::error::FatalError;
@@ -14,7 +14,7 @@ use crate::ids::{HallId, OfficeId, OrderId, PackageId, PerformanceId, TicketId};
 use crate::orders::eligibility::TicketState;
 use crate::orders::history::Actor;
 use crate::orders::order::Order;
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::refusal::Refusal;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
@@ -46,7 +46,7 @@ pub(crate) struct MovedSeats {
 /// The reason why a subscriber cannot be moved.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum SeatMoveRefusal {
-    /// See [`Reader::movable_series`].
+    /// See [`Reader::movable_subscription`].
     #[error("the booking is no fixed series with an unused ticket of its own for a coming performance")]
     #[stored(since = 21)]
     NotMovable,
@@ -84,7 +84,7 @@ pub enum SeatMoveRefusal {
 }
 
 /// The tickets that a move of a subscriber covers.
-pub struct MovableSeries {
+pub struct MovableSubscription {
     /// Identifies the subscription.
     pub first_order: OrderId,
     /// The series.
@@ -94,7 +94,7 @@ pub struct MovableSeries {
     /// Earliest first, and never empty. A move's seats refer to the seat map of the first.
     pub dates: Vec<MovableDate>,
     /// Further performances at which the subscriber's seats are kept, so that the new ones must be free too.
-    pub kept_dates: Vec<PerformanceId>,
+    pub reserved_dates: Vec<PerformanceId>,
     /// The ticket index of each of the `seats`.
     pub(crate) indices: Vec<u8>,
 }
@@ -120,7 +120,7 @@ impl SeatMoveRequest {
     }
 }
 
-impl MovableSeries {
+impl MovableSubscription {
     pub(crate) fn read(
         orders: &impl ReadableTable<&'static IdKey, &'static [u8]>,
         performances: &impl ReadableTable<&'static IdKey, &'static [u8]>,
@@ -128,29 +128,29 @@ impl MovableSeries {
         id: OrderId,
         now_ms: u64,
     ) -> Result<Option<Self>, FatalError> {
-        let extension = |id: OrderId| -> Result<OrderExtension, FatalError> {
+        let supplement = |id: OrderId| -> Result<OrderSupplement, FatalError> {
             Ok(rows.one(OfficeId::for_venue(id.partition()).0, id.0)?.unwrap_or_default())
         };
         let record = |id: PerformanceId| tables::read_record::<PerformanceRecord>(performances, id.0);
-        let Some(first_order) = extension(id)?.package.and_then(|sale| sale.added_to.or(sale.first_order()))
+        let Some(first_order) = supplement(id)?.package.and_then(|sale| sale.added_to.or(sale.first_order()))
         else {
             return Ok(None);
         };
-        let first = extension(first_order)?;
+        let first = supplement(first_order)?;
         let subscribed = SubscribedSeats::read(orders, &first)?;
-        let Some((sale, subscribed)) = first.package.filter(|sale| sale.is_series).zip(subscribed) else {
+        let Some((sale, subscribed)) = first.package.filter(|sale| sale.is_fixed).zip(subscribed) else {
             return Ok(None);
         };
         let Some(latest) = record(subscribed.latest.performance)? else { return Ok(None) };
         let mut sold = sale.orders;
-        let mut kept_dates = Vec::new();
+        let mut reserved_dates = Vec::new();
         let package = rows.one::<Package>(group_scope(id.partition()), sale.package.0)?;
         for added in package.iter().flat_map(|package| &package.added) {
-            let Some(row) = rows.one::<KeptDate>(added.performance.0, first_order.0)? else { continue };
+            let Some(row) = rows.one::<ReservedDate>(added.performance.0, first_order.0)? else { continue };
             sold.extend(row.order.map(|order| (added.performance, order)));
             let keeps_seats = row.reservation.is_some() || !(added.is_released || row.kept.seats.is_empty());
             if keeps_seats && record(added.performance)?.is_some_and(|record| is_upcoming(&record, now_ms)) {
-                kept_dates.push(added.performance);
+                reserved_dates.push(added.performance);
             }
         }
         let mut dates = Vec::new();
@@ -166,7 +166,7 @@ impl MovableSeries {
             package: sale.package,
             seats: subscribed.at(&latest.terms).0,
             dates,
-            kept_dates,
+            reserved_dates,
             indices: subscribed.indices(),
         }))
     }
@@ -272,9 +272,13 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
-    pub fn movable_series(&self, id: OrderId, now_ms: u64) -> Result<Option<MovableSeries>, FatalError> {
+    pub fn movable_subscription(
+        &self,
+        id: OrderId,
+        now_ms: u64,
+    ) -> Result<Option<MovableSubscription>, FatalError> {
         let found = self.with_office_table(|rows| {
-            MovableSeries::read(self.orders_table()?, self.performances_table()?, rows, id, now_ms)
+            MovableSubscription::read(self.orders_table()?, self.performances_table()?, rows, id, now_ms)
         })?;
         let Some(mut series) = found else { return Ok(None) };
         let mut renewals = self.next_renewals(series.first_order)?;
@@ -282,7 +286,7 @@ impl Reader<'_> {
         for id in renewals.into_iter().flat_map(|(next, _renewal)| next.definition.performances) {
             let seat_map =
                 self.performance_record(id)?.map(|date| (date.terms.hall, date.terms.layout_version));
-            series.kept_dates.extend((seat_map == Some(series.dates[0].seat_map)).then_some(id));
+            series.reserved_dates.extend((seat_map == Some(series.dates[0].seat_map)).then_some(id));
         }
         Ok(Some(series))
     }

@@ -2,7 +2,7 @@
 
 use redb::ReadableTable;
 
-use super::{AddedDate, KeptDate, Package, PackageSale, RenewalStatus, Subscription};
+use super::{AddedDate, Package, PackageSale, RenewalStatus, ReservedDate, Subscription};
 use crate::catalog::terms::Terms;
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::customers::contact::ContactDetails;
@@ -11,7 +11,7 @@ use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
 use crate::ids::{CustomerId, HallId, OrderId, PerformanceId, RenewalId};
 use crate::orders::order::{Buyer, Order};
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
@@ -70,7 +70,7 @@ impl SubscribedSeats {
     /// `first` belongs to the set's first order. Returns `None` unless the subscription is active.
     pub(crate) fn read(
         orders: &impl ReadableTable<&'static IdKey, &'static [u8]>,
-        first: &OrderExtension,
+        first: &OrderSupplement,
     ) -> Result<Option<Self>, FatalError> {
         let Some(sale) = first.package.as_ref().filter(|_sale| !first.is_subscription_ended) else {
             return Ok(None);
@@ -161,9 +161,9 @@ impl Reader<'_> {
         }
         let mut found = Vec::new();
         for first in ids {
-            let extension = self.order_extension(*first)?;
-            let subscribed = SubscribedSeats::read(self.orders_table()?, &extension)?;
-            let Some((sale, subscribed)) = extension.package.zip(subscribed) else { continue };
+            let supplement = self.order_supplement(*first)?;
+            let subscribed = SubscribedSeats::read(self.orders_table()?, &supplement)?;
+            let Some((sale, subscribed)) = supplement.package.zip(subscribed) else { continue };
             let Some(record) = self.performance_record(subscribed.latest.performance)? else { continue };
             let (seats, seat_map) = subscribed.at(&record.terms);
             let mut next_renewal = None;
@@ -193,14 +193,15 @@ impl Reader<'_> {
 
     /// Returns the separate bookings that the subscription of `order` has for added dates.
     pub fn added_date_orders(&self, order: &Order) -> Result<Vec<Order>, FatalError> {
-        let Some(sale) = self.order_extension(order.id)?.package else { return Ok(Vec::new()) };
+        let Some(sale) = self.order_supplement(order.id)?.package else { return Ok(Vec::new()) };
         let Some((package, first)) = self.package(sale.package)?.zip(sale.first_order()) else {
             return Ok(Vec::new());
         };
         let mut ids: Vec<OrderId> = Vec::new();
         for date in &package.added {
             ids.extend(
-                self.read_office_record::<KeptDate>(date.performance.0, first.0)?.and_then(|row| row.order),
+                self.read_office_record::<ReservedDate>(date.performance.0, first.0)?
+                    .and_then(|row| row.order),
             );
         }
         self.orders(&ids)
@@ -213,7 +214,7 @@ impl Reader<'_> {
         seats: &[(SeatOrArea, String)],
     ) -> Result<AddedDateStatus, FatalError> {
         let row =
-            self.read_office_record(date.performance.0, first.0)?.unwrap_or_else(|| KeptDate::new(date));
+            self.read_office_record(date.performance.0, first.0)?.unwrap_or_else(|| ReservedDate::new(date));
         Ok(match (row.order, row.reservation) {
             (Some(order), _) => AddedDateStatus::Booked(order),
             (None, Some(_hold)) => AddedDateStatus::Reserved,

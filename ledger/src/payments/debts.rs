@@ -146,7 +146,7 @@ impl Order {
     #[must_use]
     pub fn may_have_paid(&self, id: RefundId) -> bool {
         let has_failed = self.remarks().any(|(_at_ms, remark)| {
-            remark.deed == OrderAction::RefundFailed(id) && !remark.reason.starts_with(UNCONFIRMED_REFUND)
+            remark.action == OrderAction::RefundFailed(id) && !remark.reason.starts_with(UNCONFIRMED_REFUND)
         });
         self.refunds.get(usize::from(id.0)).is_some_and(|refund| {
             refund.is_unconfirmed() || (refund.status == RefundStatus::Dropped && !has_failed)
@@ -156,7 +156,7 @@ impl Order {
     /// Sums the unconfirmed refunds that were dropped, less their remainders that are still owed.
     pub(crate) fn offset_unconfirmed_amount(&self) -> i64 {
         let was_sent =
-            |id| self.remarks().any(|(_at_ms, remark)| remark.deed == OrderAction::RefundFailed(id));
+            |id| self.remarks().any(|(_at_ms, remark)| remark.action == OrderAction::RefundFailed(id));
         let mut amount = 0;
         for (id, refund) in (0..=u16::MAX).map(RefundId).zip(&self.refunds) {
             if refund.status == RefundStatus::Dropped && was_sent(id) && self.may_have_paid(id) {
@@ -209,8 +209,8 @@ impl Order {
     /// Returns the sum of the payments recorded for the order's invoice, in minor units.
     #[must_use]
     pub fn invoice_payments(&self) -> i64 {
-        let amount = |deed| if let OrderAction::InvoicePaid(amount) = deed { amount } else { 0 };
-        self.remarks().map(|(_at_ms, remark)| amount(remark.deed)).sum()
+        let amount = |action| if let OrderAction::InvoicePaid(amount) = action { amount } else { 0 };
+        self.remarks().map(|(_at_ms, remark)| amount(remark.action)).sum()
     }
 
     /// Returns the price of the valid tickets that no invoice payment covers and that is no longer receivable.

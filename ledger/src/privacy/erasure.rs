@@ -265,7 +265,11 @@ impl Order {
     /// Returns the buyer, and the holders, senders and recipients of transferred tickets.
     pub fn people(&self) -> impl Iterator<Item = &Buyer> {
         let transfers = self.tickets.iter().flat_map(|ticket| {
-            ticket.gift.iter().flat_map(|gift| [&gift.holder, &gift.from]).chain(&ticket.offered)
+            ticket
+                .transferred
+                .iter()
+                .flat_map(|transferred| [&transferred.holder, &transferred.from])
+                .chain(&ticket.offered)
         });
         std::iter::once(&self.buyer).chain(transfers)
     }
@@ -309,7 +313,7 @@ impl Order {
 
     pub(crate) fn accepted_transfers(&self, ticket: u8) -> u32 {
         let accepted =
-            self.remarks().filter(|(_at_ms, remark)| remark.deed == OrderAction::TransferAccepted(ticket));
+            self.remarks().filter(|(_at_ms, remark)| remark.action == OrderAction::TransferAccepted(ticket));
         u32::try_from(accepted.count()).unwrap_or(u32::MAX)
     }
 

@@ -121,7 +121,7 @@ impl Command {
             | Self::ReversePayment(..)
             | Self::MarkRefundsPaid(..)
             | Self::SettleAtTill(..)
-            | Self::TradeAtTill(..)
+            | Self::TransactAtTill(..)
             | Self::WithContact { .. }
             | Self::CorrectContact(..)
             | Self::WithCustomer { .. }

@@ -1,6 +1,6 @@
 //! Payments and refunds that the gateway has and that a [rollback](crate::recovery::rollback) removed from the ledger.
 //!
-//! Each charge sends its [`Purchase`] to the gateway, and each refund the indices of the order's canceled tickets.
+//! Each charge sends its [`LostPurchase`] to the gateway, and each refund the indices of the order's canceled tickets.
 //! Reconciliation reads both back and submits them as [`RecoverPayment`](crate::Command::RecoverPayment) and
 //! [`RecoverRefunds`](crate::Command::RecoverRefunds).
 //!
@@ -27,7 +27,7 @@ pub(crate) const UNSENT_REFUND_MESSAGE: &str = "the refund was lost in a system 
 /// The data needed to create an order again.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 9, fields = 7)]
-pub struct Purchase {
+pub struct LostPurchase {
     /// The performance that the tickets are for.
     pub performance: PerformanceId,
     /// The layout version that the seat indices refer to.
@@ -83,7 +83,7 @@ pub struct PaymentRecovery {
     /// The lost order's id. The recovered order keeps it, and with it the booking number and the ticket codes.
     pub order: OrderId,
     /// The seats and the buyer.
-    pub purchase: Purchase,
+    pub purchase: LostPurchase,
     /// Name of the payment gateway.
     pub gateway: String,
     /// The gateway's id for the payment.
@@ -124,7 +124,7 @@ pub struct OrderHistory {
 #[stored(since = 15, fields = 3)]
 pub struct ExchangeHistory {
     /// The new seats. The buyer is empty.
-    pub purchase: Purchase,
+    pub purchase: LostPurchase,
     /// The old tickets and their money.
     pub replacement: Replacement,
     /// The gateway's id for the payment of the difference, if one was captured.

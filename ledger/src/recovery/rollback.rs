@@ -10,9 +10,9 @@
 //! | order, ticket and hold ids, booking numbers, payment keys | The id counter skips to [`Rollback::next_counter`]. |
 //! | receipt numbers | Each till starts a new series after [`Rollback::next_counter`]. |
 //! | invoice and credit note numbers | New [series](crate::accounting::documents::DocumentNumber) start, labeled with the epoch. |
-//! | accounting journal entries | The numbers continue from [`accounting::series_start`](crate::accounting::series_start). |
-//! | ticket codes, transfer tokens, till session numbers | The next serial or session number is above [`series_start`]. |
-//! | venue numbers, which begin every booking number | The cluster's directory skips to [`series_start`]. |
+//! | accounting journal entries | The numbers continue from [`accounting::sequence_start`](crate::accounting::sequence_start). |
+//! | ticket codes, transfer tokens, till session numbers | The next serial or session number is above [`sequence_start`]. |
+//! | venue numbers, which begin every booking number | The cluster's directory skips to [`sequence_start`]. |
 //! | refund keys | They include [`Refund::epoch`](crate::orders::order::Refund::epoch). |
 //! | message and webhook ids | The epoch is added to the log index from which they are derived. |
 //! | ids reserved for a branch | The branch stops selling its allotments, because it cannot know which ids it has used. |
@@ -46,8 +46,8 @@ const MS_PER_ID: u64 = 4;
 /// Number of ids skipped if the clock is not later than the restored data, so that the lost time is unknown.
 const BLIND_COUNTER_GAP: u64 = 1 << 28;
 
-/// Upper bound of [`series_start`]. It leaves room for venue numbers, which have 31 bits.
-const SERIES_START_MAX: u32 = 2_000_000_000;
+/// Upper bound of [`sequence_start`]. It leaves room for venue numbers, which have 31 bits.
+const SEQUENCE_START_MAX: u32 = 2_000_000_000;
 
 /// The operation that discarded history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
@@ -97,9 +97,9 @@ pub struct SalesPause {
 /// Returns the value from which a 32-bit counter continues after a rollback with this epoch: the number of seconds
 /// since 2024, or 0 for epoch 0. A counter that advances less than once per second has not reached it.
 #[must_use]
-pub fn series_start(epoch: u64) -> u32 {
+pub fn sequence_start(epoch: u64) -> u32 {
     let seconds = epoch.saturating_sub(COUNTER_ORIGIN_MS) / 1_000;
-    u32::try_from(seconds).unwrap_or(u32::MAX).min(SERIES_START_MAX)
+    u32::try_from(seconds).unwrap_or(u32::MAX).min(SEQUENCE_START_MAX)
 }
 
 /// Returns the value of an id counter that has issued 250 ids per second since 2024. Real counters are slower on

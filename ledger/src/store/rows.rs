@@ -11,9 +11,9 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::accounting::documents::{
-    Document, DocumentDetails, DocumentSeries, InvoiceRequest, OrderDocuments, WaitingInvoice,
+    Document, DocumentDetails, InvoiceRequest, NumberSequence, OrderDocuments, WaitingInvoice,
 };
-use crate::accounting::periods::{GuestPeriod, GuestSeries, PeriodStarts};
+use crate::accounting::periods::{GuestNumberSequence, GuestPeriod, PeriodStarts};
 use crate::accounting::statement::StatementEntry;
 use crate::accounting::{AccountingPeriod, DayBoundary, JournalEntry};
 use crate::box_office::allotment::{Allotment, AllottedSeat, Branch, Consignment, CounterSale};
@@ -23,7 +23,7 @@ use crate::box_office::phone_orders::PaymentLink;
 use crate::box_office::till::{
     DeviceJob, DoorNote, PendingCardPayment, Receipt, ReceiptAnnotations, Reservation, Till,
 };
-use crate::box_office::till_basket::{OwedPayout, ReceiptExtension};
+use crate::box_office::till_basket::{OwedPayout, ReceiptSupplement};
 use crate::box_office::till_tax::{RefundTax, TaxShares};
 use crate::checkout::basket::JoinedHold;
 use crate::customers::Customer;
@@ -43,8 +43,8 @@ use crate::operations::sandbox::{AtGoLive, LastSandboxCounter, SoldKilledSeats};
 use crate::orders::answers::AnswerChanges;
 use crate::orders::history::Actor;
 use crate::orders::order::Order;
-use crate::orders::supplement::OrderExtension;
-use crate::packages::{KeptDate, Package, PackageHold, Renewal, Subscription};
+use crate::orders::supplement::OrderSupplement;
+use crate::packages::{Package, PackageHold, Renewal, ReservedDate, Subscription};
 use crate::payments::bank_transfer::{OpenTransfer, PaymentEvents};
 use crate::pricing::promo_codes::{
     CodeUsage, DeclinedHold, EventCodes, HeldBackSeats, PromoCode, ReturnedUses,
@@ -136,7 +136,7 @@ kinds! {
     131 Remove UnconfirmedSale by id; // own office, order
     132 Remove TaxShares; // till, receipt number
     133 Remove RefundTax by id; // own office, order
-    136 Remove ReceiptExtension; // till, receipt number
+    136 Remove ReceiptSupplement; // till, receipt number
     137 Remove OwedPayout; // till, receipt number
     134 Remove CashFromSafe; // till, 0
     30 Remove OpenBalance by id; // own office, order
@@ -148,7 +148,7 @@ kinds! {
     34 Remove ExchangeOrders by id; // own office, first order of the purchase
     33 Remove RetentionCursor; // performance, 0
     80 Remove Document; // own office, `DocumentNumber::key`
-    81 Remove DocumentSeries; // own office, 0
+    81 Remove NumberSequence; // own office, 0
     82 Remove OrderDocuments by id; // own office, order
     110 Remove DocumentDetails; // own office, `DocumentNumber::key`
     111 Remove InvoiceRequest by id; // own office, order
@@ -157,14 +157,14 @@ kinds! {
     75 Remove JournalEntry; // own office, entry number
     76 Remove DayBoundary; // own office, `JournalHead::boundary_key`
     77 Remove AccountingPeriod; // own office, last entry number
-    100 Remove GuestSeries; // own office, organization
+    100 Remove GuestNumberSequence; // own office, organization
     101 Remove GuestPeriod; // own office, `period_key`
     102 Remove PeriodStarts; // own office, `period_key`
     78 Remove Transaction; // own office, entry number
     79 KeepWithOrder Purchase by id; // own office, first order
     140 Remove OrderSales by id; // own office, order
     210 KeepWithOrder CampaignOrder by id; // own office, order
-    211 KeepWithOrder OrderExtension by id; // own office, order
+    211 KeepWithOrder OrderSupplement by id; // own office, order
     145 Remove TaskHistories by id; // own office, order
     200 Keep ImportRecord; // `seller_scope`, import
     201 KeepWithOrder UndoableOrder by id; // `ImportKey::orders_scope`, order
@@ -195,7 +195,7 @@ kinds! {
     241 Remove PackageHold by id; // performance, hold
     242 Remove Subscription by id; // package, first order of the set
     243 Keep Renewal; // package, renewal
-    249 Remove KeptDate by id; // performance, first order of the subscription
+    249 Remove ReservedDate by id; // performance, first order of the subscription
     160 KeepWithCard Card by id; // own office, card
     161 KeepWithCard CardOfCode; // own office, `CardKey`
     162 KeepWithCard CardEntry; // own office, `history_key`

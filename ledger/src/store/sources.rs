@@ -21,7 +21,7 @@ use crate::levels;
 use crate::money::Transaction;
 use crate::operations::migration::{TableKind, venue_from_key};
 use crate::orders::order::Order;
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::packages::Renewal;
 use crate::pricing::promo_codes::PromoCode;
 use crate::reports::campaigns::CampaignOrder;
@@ -97,7 +97,7 @@ pub enum SourceRow {
     /// The hold of an open reservation.
     Reservation(HoldId),
     /// The further fields of an order.
-    OrderExtension(OrderId, Box<OrderExtension>),
+    OrderSupplement(OrderId, Box<OrderSupplement>),
     /// A subscriber's renewal.
     Renewal(Box<Renewal>),
     /// A seller's customer.
@@ -148,9 +148,9 @@ impl SourceRow {
                 let key: &PairKey = sized(key)?;
                 Self::Reservation(HoldId(split_pair(key).1))
             }
-            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&OrderExtension::KIND) => {
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&OrderSupplement::KIND) => {
                 let key: &PairKey = sized(key)?;
-                Self::OrderExtension(OrderId(split_pair(key).1), Box::new(record::decode(bytes)?))
+                Self::OrderSupplement(OrderId(split_pair(key).1), Box::new(record::decode(bytes)?))
             }
             [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&Renewal::KIND) => {
                 Self::Renewal(Box::new(record::decode(bytes)?))
@@ -212,9 +212,9 @@ impl SourceRow {
             Self::Order(order) => Some((order.performance, Some(order.event))),
             Self::SalesTotals(performance, _) => Some((*performance, None)),
             Self::Campaign(row) => Some((row.performance, Some(row.event))),
-            Self::OrderExtension(_, extension) => {
-                let named = (!extension.attendees.is_empty()).then_some(extension.attendees.performance);
-                let ended = extension.ended_consents.first().map(|ended| ended.performance);
+            Self::OrderSupplement(_, supplement) => {
+                let named = (!supplement.attendees.is_empty()).then_some(supplement.attendees.performance);
+                let ended = supplement.ended_consents.first().map(|ended| ended.performance);
                 named.or(ended).map(|performance| (performance, None))
             }
             Self::DoorRules { .. }
@@ -244,7 +244,7 @@ fn is_source(table: u8, key: &[u8]) -> bool {
                 | PromoCode::KIND
                 | OldBarcode::KIND
                 | Reservation::KIND
-                | OrderExtension::KIND
+                | OrderSupplement::KIND
                 | Renewal::KIND
                 | Customer::KIND
                 | DoorNote::KIND

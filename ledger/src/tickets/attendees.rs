@@ -142,7 +142,7 @@ impl Order {
             Err(NamingRefusal::NotValid)
         } else if is_used {
             Err(NamingRefusal::Used)
-        } else if ticket.gift.is_some() && !is_by_staff {
+        } else if ticket.transferred.is_some() && !is_by_staff {
             Err(NamingRefusal::Transferred)
         } else {
             Ok(())
@@ -156,6 +156,6 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn attendees(&self, order: OrderId) -> Result<Attendees, FatalError> {
-        Ok(self.order_extension(order)?.attendees)
+        Ok(self.order_supplement(order)?.attendees)
     }
 }

@@ -25,7 +25,7 @@ impl LedgerEntry<'_> {
         let mut changed = Vec::new();
         for (id, mut names) in by_order {
             // An erasure that is repeated after a restore may list lost orders. They have no name to remove.
-            let attendees = self.load_extension(id)?.attendees;
+            let attendees = self.load_supplement(id)?.attendees;
             names.retain(|(index, name)| attendees.get(*index).unwrap_or_default() != *name);
             if names.is_empty() {
                 continue;
@@ -65,7 +65,7 @@ impl LedgerEntry<'_> {
     /// Gives each ticket of an exchange the name of the ticket that it replaces.
     pub(crate) fn inherit_names(&mut self, order: &Order) -> Result<(), FatalError> {
         let Some(replacement) = order.replacement() else { return Ok(()) };
-        let old = self.load_extension(replacement.order)?.attendees;
+        let old = self.load_supplement(replacement.order)?.attendees;
         let replaced = replacement.tickets.iter().enumerate();
         let names: Vec<_> =
             replaced.filter_map(|(index, ticket)| Some((index, old.get(ticket.index.into())?))).collect();
@@ -81,7 +81,7 @@ impl LedgerEntry<'_> {
         if self.level < levels::NAMED_TICKETS {
             return Ok(());
         }
-        let attendees = self.load_extension(order.id)?.attendees;
+        let attendees = self.load_supplement(order.id)?.attendees;
         let selected = attendees.named().filter(|(index, name)| selects(usize::from(*index), name));
         let removed: Vec<_> = selected.map(|(index, _name)| (usize::from(index), "")).collect();
         self.set_names(order, &removed)
@@ -95,8 +95,8 @@ impl LedgerEntry<'_> {
         erases_buyer: bool,
     ) -> Result<(), FatalError> {
         self.remove_names(order, &|index, name| {
-            let gift = order.tickets.get(index).and_then(|ticket| ticket.gift.as_ref());
-            gift.map_or(erases_buyer, |gift| !gift.holder.is_identified())
+            let transferred = order.tickets.get(index).and_then(|ticket| ticket.transferred.as_ref());
+            transferred.map_or(erases_buyer, |transferred| !transferred.holder.is_identified())
                 || erased.iter().any(|who| who.name.to_lowercase() == name.to_lowercase())
         })
     }
@@ -109,33 +109,33 @@ impl LedgerEntry<'_> {
         buyer: &Buyer,
         attendees: &Attendees,
     ) -> Result<(), FatalError> {
-        let mut extension = self.load_extension(order.id)?;
-        if attendees.changed_at_ms <= extension.attendees.changed_at_ms
+        let mut supplement = self.load_supplement(order.id)?;
+        if attendees.changed_at_ms <= supplement.attendees.changed_at_ms
             || !(order.buyer == *buyer || order.buyer.is_customer(&buyer.email))
             || self.is_erasure_requested(order)?
         {
             return Ok(());
         }
-        extension.attendees.clone_from(attendees);
+        supplement.attendees.clone_from(attendees);
         // Another history must not add names to another performance's index.
-        extension.attendees.performance = order.performance;
+        supplement.attendees.performance = order.performance;
         self.note_erased(Erased::OfficeRow);
         self.changes.push(Change::Order { order: order.id, status: order.status });
-        self.save_extension(order.id, &extension)
+        self.save_supplement(order.id, &supplement)
     }
 
     fn set_names(&mut self, order: &Order, names: &[(usize, &str)]) -> Result<(), FatalError> {
         if names.is_empty() {
             return Ok(());
         }
-        let mut extension = self.load_extension(order.id)?;
+        let mut supplement = self.load_supplement(order.id)?;
         for (index, name) in names {
-            let had_name = extension.attendees.get(*index).is_some();
-            if extension.attendees.set(order, *index, name, self.at.now_ms) && had_name {
+            let had_name = supplement.attendees.get(*index).is_some();
+            if supplement.attendees.set(order, *index, name, self.at.now_ms) && had_name {
                 self.note_erased(Erased::OfficeRow);
             }
         }
-        self.save_extension(order.id, &extension)
+        self.save_supplement(order.id, &supplement)
     }
 }
 

@@ -65,7 +65,7 @@ impl LedgerEntry<'_> {
             language: String::new(),
         };
         let buyer = order.buyer.account;
-        let gift = if holder.account.is_some() && holder.account == buyer {
+        let transferred = if holder.account.is_some() && holder.account == buyer {
             None
         } else {
             if let Some(account) = holder.account {
@@ -80,7 +80,7 @@ impl LedgerEntry<'_> {
         self.enqueue_webhook_event(SellerEvent::Passed { order: order.id, ticket: index as u8 })?;
         let ticket = &mut order.tickets[index];
         ticket.offered = None;
-        ticket.gift = gift;
+        ticket.transferred = transferred;
         self.remove_names(&order, &|named, _name| named == index)?;
         self.note_erased(Erased::TicketHolder);
         let actor = holder_of(&order, index);
@@ -168,5 +168,5 @@ impl LedgerEntry<'_> {
 
 /// Returns the ticket's current holder as an actor.
 fn holder_of(order: &Order, index: usize) -> Actor {
-    if order.tickets[index].gift.is_some() { Actor::Holder } else { Actor::Buyer }
+    if order.tickets[index].transferred.is_some() { Actor::Holder } else { Actor::Buyer }
 }

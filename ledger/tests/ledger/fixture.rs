@@ -67,7 +67,7 @@ pub(crate) struct TestLedger {
     pub(crate) now_ms: u64,
     pub(crate) changes: Vec<Change>,
     /// Whether entries emit events for sellers' webhook endpoints.
-    pub(crate) tells_programs: bool,
+    pub(crate) emits_webhook_events: bool,
     /// Whether entries notify transfer recipients and buyers whose payment failed late.
     pub(crate) writes_to_all: bool,
     /// See [`LedgerEntry::guard_counter_sales`](marquee_ledger::LedgerEntry::guard_counter_sales).
@@ -88,7 +88,7 @@ impl TestLedger {
         let ledger = Ledger::new(NAMESPACE, options);
         let now_ms = START_MS;
         let changes = Vec::new();
-        let tells_programs = false;
+        let emits_webhook_events = false;
         let writes_to_all = false;
         let mut stage = Self {
             state,
@@ -97,7 +97,7 @@ impl TestLedger {
             index: 0,
             now_ms,
             changes,
-            tells_programs,
+            emits_webhook_events,
             writes_to_all,
             guards_counter_sales: true,
             level: default_level(),
@@ -131,7 +131,7 @@ impl TestLedger {
         transaction.set_durability(self.durability).unwrap();
         let at = LogPosition { index: self.index, now_ms: self.now_ms };
         let mut entry = self.ledger.begin_at_level(&transaction, at, self.level).unwrap();
-        entry.set_webhook_events(self.tells_programs);
+        entry.set_webhook_events(self.emits_webhook_events);
         entry.set_holder_notifications(self.writes_to_all);
         entry.guard_counter_sales(self.guards_counter_sales);
         let answers = apply(&mut entry);

@@ -168,10 +168,10 @@ impl ModelHarness {
     /// Retries every earlier request for the venue and checks that each gets its original response from the
     /// current owner.
     fn retry_all_requests(&mut self) -> Result<(), TestCaseError> {
-        let told =
+        let reported =
             self.answers.iter().filter(|(request, _answer)| request.command.partition() == Some(VENUE));
         let (story, first): (Vec<Request>, Vec<_>) =
-            told.map(|(request, answer)| (request.clone(), answer)).unzip();
+            reported.map(|(request, answer)| (request.clone(), answer)).unzip();
         let answers = self.stage.apply_entry(&story);
         prop_assert!(self.stage.changes.is_empty());
         for (answer, first) in answers.iter().zip(first) {
@@ -365,7 +365,7 @@ impl ModelHarness {
 
 fn transfer_states(order: &Order) -> Vec<TransferState> {
     let hands = order.tickets.iter().map(|ticket| {
-        let holder = ticket.gift.as_ref().map(|gift| gift.holder.name.as_str());
+        let holder = ticket.transferred.as_ref().map(|transferred| transferred.holder.name.as_str());
         let holder =
             holder.map(|known| BUYER_NAMES.iter().position(|name| *name == known).map(|who| who as u8));
         TransferState { serial: ticket.serial, is_offered: ticket.offered.is_some(), holder }
@@ -593,7 +593,7 @@ fn random_sequences_reach_every_order_status() {
         OrderStatus::Booked,
         OrderStatus::Cancelled,
         OrderStatus::Declined,
-        OrderStatus::Lapsed,
+        OrderStatus::Expired,
         OrderStatus::Unfulfilled,
     ]
     .map(|status| format!("{status:?}"))

@@ -110,7 +110,7 @@ fn replaced_seats(
     let mut seats = Vec::new();
     for (index, ticket) in order.valid_tickets() {
         // The cast is safe: an order has at most 200 tickets.
-        if tickets.map_or(ticket.gift.is_none(), |chosen| chosen.contains(&id.ticket(index as u8))) {
+        if tickets.map_or(ticket.transferred.is_none(), |chosen| chosen.contains(&id.ticket(index as u8))) {
             let concession = app.selling.exchange_concession(&order, index, target);
             seats.push(PricedSeat { concession, ..ticket.place });
         }

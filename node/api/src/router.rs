@@ -41,7 +41,7 @@ pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
         .route(&routes::DOCS, docs::serve_page)
         .route(&routes::DOCS_STYLE, docs::serve_style)
         .route(&routes::DOCS_VIEWER, docs::serve_viewer)
-        .route(&routes::PICTURE, images::serve_image);
+        .route(&routes::IMAGE, images::serve_image);
     Ok(api.merge(others).into_parts().0)
 }
 

@@ -151,7 +151,7 @@ pub struct NodeState {
     /// Cache of the public pages that guests see.
     pub pages: PageCache,
     /// Images of events and venues.
-    pub pictures: ImageService,
+    pub images: ImageService,
     /// Search and recommendations.
     pub finder: Arc<SearchService>,
     /// The node's public base URL, without a trailing slash.

@@ -28,7 +28,7 @@ const DELIVERIES_PER_PAGE: usize = 50;
 const HOUR_MS: u64 = 3_600_000;
 
 #[derive(Template)]
-#[template(path = "organizer/webhooks.html")]
+#[template(path = "webhooks.rs/staff/webhooks.html")]
 struct EndpointListPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -40,7 +40,7 @@ struct EndpointListPage {
 }
 
 #[derive(Template)]
-#[template(path = "organizer/webhook.html")]
+#[template(path = "webhooks.rs/staff/webhook.html")]
 struct EndpointPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -247,8 +247,8 @@ fn build_endpoint_page(
 
 /// Parses a delivery log cursor.
 fn parse_delivery_cursor(text: &str) -> Option<DeliveryCursor> {
-    let (told_ms, id) = text.split_once('.')?;
-    Some((told_ms.parse().ok()?, id.parse().ok()?))
+    let (queued_ms, id) = text.split_once('.')?;
+    Some((queued_ms.parse().ok()?, id.parse().ok()?))
 }
 
 fn event_type_checkboxes(
@@ -291,7 +291,7 @@ impl DeliveryRow {
         Self {
             id: delivery.id.to_string(),
             name: event_type_label(organizer, delivery.event_type()),
-            at: when(delivery.told_ms),
+            at: when(delivery.queued_ms),
             state,
             next,
             attempts: delivery.attempts.into_iter().map(attempt).collect(),

@@ -45,5 +45,5 @@ pub enum PrintError {
     Escpos(String),
     /// The image could not be rendered.
     #[error("failed to render the image: {0}")]
-    Picture(String),
+    Image(String),
 }

@@ -78,7 +78,7 @@ fn rasterize_svg(
     options: &usvg::Options<'_>,
     (width, height): (u32, u32),
 ) -> Result<Vec<u8>, PrintError> {
-    let refused = PrintError::Picture;
+    let refused = PrintError::Image;
     let tree = usvg::Tree::from_str(svg, options).map_err(|error| refused(error.to_string()))?;
     let mut pixels =
         Pixmap::new(width, height).ok_or_else(|| refused("failed to allocate the image".to_owned()))?;
@@ -163,10 +163,10 @@ mod tests {
         let empty = render_png(&sample_card("")).unwrap();
         for title in ["Hamlet", "<b>&\"'", &"Wagner ".repeat(60), &"W".repeat(300), "東京 🎭", "أم كلثوم"]
         {
-            let picture = render_png(&sample_card(title)).unwrap();
-            assert!(picture.starts_with(b"\x89PNG"), "{title}");
-            assert_eq!(picture[16..24], [0, 0, 4, 176, 0, 0, 2, 118], "{title}");
-            assert!(picture != empty, "{title}");
+            let image = render_png(&sample_card(title)).unwrap();
+            assert!(image.starts_with(b"\x89PNG"), "{title}");
+            assert_eq!(image[16..24], [0, 0, 4, 176, 0, 0, 2, 118], "{title}");
+            assert!(image != empty, "{title}");
         }
     }
 

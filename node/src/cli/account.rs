@@ -43,19 +43,19 @@ pub(super) fn create(
     let roles: Roles = wanted.roles.iter().copied().collect();
     let made =
         create_on_stopped_node(settings, NewAccount { email, password, name, zip: None }, roles, None)?;
-    let told = AccountOutput {
+    let output = AccountOutput {
         id: made.id.to_string(),
         email: made.email.as_str().to_owned(),
         roles: roles.iter().map(Role::name).collect(),
     };
     if json {
-        output::json(&told);
+        output::json(&output);
     } else {
         output::line(&format!(
             "Created account {} with id {} (roles: {})",
-            told.email,
-            told.id,
-            told.roles.join(", ")
+            output.email,
+            output.id,
+            output.roles.join(", ")
         ));
     }
     Ok(ExitCode::SUCCESS)

@@ -91,7 +91,8 @@ struct ImportOutput<'o> {
     left: CountsOutput,
     unchanged: CountsOutput,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pictures_added: Option<usize>,
+    #[serde(rename = "pictures_added")]
+    images_added: Option<usize>,
     /// For a dry run, every performance in the file as it was parsed.
     #[serde(skip_serializing_if = "Option::is_none")]
     understood: Option<Vec<&'o PerformancePreview>>,
@@ -237,7 +238,7 @@ fn importer<'n>(node: &'n Node, writer: &'n CatalogWriter) -> Importer<'n> {
         writer,
         sales: &app.selling,
         selling: &app.settings.cluster.selling,
-        images: Some(&app.pictures),
+        images: Some(&app.images),
     }
 }
 
@@ -331,7 +332,7 @@ fn print_report(outcome: &ImportOutcome, changes: Vec<ChangeOutput<'_>>, wanted:
         )
     }));
     notes.extend_from_slice(&outcome.images.failed);
-    let pictures_added = Some(outcome.images.added).filter(|added| *added > 0);
+    let images_added = Some(outcome.images.added).filter(|added| *added > 0);
     if wanted.json {
         return output::json(&ImportOutput {
             dry_run: wanted.dry_run,
@@ -340,7 +341,7 @@ fn print_report(outcome: &ImportOutcome, changes: Vec<ChangeOutput<'_>>, wanted:
             updated: report.updated.into(),
             left: report.left.into(),
             unchanged: report.unchanged.into(),
-            pictures_added,
+            images_added,
             understood: wanted.dry_run.then(|| performances().map(|change| &change.preview).collect()),
             changes,
             missing: outcome.missing.iter().map(|missing| missing.id.to_string()).collect(),
@@ -369,7 +370,7 @@ fn print_report(outcome: &ImportOutcome, changes: Vec<ChangeOutput<'_>>, wanted:
             ));
         }
     }
-    if let Some(added) = pictures_added {
+    if let Some(added) = images_added {
         output::line(&format!("images added: {added}"));
     }
 }

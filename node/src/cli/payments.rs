@@ -174,12 +174,12 @@ pub(super) fn run(command: PaymentsCommand) -> Result<ExitCode, CliError> {
 async fn list_pending(asking: &ConnectionArgs, stuck: bool) -> Result<ExitCode, CliError> {
     let mut client = OperatorClient::new(asking)?;
     let minutes = if stuck { STUCK_AFTER_MINUTES } else { 0 };
-    let told = client
+    let output = client
         .request_json("GET", &format!("/v1/payments?minutes={minutes}&limit={LISTED_PAYMENTS_MAX}"), None)
         .await;
     client.sign_out().await;
-    let list: PaymentListBody = told?;
-    let told = &list.pending;
+    let list: PaymentListBody = output?;
+    let output = &list.pending;
     if asking.json {
         output::json(&list);
     } else {
@@ -193,7 +193,7 @@ async fn list_pending(asking: &ConnectionArgs, stuck: bool) -> Result<ExitCode, 
             "attempts#",
             "last response",
         ]);
-        for open in &told.items {
+        for open in &output.items {
             let amount = open.amount.to_string();
             let intent = open.intent.clone().unwrap_or_default();
             let last = open.last.as_ref();
@@ -208,28 +208,28 @@ async fn list_pending(asking: &ConnectionArgs, stuck: bool) -> Result<ExitCode, 
                 last.map(|last| last.said.clone()).unwrap_or_default(),
             ]);
         }
-        output::text(&if told.items.is_empty() {
+        output::text(&if output.items.is_empty() {
             "No payments or refunds are pending.\n".to_owned()
         } else {
             table.render()
         });
-        output::text(&client.options.complete(&format_debts(&told.debts)));
+        output::text(&client.options.complete(&format_debts(&output.debts)));
         output::text(&format_chargebacks(&list.chargebacks));
         if list.has_more {
             output::line(&format!(
                 "Incomplete: only the first {LISTED_PAYMENTS_MAX} entries of each list are shown."
             ));
         }
-        if !told.unheard.is_empty() {
+        if !output.unheard.is_empty() {
             output::text(&format!(
                 "These groups were skipped because they currently have no leader: {}\n",
-                told.unheard.join(", ")
+                output.unheard.join(", ")
             ));
         }
     }
     // Held and manual debts wait for a bank or a buyer, so they are no reason to alert an operator.
-    let needs_action = !told.items.is_empty() || told.debts.iter().any(is_failed);
-    let is_fine = told.unheard.is_empty() && !(stuck && needs_action);
+    let needs_action = !output.items.is_empty() || output.debts.iter().any(is_failed);
+    let is_fine = output.unheard.is_empty() && !(stuck && needs_action);
     Ok(if is_fine { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -356,23 +356,23 @@ async fn print_gateway_calls(asking: &ConnectionArgs, order: OrderId) -> Result<
     let mut client = OperatorClient::new(asking)?;
     // The highest limit covers all refunds of an order, but the default does not.
     let path = format!("/v1/payments?order_id={order}&limit={LISTED_PAYMENTS_MAX}");
-    let told = client.request_json("GET", &path, None).await;
+    let output = client.request_json("GET", &path, None).await;
     client.sign_out().await;
-    let told: PendingPaymentsBody = told?;
+    let output: PendingPaymentsBody = output?;
     if asking.json {
-        output::json(&told);
+        output::json(&output);
     } else {
-        output::text(&format_gateway_calls(&told));
+        output::text(&format_gateway_calls(&output));
     }
-    Ok(if told.unheard.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if output.unheard.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn format_gateway_calls(told: &PendingPaymentsBody) -> String {
-    if !told.unheard.is_empty() {
+fn format_gateway_calls(output: &PendingPaymentsBody) -> String {
+    if !output.unheard.is_empty() {
         return "The order's home node is not responding. Try again.\n".to_owned();
     }
     let mut table = Table::new(&["", "since", "at", "attempts#", "response", "next attempt"]);
-    for call in &told.calls {
+    for call in &output.calls {
         let about = call.refund.map_or_else(|| "payment".to_owned(), |refund| format!("refund {refund}"));
         let (asked, said) = match &call.event {
             Some(event) => ("", format!("{} (reported by the gateway: {event})", call.said)),
@@ -381,15 +381,15 @@ fn format_gateway_calls(told: &PendingPaymentsBody) -> String {
         let next = call.next_try.clone().unwrap_or_default();
         table.add_row([about, call.since.clone(), call.at.clone(), asked.to_owned(), said, next]);
     }
-    let waits = match told.items.len() {
+    let waits = match output.items.len() {
         0 => "Nothing is pending for this order.\n",
         _ => "A payment or refund is still pending and will be retried automatically.\n",
     };
-    let calls = match told.calls.is_empty() {
+    let calls = match output.calls.is_empty() {
         true => "No gateway call had to be retried.\n".to_owned(),
         false => table.render(),
     };
-    format!("{calls}{waits}{}", format_debts(&told.debts))
+    format!("{calls}{waits}{}", format_debts(&output.debts))
 }
 
 async fn reconcile(
@@ -399,9 +399,9 @@ async fn reconcile(
     recovery: &RecoveryArgs,
 ) -> Result<ExitCode, CliError> {
     let mut client = OperatorClient::new(asking)?;
-    let told = reconcile_and_recover(&mut client, days, plan, recovery).await;
+    let output = reconcile_and_recover(&mut client, days, plan, recovery).await;
     client.sign_out().await;
-    let compared = told?;
+    let compared = output?;
     match asking.json {
         true => output::json(&compared),
         false => output::text(&client.options.complete(&format_reconciliation(&compared, plan))),
@@ -651,14 +651,14 @@ pub(super) fn format_differences(result: &ReconciliationResult, plan: bool) -> S
 async fn register_domains(asking: &ConnectionArgs, domains: Vec<String>) -> Result<ExitCode, CliError> {
     let mut client = OperatorClient::new(asking)?;
     let form = if domains.is_empty() { json!({}) } else { json!({ "domains": domains }) };
-    let told = client.request_json("POST", "/v1/payments/domains", Some(&form)).await;
+    let output = client.request_json("POST", "/v1/payments/domains", Some(&form)).await;
     client.sign_out().await;
-    let told: Vec<WalletDomainBody> = told?;
+    let output: Vec<WalletDomainBody> = output?;
     if asking.json {
-        output::json(&told);
+        output::json(&output);
     } else {
         let mut table = Table::new(&["domain", "wallet", ""]);
-        for domain in &told {
+        for domain in &output {
             if let Some(refused) = &domain.refused {
                 table.add_row([domain.domain.clone(), "none".to_owned(), refused.clone()]);
             }
@@ -668,9 +668,9 @@ async fn register_domains(asking: &ConnectionArgs, domains: Vec<String>) -> Resu
             }
         }
         let none = "No node in this cluster has an HTTPS public URL; specify the domains.\n";
-        output::text(&if told.is_empty() { none.to_owned() } else { table.render() });
+        output::text(&if output.is_empty() { none.to_owned() } else { table.render() });
     }
-    let is_taken = told.iter().all(|domain| domain.refused.is_none());
+    let is_taken = output.iter().all(|domain| domain.refused.is_none());
     Ok(if is_taken { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -680,15 +680,15 @@ mod tests {
 
     #[test]
     fn differences_are_reported_with_advice() {
-        let told = |differences, unread, plan| {
+        let output = |differences, unread, plan| {
             format_reconciliation(
                 &ReconciliationResult { events: 12, orders: 3, unread, differences, ..Default::default() },
                 plan,
             )
         };
-        assert_eq!(told(vec![], 0, false), "The ledger matches the gateway: 12 events, 3 paid orders.\n");
-        assert!(told(vec![], 2, false).starts_with("The comparison is incomplete"));
-        assert!(told(vec![], 2, false).contains("2 events or orders could not be compared"));
+        assert_eq!(output(vec![], 0, false), "The ledger matches the gateway: 12 events, 3 paid orders.\n");
+        assert!(output(vec![], 2, false).starts_with("The comparison is incomplete"));
+        assert!(output(vec![], 2, false).contains("2 events or orders could not be compared"));
         let unreadable =
             ReconciliationResult { unreadable: vec!["evt_1: no amount".to_owned()], ..Default::default() };
         assert!(format_reconciliation(&unreadable, false).contains("at the gateway: evt_1: no amount"));
@@ -698,15 +698,15 @@ mod tests {
             what: what.to_owned(),
             mended,
         };
-        let planned = told(vec![difference("refund_failed", false)], 0, true);
+        let planned = output(vec![difference("refund_failed", false)], 0, true);
         assert!(
             planned.contains("refund failed") && planned.contains("missing from the ledger"),
             "{planned}"
         );
         assert!(planned.contains("Run without --plan"), "{planned}");
-        let planned = told(vec![difference("not_paid", false)], 0, true);
+        let planned = output(vec![difference("not_paid", false)], 0, true);
         assert!(planned.contains("review at the gateway"), "the ledger has this order: {planned}");
-        let left = told(vec![difference("paid", true), difference("paid", false)], 0, false);
+        let left = output(vec![difference("paid", true), difference("paid", false)], 0, false);
         assert!(left.contains("repaired") && left.contains("review at the gateway"), "{left}");
     }
 

@@ -149,8 +149,8 @@ mod tests {
             commits: 3,
             progress: Some(progress),
         };
-        let told =
+        let output =
             "The search index of london-1 has 1234 documents in 5.6 MB; rebuild in progress: 5 of 9.\n";
-        assert_eq!(format_index_status(&index), told);
+        assert_eq!(format_index_status(&index), output);
     }
 }

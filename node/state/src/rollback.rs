@@ -3,13 +3,13 @@
 //! A restore or recovery writes this entry to the log of a stopped node. The node applies it before it accepts any
 //! command, so nothing is issued under the old epoch. [`marquee_ledger::recovery::rollback`] describes the effects.
 
-use marquee_ledger::recovery::rollback::{RollbackCause, series_start};
+use marquee_ledger::recovery::rollback::{RollbackCause, sequence_start};
 use marquee_ledger::{Options, Request};
 use marquee_replication::{GroupId, Level, NodeId, OfflineEntry};
 
 use crate::directory::{self, DIRECTORY_GROUP, Directory};
 use crate::levels;
-use crate::machine::{Command, RegisteredCommand as _, RegisteredPart as _};
+use crate::machine::{Command, RegisteredCommand as _, RegisteredComponent as _};
 
 /// Returns the entry for a group at feature level `level`. `clock_ms` is the machine's time in Unix milliseconds, and
 /// becomes the epoch. The directory's group also skips the numbers of lost venues.
@@ -21,7 +21,7 @@ pub fn log_entry(group: GroupId, cause: RollbackCause, level: Level, clock_ms: u
     let limits = missing_limits(level);
     let command = marquee_ledger::Command::RecordRollback { cause, clock_ms };
     let skip = (group == DIRECTORY_GROUP).then(|| {
-        Directory::command(None, directory::Command::SkipVenueNumbers { through: series_start(clock_ms) })
+        Directory::command(None, directory::Command::SkipVenueNumbers { through: sequence_start(clock_ms) })
     });
     let commands = limits.into_iter().chain([Command::Ledger(Request { key: None, command })]).chain(skip);
     OfflineEntry {

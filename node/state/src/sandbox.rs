@@ -13,10 +13,10 @@ use redb::{ReadTransaction, TableDefinition, WriteTransaction};
 use serde::Deserialize;
 
 use self::Rule::{Keep, Ledger, Remove, RemoveByName, ResetDeliveryCount};
+use crate::component::Component as _;
 use crate::directory::{PENDING_EMAIL_CHANGES_RECORD, PENDING_ERASURES_RECORD, SETTINGS_RECORD};
-use crate::machine::{Command, RegisteredCommand as _, RegisteredPart as _};
+use crate::machine::{Command, RegisteredCommand as _, RegisteredComponent as _};
 use crate::organizations::{self, Edit, Organizations};
-use crate::part::Part as _;
 use crate::shards::ShardTables;
 use crate::wallets::Wallets;
 use crate::webhooks::Endpoint;

@@ -89,8 +89,8 @@ impl TransferFixture {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_the_holder_sees_a_transferred_tickets_code() {
-    let gift = TransferFixture::buy(&[0]).await;
-    let show = &gift.show;
+    let scene = TransferFixture::buy(&[0]).await;
+    let show = &scene.show;
     let grace = show.sign_up("grace@example.com", "Grace Hopper").await;
     let grace = [("authorization", grace.as_str())];
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
@@ -98,168 +98,182 @@ async fn only_the_holder_sees_a_transferred_tickets_code() {
     let organizer = [("authorization", &*organizer)];
     let support = [("authorization", &*support)];
     assert_eq!(
-        gift.code_serial(&gift.get_ticket(&organizer).await),
+        scene.code_serial(&scene.get_ticket(&organizer).await),
         0,
         "a ticket that was never transferred can be reprinted"
     );
 
     // While the transfer is pending, nobody can see the code.
-    let offered = gift.offer_transfer(&gift.buyer_headers(), "Grace").await;
+    let offered = scene.offer_transfer(&scene.buyer_headers(), "Grace").await;
     assert_eq!(
         (&offered["code"], &offered["offer"]["name"], &offered["offer"]["email"]),
         (&Value::Null, &json!("Grace"), &json!("grace@example.com"))
     );
     let offer = offered["offer"]["token"].clone();
-    let link = format!("{}?key={}", gift.path.strip_prefix("/v1").unwrap(), expect_str(&offer));
+    let link = format!("{}?key={}", scene.path.strip_prefix("/v1").unwrap(), expect_str(&offer));
     assert_eq!(offered["offer"]["link"], link);
-    for by in [&gift.buyer_headers()[..], &organizer, &support, &[("x-ticket-token", expect_str(&offer))]] {
-        gift.assert_code_hidden(by).await;
+    for by in [&scene.buyer_headers()[..], &organizer, &support, &[("x-ticket-token", expect_str(&offer))]] {
+        scene.assert_code_hidden(by).await;
     }
     for by in [&organizer, &support] {
         assert_eq!(
-            gift.get_ticket(by).await["offer"]["token"],
+            scene.get_ticket(by).await["offer"]["token"],
             Value::Null,
             "only the sender sees the transfer link"
         );
     }
-    let invited = gift.get_ticket(&[("x-ticket-token", expect_str(&offer))]).await;
+    let invited = scene.get_ticket(&[("x-ticket-token", expect_str(&offer))]).await;
     assert_eq!((&invited["offer"]["name"], &invited["offer"]["email"]), (&json!("Grace"), &Value::Null));
-    show.get(&gift.path, &grace).await.assert_problem(404, "unknown-ticket");
+    show.get(&scene.path, &grace).await.assert_problem(404, "unknown-ticket");
 
     // Accepting issues a new code. A retry with the same idempotency key gets the same response.
     let with_key = [grace[0], ("idempotency-key", "grace-accepts")];
-    let accepted = gift.accept_transfer(&with_key, &offer, None).await.json();
-    assert_eq!((gift.code_serial(&accepted), &accepted["token"]), (2, &Value::Null));
+    let accepted = scene.accept_transfer(&with_key, &offer, None).await.json();
+    assert_eq!((scene.code_serial(&accepted), &accepted["token"]), (2, &Value::Null));
     assert_eq!(
         (&accepted["holder"]["name"], &accepted["holder"]["email"], &accepted["given_by"]),
         (&json!("Grace Hopper"), &json!("grace@example.com"), &json!("Ada"))
     );
-    assert_eq!(gift.accept_transfer(&with_key, &offer, None).await.json(), accepted);
-    for by in [&gift.buyer_headers()[..], &organizer, &support] {
-        gift.assert_code_hidden(by).await;
+    assert_eq!(scene.accept_transfer(&with_key, &offer, None).await.json(), accepted);
+    for by in [&scene.buyer_headers()[..], &organizer, &support] {
+        scene.assert_code_hidden(by).await;
     }
-    let given = gift.get_ticket(&gift.buyer_headers()).await;
-    assert_eq!((&given["holder"]["name"], &given["holder"]["email"]), (&json!("Grace Hopper"), &Value::Null));
+    let transferred = scene.get_ticket(&scene.buyer_headers()).await;
+    assert_eq!(
+        (&transferred["holder"]["name"], &transferred["holder"]["email"]),
+        (&json!("Grace Hopper"), &Value::Null)
+    );
     for (of, kind) in [("qr.svg", "image/svg+xml"), ("ticket.pdf?size=receipt", "application/pdf")] {
-        let shown = show.get(&format!("{}/{of}", gift.path), &grace).await;
+        let shown = show.get(&format!("{}/{of}", scene.path), &grace).await;
         assert_eq!((shown.status.as_u16(), shown.header("content-type")), (200, kind));
     }
 
     let paper = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&paper, show.get(&format!("{}/ticket.pdf", gift.path), &grace).await.body).unwrap();
+    std::fs::write(&paper, show.get(&format!("{}/ticket.pdf", scene.path), &grace).await.body).unwrap();
     let words = std::process::Command::new("pdftotext").arg(paper.path()).arg("-").output().unwrap().stdout;
     let words = String::from_utf8(words).unwrap();
-    assert!(words.contains("Grace Hopper") && !words.contains(expect_str(&gift.order["number"])), "{words}");
+    assert!(words.contains("Grace Hopper") && !words.contains(expect_str(&scene.order["number"])), "{words}");
 
     // The ticket appears in the recipient's list and export. The order still belongs to the buyer.
     let listed = show.get("/v1/accounts/me/tickets", &grace).await.json();
-    assert_eq!(listed["items"], json!([gift.get_ticket(&grace).await]));
-    let told = show.get("/v1/accounts/me/export", &grace).await.json();
-    assert_eq!((&told["tickets"], &told["bookings"]), (&listed["items"], &json!([])));
+    assert_eq!(listed["items"], json!([scene.get_ticket(&grace).await]));
+    let reported = show.get("/v1/accounts/me/export", &grace).await.json();
+    assert_eq!((&reported["tickets"], &reported["bookings"]), (&listed["items"], &json!([])));
     assert_eq!(show.get("/v1/accounts/me/bookings", &grace).await.json()["items"], json!([]));
-    let order = format!("/v1/bookings/{}", expect_str(&gift.order["id"]));
+    let order = format!("/v1/bookings/{}", expect_str(&scene.order["id"]));
     show.get(&order, &grace).await.assert_problem(404, "unknown-order");
-    gift.show.close().await;
+    scene.show.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn transfer_link_is_valid_until_used_replaced_or_cancelled() {
-    let gift = TransferFixture::buy(&[0]).await;
-    let show = &gift.show;
-    let transfer = format!("{}/transfer", gift.path);
+    let scene = TransferFixture::buy(&[0]).await;
+    let show = &scene.show;
+    let transfer = format!("{}/transfer", scene.path);
     let bob = show.sign_up("bob@example.com", "Bob").await;
     let eve = show.sign_up("eve@example.com", "Eve").await;
     let bob = [("authorization", bob.as_str())];
     let eve = [("authorization", eve.as_str())];
-    show.send("DELETE", &transfer, &gift.buyer_headers(), &Value::Null)
+    show.send("DELETE", &transfer, &scene.buyer_headers(), &Value::Null)
         .await
         .assert_problem(404, "unknown-ticket");
 
-    let first = gift.offer_transfer(&gift.buyer_headers(), "Bob").await["offer"]["token"].clone();
-    let second = gift.offer_transfer(&gift.buyer_headers(), "Eve").await["offer"]["token"].clone();
+    let first = scene.offer_transfer(&scene.buyer_headers(), "Bob").await["offer"]["token"].clone();
+    let second = scene.offer_transfer(&scene.buyer_headers(), "Eve").await["offer"]["token"].clone();
     assert_ne!(first, second);
-    gift.accept_transfer(&bob, &first, None).await.assert_problem(404, "unknown-ticket");
+    scene.accept_transfer(&bob, &first, None).await.assert_problem(404, "unknown-ticket");
 
     // Cancelling the transfer returns the ticket to Ada with a new code. A retry gets the same response.
-    let with_key = [gift.buyer_headers()[0], ("idempotency-key", "ada-calls-back")];
+    let with_key = [scene.buyer_headers()[0], ("idempotency-key", "ada-calls-back")];
     let back = show.send("DELETE", &transfer, &with_key, &Value::Null).await.json();
-    assert_eq!((gift.code_serial(&back), &back["offer"]), (3, &Value::Null));
+    assert_eq!((scene.code_serial(&back), &back["offer"]), (3, &Value::Null));
     assert_eq!(show.send("DELETE", &transfer, &with_key, &Value::Null).await.json(), back);
     for spent in [&first, &second, &json!("AAAAAAAAAAAAAAAAAAAAAA"), &json!("")] {
-        gift.accept_transfer(&eve, spent, None).await.assert_problem(404, "unknown-ticket");
+        scene.accept_transfer(&eve, spent, None).await.assert_problem(404, "unknown-ticket");
     }
 
-    let third = gift.offer_transfer(&gift.buyer_headers(), "Bob").await["offer"]["token"].clone();
-    assert_eq!(gift.code_serial(&gift.accept_transfer(&bob, &third, None).await.json()), 5);
+    let third = scene.offer_transfer(&scene.buyer_headers(), "Bob").await["offer"]["token"].clone();
+    assert_eq!(scene.code_serial(&scene.accept_transfer(&bob, &third, None).await.json()), 5);
     for by in [&bob[..], &eve, &[]] {
         let name = by.is_empty().then_some("Mallory");
-        gift.accept_transfer(by, &third, name).await.assert_problem(404, "unknown-ticket");
+        scene.accept_transfer(by, &third, name).await.assert_problem(404, "unknown-ticket");
     }
-    assert_eq!(gift.code_serial(&gift.get_ticket(&bob).await), 5);
+    assert_eq!(scene.code_serial(&scene.get_ticket(&bob).await), 5);
 
     // Only Bob can transfer it further. Ada and the organizer cannot, and Ada does not see the next
     // recipient.
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let to = json!({"email": "eve@example.com", "name": "Eve"});
-    for by in [&gift.buyer_headers()[..], &[("authorization", &organizer)]] {
+    for by in [&scene.buyer_headers()[..], &[("authorization", &organizer)]] {
         show.post(&transfer, by, &to).await.assert_problem(403, "forbidden");
         show.send("DELETE", &transfer, by, &Value::Null).await.assert_problem(403, "forbidden");
     }
-    let fourth = gift.offer_transfer(&bob, "Eve").await["offer"]["token"].clone();
-    assert_eq!(gift.get_ticket(&gift.buyer_headers()).await["offer"], Value::Null);
-    gift.assert_code_hidden(&bob).await;
-    let given_on = gift.accept_transfer(&eve, &fourth, None).await.json();
-    assert_eq!((gift.code_serial(&given_on), &given_on["given_by"]), (7, &json!("Bob")));
-    show.get(&gift.path, &bob).await.assert_problem(404, "unknown-ticket");
+    let fourth = scene.offer_transfer(&bob, "Eve").await["offer"]["token"].clone();
+    assert_eq!(scene.get_ticket(&scene.buyer_headers()).await["offer"], Value::Null);
+    scene.assert_code_hidden(&bob).await;
+    let given_on = scene.accept_transfer(&eve, &fourth, None).await.json();
+    assert_eq!((scene.code_serial(&given_on), &given_on["given_by"]), (7, &json!("Bob")));
+    show.get(&scene.path, &bob).await.assert_problem(404, "unknown-ticket");
     assert_ne!(show.get("/v1/accounts/me/tickets", &eve).await.json()["items"], json!([]));
     assert_eq!(show.get("/v1/accounts/me/tickets", &bob).await.json()["items"], json!([]));
-    gift.show.close().await;
+    scene.show.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn guest_recipient_gets_a_ticket_token() {
-    let gift = TransferFixture::buy(&[0, 1]).await;
-    let offer = gift.offer_transfer(&gift.buyer_headers(), "Gus").await["offer"]["token"].clone();
+    let scene = TransferFixture::buy(&[0, 1]).await;
+    let offer = scene.offer_transfer(&scene.buyer_headers(), "Gus").await["offer"]["token"].clone();
     let nameless = json!({"token": offer});
-    let acceptance = format!("{}/acceptance", gift.path);
-    let refused = gift.show.post(&acceptance, &[], &nameless).await.assert_problem(422, "invalid");
+    let acceptance = format!("{}/acceptance", scene.path);
+    let refused = scene.show.post(&acceptance, &[], &nameless).await.assert_problem(422, "invalid");
     assert_eq!(refused["errors"][0]["pointer"], "/email");
-    let accepted = gift.accept_transfer(&[], &offer, Some("Gus")).await.json();
+    let accepted = scene.accept_transfer(&[], &offer, Some("Gus")).await.json();
     let token = expect_str(&accepted["token"]).to_owned();
     assert_ne!(accepted["token"], offer);
     let gus = [("x-ticket-token", token.as_str())];
-    assert_eq!(gift.code_serial(&gift.get_ticket(&gus).await), 2);
-    assert_eq!(gift.get_ticket(&gus).await["token"], Value::Null, "the token is returned only once");
+    assert_eq!(scene.code_serial(&scene.get_ticket(&gus).await), 2);
+    assert_eq!(scene.get_ticket(&gus).await["token"], Value::Null, "the token is returned only once");
 
     // The token is valid for this ticket only. The transfer token and the order token cannot replace it.
-    let other = format!("/v1/tickets/{}", expect_str(&gift.order["tickets"][1]["id"]));
-    gift.show.get(&other, &gus).await.assert_problem(404, "unknown-ticket");
-    gift.show
-        .get(&gift.path, &[("x-ticket-token", expect_str(&offer))])
+    let other = format!("/v1/tickets/{}", expect_str(&scene.order["tickets"][1]["id"]));
+    scene.show.get(&other, &gus).await.assert_problem(404, "unknown-ticket");
+    scene
+        .show
+        .get(&scene.path, &[("x-ticket-token", expect_str(&offer))])
         .await
         .assert_problem(404, "unknown-ticket");
-    gift.show.get(&gift.path, &[("x-ticket-token", &gift.token)]).await.assert_problem(404, "unknown-ticket");
+    scene
+        .show
+        .get(&scene.path, &[("x-ticket-token", &scene.token)])
+        .await
+        .assert_problem(404, "unknown-ticket");
 
     // Only the seller can cancel the ticket. The recipient then sees it as cancelled.
-    let order = format!("/v1/bookings/{}", expect_str(&gift.order["id"]));
-    let tickets = json!({"tickets": [gift.order["tickets"][0]["id"]]});
-    gift.show
+    let order = format!("/v1/bookings/{}", expect_str(&scene.order["id"]));
+    let tickets = json!({"tickets": [scene.order["tickets"][0]["id"]]});
+    scene
+        .show
         .post(&format!("{order}/cancellation"), &gus, &tickets)
         .await
         .assert_problem(404, "unknown-order");
     let cancellation = format!("{order}/cancellation");
-    gift.show
-        .post(&cancellation, &gift.buyer_headers(), &tickets)
+    scene
+        .show
+        .post(&cancellation, &scene.buyer_headers(), &tickets)
         .await
         .assert_problem(409, "ticket-transferred");
-    let organizer = gift.show.bearer(ORGANIZER, &[Role::Organizer]);
-    let cancelled = gift.show.post(&cancellation, &[("authorization", &organizer)], &tickets).await.json();
+    let organizer = scene.show.bearer(ORGANIZER, &[Role::Organizer]);
+    let cancelled = scene.show.post(&cancellation, &[("authorization", &organizer)], &tickets).await.json();
     assert_eq!(cancelled["tickets"][0]["status"], "cancelled");
-    let lost = gift.get_ticket(&gus).await;
+    let lost = scene.get_ticket(&gus).await;
     assert_eq!((&lost["status"], &lost["code"]), (&json!("cancelled"), &Value::Null));
     let to = json!({"email": "x@example.com", "name": "X"});
-    gift.show.post(&format!("{}/transfer", gift.path), &gus, &to).await.assert_problem(404, "unknown-ticket");
-    gift.show.close().await;
+    scene
+        .show
+        .post(&format!("{}/transfer", scene.path), &gus, &to)
+        .await
+        .assert_problem(404, "unknown-ticket");
+    scene.show.close().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -274,25 +288,25 @@ async fn deleting_an_account_keeps_transferred_tickets_and_orders() {
     let body = json!({"hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_ok"}});
     let order = show.post("/v1/bookings", &[ada[0], ("prefer", "wait=30")], &body).await.json();
     let path = format!("/v1/tickets/{}", expect_str(&order["tickets"][0]["id"]));
-    let gift = TransferFixture { show, order, token: String::new(), path };
-    let offer = gift.offer_transfer(&ada, "Bob").await["offer"]["token"].clone();
-    gift.accept_transfer(&bob, &offer, None).await;
-    assert_ne!(gift.show.get("/v1/accounts/me/tickets", &bob).await.json()["items"], json!([]));
+    let scene = TransferFixture { show, order, token: String::new(), path };
+    let offer = scene.offer_transfer(&ada, "Bob").await["offer"]["token"].clone();
+    scene.accept_transfer(&bob, &offer, None).await;
+    assert_ne!(scene.show.get("/v1/accounts/me/tickets", &bob).await.json()["items"], json!([]));
 
     // The buyer deletes her account. Bob keeps the ticket, and the sender's name is erased.
     let gone = json!({"current_password": PASSWORD});
-    assert_eq!(gift.show.send("DELETE", "/v1/accounts/me", &ada, &gone).await.status, 204);
+    assert_eq!(scene.show.send("DELETE", "/v1/accounts/me", &ada, &gone).await.status, 204);
     let ticket = |ticket: &Value| ticket["given_by"] == "";
-    let kept = poll_until(&gift.show, &gift.path, bob[0].1, ticket).await;
-    assert_eq!((&kept["holder"]["name"], gift.code_serial(&kept)), (&json!("Bob"), 2));
+    let kept = poll_until(&scene.show, &scene.path, bob[0].1, ticket).await;
+    assert_eq!((&kept["holder"]["name"], scene.code_serial(&kept)), (&json!("Bob"), 2));
 
     // The holder deletes his account. The organizer sees the ticket without personal data.
-    assert_eq!(gift.show.send("DELETE", "/v1/accounts/me", &bob, &gone).await.status, 204);
-    let organizer = gift.show.bearer(ORGANIZER, &[Role::Organizer]);
+    assert_eq!(scene.show.send("DELETE", "/v1/accounts/me", &bob, &gone).await.status, 204);
+    let organizer = scene.show.bearer(ORGANIZER, &[Role::Organizer]);
     let nobody = |ticket: &Value| ticket["holder"] == json!({"name": "", "email": ""});
-    let left = poll_until(&gift.show, &gift.path, &organizer, nobody).await;
+    let left = poll_until(&scene.show, &scene.path, &organizer, nobody).await;
     assert_eq!((&left["status"], &left["code"]), (&json!("valid"), &Value::Null));
-    gift.show.close().await;
+    scene.show.close().await;
 }
 
 /// Returns the text between `mark` and the next quotation mark.
@@ -499,8 +513,8 @@ async fn transfer_works_through_any_node_and_after_a_venue_move() {
     for node in 1..=3 {
         for (list, items) in [("me/tickets", "items"), ("me/export", "tickets")] {
             let path = format!("/v1/accounts/{list}");
-            let told = send_to_node(&trio, node, ("GET", &path), grace, &Value::Null).await.json();
-            assert_eq!(told[items][0]["code"], accepted["code"], "node {node}, {list}: {told}");
+            let reported = send_to_node(&trio, node, ("GET", &path), grace, &Value::Null).await.json();
+            assert_eq!(reported[items][0]["code"], accepted["code"], "node {node}, {list}: {reported}");
         }
     }
     trio.audit_ledgers().await;

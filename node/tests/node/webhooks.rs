@@ -154,15 +154,19 @@ async fn endpoint_gets_signed_events_for_its_organizers_sales() {
     let booked = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
 
     let (id, headers, body) = own.next_delivery().await;
-    let told: Value = serde_json::from_slice(&body).unwrap();
+    let reported: Value = serde_json::from_slice(&body).unwrap();
     let amount = json!({"amount": 9_000, "currency": "USD"});
-    assert_eq!((&told["type"], &told["data"]["amount"]), (&json!("booking.paid"), &amount), "{told}");
-    assert_eq!(told["data"]["booking_id"], booked["id"]);
+    assert_eq!(
+        (&reported["type"], &reported["data"]["amount"]),
+        (&json!("booking.paid"), &amount),
+        "{reported}"
+    );
+    assert_eq!(reported["data"]["booking_id"], booked["id"]);
     for field in ["net", "tax", "tax_totals", "promo_code", "lines"] {
-        assert_eq!(told["data"][field], booked[field], "{field}");
+        assert_eq!(reported["data"][field], booked[field], "{field}");
     }
-    assert_eq!(told["data"]["event_id"], show.event.to_string());
-    assert!(!told.to_string().contains("ada"), "the payload must not contain personal data: {told}");
+    assert_eq!(reported["data"]["event_id"], show.event.to_string());
+    assert!(!reported.to_string().contains("ada"), "the payload must not contain personal data: {reported}");
     let secret = endpoint["secret"].as_str().unwrap().strip_prefix("whsec_").unwrap();
     let signed = [id.as_bytes(), headers["webhook-timestamp"].as_bytes(), &body].join(&b"."[..]);
     let signature = BASE64.encode(&hmac(&BASE64.decode(secret.as_bytes()).unwrap(), &signed));
@@ -178,8 +182,8 @@ async fn endpoint_gets_signed_events_for_its_organizers_sales() {
     assert_eq!(show.post(&off, &asks, &json!({"reason": "Storm"})).await.status, 200);
     let mut types = Vec::new();
     for _happening in 0..3 {
-        let told: Value = serde_json::from_slice(&own.next_delivery().await.2).unwrap();
-        types.push(told["type"].as_str().unwrap().to_owned());
+        let reported: Value = serde_json::from_slice(&own.next_delivery().await.2).unwrap();
+        types.push(reported["type"].as_str().unwrap().to_owned());
     }
     types.sort();
     assert_eq!(types, ["booking.cancelled", "booking.refunded", "performance.cancelled"]);
@@ -300,10 +304,10 @@ async fn events_from_a_leaderless_period_are_queued_once() {
     for home in homes {
         home.stop().await;
     }
-    let mut told: Vec<_> =
-        webhooks.delivery_log(id, None, 10).unwrap().iter().map(|told| told.happening.kind).collect();
-    told.sort();
-    assert_eq!(told, [WebhookEventType::BookingPaid, WebhookEventType::PerformanceScheduled]);
+    let mut reported: Vec<_> =
+        webhooks.delivery_log(id, None, 10).unwrap().iter().map(|reported| reported.happening.kind).collect();
+    reported.sort();
+    assert_eq!(reported, [WebhookEventType::BookingPaid, WebhookEventType::PerformanceScheduled]);
 }
 
 #[tokio::test]

@@ -206,8 +206,8 @@ mod tests {
 
     #[test]
     fn distance_unit_follows_language_and_location_without_a_reader_country() {
-        let told = |km| ENGLISH.distance(km, "FR").replace(NO_BREAK_SPACE, " ");
-        assert_eq!([0.35, 4.24, 120.4].map(told), ["350 m", "4.2 km", "120 km"]);
+        let reported = |km| ENGLISH.distance(km, "FR").replace(NO_BREAK_SPACE, " ");
+        assert_eq!([0.35, 4.24, 120.4].map(reported), ["350 m", "4.2 km", "120 km"]);
         assert_eq!(ENGLISH.distance(16.1, "US").replace(NO_BREAK_SPACE, " "), "10 mi");
         assert_eq!(GERMAN.distance(4.24, "GB").replace(NO_BREAK_SPACE, " "), "4,2 km");
     }

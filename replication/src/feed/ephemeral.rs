@@ -25,7 +25,7 @@ type EphemeralKey = (GroupId, FeedKey);
 
 struct EphemeralEntry {
     object: EphemeralObject,
-    told_at: Option<Instant>,
+    broadcast_at: Option<Instant>,
     /// The value of [`EphemeralObjects::updates`] when the object was stored.
     update: u64,
 }
@@ -35,7 +35,7 @@ struct EphemeralEntry {
 pub(super) struct EphemeralObjects {
     entries: BTreeMap<EphemeralKey, EphemeralEntry>,
     /// Locally published objects that have not been broadcast yet.
-    untold: BTreeSet<EphemeralKey>,
+    unbroadcast: BTreeSet<EphemeralKey>,
     buckets: BucketHashes,
     /// The number of objects stored so far, including replacements.
     updates: u64,
@@ -99,35 +99,37 @@ impl EphemeralObjects {
         if self.entries.len() >= OBJECTS_MAX && !self.entries.contains_key(&place) {
             self.evict_oldest();
         }
-        let told_at = match self.entries.get(&place) {
+        let broadcast_at = match self.entries.get(&place) {
             Some(entry) if entry.object.seq >= object.seq => return false,
             Some(entry) => {
                 self.buckets.toggle_hash(bucket, hash_object(&entry.object));
-                entry.told_at
+                entry.broadcast_at
             }
             None => None,
         };
         self.buckets.toggle_hash(bucket, hash_object(object));
         self.updates += 1;
-        self.entries.insert(place, EphemeralEntry { object: object.clone(), told_at, update: self.updates });
+        self.entries
+            .insert(place, EphemeralEntry { object: object.clone(), broadcast_at, update: self.updates });
         true
     }
 
     /// Stores locally published objects and queues them for broadcast.
     pub(super) fn publish(&mut self, objects: Vec<EphemeralObject>) -> Vec<EphemeralObject> {
         let accepted = self.insert_newer(objects);
-        self.untold.extend(accepted.iter().map(|object| (object.group, object.key.clone())));
+        self.unbroadcast.extend(accepted.iter().map(|object| (object.group, object.key.clone())));
         accepted
     }
 
     /// Dequeues the objects that are due for broadcast.
     pub(super) fn take_due_broadcasts(&mut self, now: Instant) -> Vec<EphemeralObject> {
         let mut due = Vec::new();
-        self.untold.retain(|place| {
+        self.unbroadcast.retain(|place| {
             let Some(entry) = self.entries.get_mut(place) else { return false };
-            let is_due = entry.told_at.is_none_or(|told_at| told_at + BROADCAST_INTERVAL <= now);
+            let is_due =
+                entry.broadcast_at.is_none_or(|broadcast_at| broadcast_at + BROADCAST_INTERVAL <= now);
             if is_due {
-                entry.told_at = Some(now);
+                entry.broadcast_at = Some(now);
                 due.push(entry.object.clone());
             }
             !is_due
@@ -137,10 +139,10 @@ impl EphemeralObjects {
 
     /// Returns when the next broadcast is due.
     pub(super) fn next_broadcast_at(&self) -> Option<Instant> {
-        let told_at = |place: &EphemeralKey| self.entries.get(place)?.told_at;
-        self.untold
+        let broadcast_at = |place: &EphemeralKey| self.entries.get(place)?.broadcast_at;
+        self.unbroadcast
             .iter()
-            .map(|place| told_at(place).map_or_else(Instant::now, |at| at + BROADCAST_INTERVAL))
+            .map(|place| broadcast_at(place).map_or_else(Instant::now, |at| at + BROADCAST_INTERVAL))
             .min()
     }
 

@@ -147,8 +147,8 @@ impl Sinks {
     }
 
     /// Calls `tell` for each sink that is not behind, and removes the sinks for which it returns `false`.
-    fn for_each_caught_up(&mut self, mut tell: impl FnMut(&mut Subscription) -> bool) {
-        self.0.retain_mut(|subscription| subscription.is_behind || tell(subscription));
+    fn for_each_caught_up(&mut self, mut notify: impl FnMut(&mut Subscription) -> bool) {
+        self.0.retain_mut(|subscription| subscription.is_behind || notify(subscription));
     }
 }
 

@@ -9,12 +9,11 @@
 //! store until the next restart.
 
 use std::collections::BTreeSet;
-use std::fmt;
-use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, mpsc};
 use std::thread::{self, JoinHandle};
+use std::{fmt, fs};
 
 use parking_lot::{Mutex, RwLock};
 use redb::backends::InMemoryBackend;
@@ -119,7 +118,7 @@ struct FeedDatabase {
     /// Whether the file was not closed cleanly, so that its most recent writes may be lost.
     is_in_doubt: bool,
     /// The groups whose full state has been published since the file was opened.
-    told: Mutex<BTreeSet<GroupId>>,
+    published: Mutex<BTreeSet<GroupId>>,
     /// `None` when the store is closed.
     database: RwLock<Option<Arc<Database>>>,
     heads: RwLock<GroupHeads>,
@@ -319,7 +318,7 @@ impl FeedDatabase {
         write.commit()?;
         let mut keeper = Self {
             is_in_doubt: false,
-            told: Mutex::default(),
+            published: Mutex::default(),
             database: RwLock::new(Some(Arc::new(database))),
             heads: RwLock::default(),
             file,
@@ -385,7 +384,8 @@ impl FeedDatabase {
         let mut tables = FeedTables::open(&write)?;
         tables.erases = self.erases.get().copied();
         let replaced = if let StoreJob::Replace { group, .. } = &job { Some(*group) } else { None };
-        let has_lost = replaced.is_some_and(|group| self.is_in_doubt && !self.told.lock().contains(&group));
+        let has_lost =
+            replaced.is_some_and(|group| self.is_in_doubt && !self.published.lock().contains(&group));
         let outcome = apply_job(&mut tables, job, has_lost)?;
         if std::mem::take(&mut tables.is_rotten) {
             self.is_rotten.store(true, Ordering::Relaxed);
@@ -403,7 +403,7 @@ impl FeedDatabase {
         write.commit()?;
         self.is_dirty.store(true, Ordering::Relaxed);
         self.heads.write().extend(come);
-        self.told.lock().extend(replaced);
+        self.published.lock().extend(replaced);
         Ok(outcome)
     }
 

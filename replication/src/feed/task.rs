@@ -84,7 +84,7 @@ pub(super) struct FeedTask {
     to_feed: mpsc::Sender<PullEvent>,
     pulled: Option<mpsc::Receiver<PullEvent>>,
     /// The log position that this node last published through gossip, per group.
-    told: BTreeMap<GroupId, FeedVersion>,
+    reported: BTreeMap<GroupId, FeedVersion>,
     rounds: u64,
     /// Past samples of the groups' log positions, used to determine the age of tombstones.
     past_heads: Vec<(Instant, BTreeMap<GroupId, u64>)>,
@@ -128,7 +128,7 @@ impl FeedTask {
             pulls: BTreeMap::new(),
             to_feed,
             pulled: Some(pulled),
-            told: BTreeMap::new(),
+            reported: BTreeMap::new(),
             rounds: 0,
             past_heads: Vec::new(),
         }
@@ -140,8 +140,8 @@ impl FeedTask {
         stop: CancellationToken,
     ) {
         let Some(mut pulled) = self.pulled.take() else { return };
-        let mut told = self.gossip.watch_values();
-        let mut gossiped = gossiped_heads(&told.borrow());
+        let mut reported = self.gossip.watch_values();
+        let mut gossiped = gossiped_heads(&reported.borrow());
         let start = Instant::now();
         let mut compare_at = start + self.next_round_delay();
         let mut sync_at = start + SYNC_INTERVAL;
@@ -158,8 +158,8 @@ impl FeedTask {
                 () = desk.woken.notified() => self.drain_inbox().await,
                 Some(pulled) = pulled.recv() => self.handle_pull_event(pulled).await,
                 Some((from, payload)) = messages.recv() => self.handle_message(from, &payload).await,
-                Ok(()) = told.changed() => {
-                    gossiped = gossiped_heads(&told.borrow_and_update());
+                Ok(()) = reported.changed() => {
+                    gossiped = gossiped_heads(&reported.borrow_and_update());
                     self.read_gossip(&gossiped);
                 }
                 () = sleep_until(due) => {}
@@ -169,8 +169,8 @@ impl FeedTask {
             self.sinks.resend_to_lagging(&self.store, || self.fleeting.all());
             if compare_at <= now {
                 compare_at = now + self.next_round_delay();
-                if told.has_changed().unwrap_or(true) {
-                    gossiped = gossiped_heads(&told.borrow());
+                if reported.has_changed().unwrap_or(true) {
+                    gossiped = gossiped_heads(&reported.borrow());
                 }
                 self.run_sync_round(&gossiped).await;
             }
@@ -238,7 +238,7 @@ impl FeedTask {
                         self.whole.insert(group);
                     }
                 }
-                Err(_told_by_the_store) => {
+                Err(_reported_by_the_store) => {
                     publication.replace = Some(state);
                     self.desk.requeue(group, publication);
                     return;
@@ -256,7 +256,7 @@ impl FeedTask {
         let claim = is_whole.then_some(CompleteRange { group, from, to });
         match self.store.run_job(StoreJob::Accept { objects: objects.clone(), claim }).await {
             Ok(outcome) => self.sinks.send_changes(outcome.changes),
-            Err(_told_by_the_store) => {
+            Err(_reported_by_the_store) => {
                 self.desk.requeue(group, publication);
                 return;
             }
@@ -586,11 +586,11 @@ impl FeedTask {
         for (group, is_home) in &self.homes {
             let head = self.store.group_head(*group).head;
             if !is_home {
-                if self.told.remove(group).is_some() {
+                if self.reported.remove(group).is_some() {
                     self.gossip.remove(&head_gossip_key(*group));
                 }
-            } else if self.told.get(group) != Some(&head) {
-                self.told.insert(*group, head);
+            } else if self.reported.get(group) != Some(&head) {
+                self.reported.insert(*group, head);
                 self.gossip.set(&head_gossip_key(*group), head.to_string());
             }
         }

@@ -29,9 +29,10 @@ pub fn leader_hint_value(term: u64, index: u64) -> String {
 /// Returns the group's leader hint with the highest term. It is only a hint: that node may know of a newer
 /// leader.
 #[must_use]
-pub fn find_leader_hint(told: &GossipValues, group: GroupId) -> Option<LeaderHint> {
+pub fn find_leader_hint(gossiped: &GossipValues, group: GroupId) -> Option<LeaderHint> {
     let key = leader_hint_key(group);
-    told.iter()
+    gossiped
+        .iter()
         .filter_map(|(home, values)| {
             let (term, index) = values.get(&key)?.split_once('.')?;
             Some(LeaderHint { term: term.parse().ok()?, index: index.parse().ok()?, home: *home })
@@ -51,13 +52,13 @@ mod tests {
         let says = |node: u64, value: &str| {
             (NodeId(node), BTreeMap::from([(leader_hint_key(group), value.to_owned())]))
         };
-        let told = GossipValues::from([
+        let gossiped = GossipValues::from([
             says(1, &leader_hint_value(9, 1)),
             says(2, &leader_hint_value(10, 0)),
             says(3, "nonsense"),
         ]);
         let hint = LeaderHint { term: 10, index: 0, home: NodeId(2) };
-        assert_eq!(find_leader_hint(&told, group), Some(hint));
-        assert_eq!(find_leader_hint(&told, GroupId(4)), None);
+        assert_eq!(find_leader_hint(&gossiped, group), Some(hint));
+        assert_eq!(find_leader_hint(&gossiped, GroupId(4)), None);
     }
 }

@@ -104,7 +104,7 @@ pub struct Gossip {
     node: NodeId,
     wishes: Arc<LocalValues>,
     members: watch::Receiver<Arc<Members>>,
-    told: watch::Receiver<Arc<GossipValues>>,
+    values: watch::Receiver<Arc<GossipValues>>,
     counts: Arc<GossipCounters>,
     stop: CancellationToken,
     task: Arc<tokio::sync::Mutex<Option<AbortOnDropHandle<()>>>>,
@@ -128,7 +128,7 @@ impl Gossip {
         let node = options.node;
         let counts = Arc::<GossipCounters>::default();
         let wishes = Arc::<LocalValues>::default();
-        let (sender, told) = watch::channel(Arc::new(GossipValues::from([(node, BTreeMap::new())])));
+        let (sender, values) = watch::channel(Arc::new(GossipValues::from([(node, BTreeMap::new())])));
         let stop = CancellationToken::new();
         let post = GossipTransport::new(transport, switch, Arc::clone(&counts));
         let task = GossipTask {
@@ -136,13 +136,13 @@ impl Gossip {
             post,
             members: membership.members(),
             wishes: Arc::clone(&wishes),
-            told: sender,
+            values: sender,
             counts: Arc::clone(&counts),
             stop: stop.clone(),
         };
         let task = AbortOnDropHandle::new(tokio::spawn(task.run()));
         let task = Arc::new(tokio::sync::Mutex::new(Some(task)));
-        Self { node, wishes, members: membership.members(), told, counts, stop, task }
+        Self { node, wishes, members: membership.members(), values, counts, stop, task }
     }
 
     /// Sets one of this node's keys.
@@ -167,7 +167,7 @@ impl Gossip {
     /// Returns a watch on the values of all active members, including this node.
     #[must_use]
     pub fn watch_values(&self) -> watch::Receiver<Arc<GossipValues>> {
-        self.told.clone()
+        self.values.clone()
     }
 
     /// Returns the current member list.

@@ -43,7 +43,7 @@ pub(super) struct GossipTask {
     pub(super) post: GossipTransport,
     pub(super) members: watch::Receiver<Arc<Members>>,
     pub(super) wishes: Arc<LocalValues>,
-    pub(super) told: watch::Sender<Arc<GossipValues>>,
+    pub(super) values: watch::Sender<Arc<GossipValues>>,
     pub(super) counts: Arc<GossipCounters>,
     pub(super) stop: CancellationToken,
 }
@@ -126,10 +126,10 @@ impl GossipTask {
         tokio::pin!(broken);
         let first = random.random_range(0..=self.options.interval.as_millis() as u64);
         let mut exchange_at = Instant::now() + Duration::from_millis(first);
-        let mut tell_at = Some(Instant::now());
+        let mut publish_at = Some(Instant::now());
         let mut versions = PublishedVersions::new();
         loop {
-            let due = tell_at.map_or(exchange_at, |at| at.min(exchange_at));
+            let due = publish_at.map_or(exchange_at, |at| at.min(exchange_at));
             let mut is_news = false;
             tokio::select! {
                 biased;
@@ -153,19 +153,19 @@ impl GossipTask {
             let now = Instant::now();
             if is_news {
                 let nodes = self.members.borrow().len();
-                tell_at.get_or_insert(
+                publish_at.get_or_insert(
                     now + PUBLISH_DELAY.max(exchange_interval(self.options.interval, nodes) / 10),
                 );
             }
-            if tell_at.is_some_and(|at| at <= now) {
-                tell_at = None;
+            if publish_at.is_some_and(|at| at <= now) {
+                publish_at = None;
                 self.publish_values(&*shared.lock().await, &mut versions);
             }
             if exchange_at <= now {
                 exchange_at = now + self.start_exchange(chitchat, random);
                 // chitchat emits no event when another node removes a key, so publish again after every
                 // exchange.
-                tell_at.get_or_insert(now + PUBLISH_DELAY);
+                publish_at.get_or_insert(now + PUBLISH_DELAY);
             }
         }
     }
@@ -210,7 +210,7 @@ impl GossipTask {
         // Keep only each node's latest generation.
         states.sort_by_key(|&(node, generation, _state)| (node, Reverse(generation)));
         states.dedup_by_key(|entry| entry.0);
-        self.told.send_if_modified(|published| {
+        self.values.send_if_modified(|published| {
             let mut is_changed = false;
             for &(node, generation, state) in &states {
                 let version = (generation, state.monotonic_property());

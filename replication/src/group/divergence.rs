@@ -17,7 +17,7 @@ pub enum DivergenceStatus {
     },
     /// The replica has diverged: a majority of the voters agree with each other but not with it. It serves no
     /// requests, applies no entries, and fetches a replacement state from one of them.
-    Parted {
+    Diverged {
         /// The log index at which the divergence was detected. The first difference may be earlier.
         since: u64,
     },
@@ -40,7 +40,7 @@ impl fmt::Display for DivergenceStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Agrees { upto } => write!(f, "agrees up to entry {upto}"),
-            Self::Parted { since } => write!(f, "diverged from the majority since entry {since}"),
+            Self::Diverged { since } => write!(f, "diverged from the majority since entry {since}"),
             Self::NoMajority { since } => write!(f, "no majority since entry {since}"),
         }
     }
@@ -91,13 +91,13 @@ impl DivergenceTracker {
     }
 
     pub(super) fn is_diverged(&self) -> bool {
-        matches!(self.status(), DivergenceStatus::Parted { .. })
+        matches!(self.status(), DivergenceStatus::Diverged { .. })
     }
 
     /// Returns whether the state has diverged and must not be modified.
     pub(super) fn is_frozen(&self) -> bool {
         let found = self.0.borrow();
-        matches!(found.standing, DivergenceStatus::Parted { .. }) && !found.is_renewed
+        matches!(found.standing, DivergenceStatus::Diverged { .. }) && !found.is_renewed
     }
 
     /// Records that the diverged state was replaced, or turned out to match the majority. The next comparison
@@ -176,9 +176,9 @@ impl DivergenceTracker {
         self.update(|found| {
             let is_news = match (found.standing, standing) {
                 (DivergenceStatus::Agrees { .. }, _)
-                | (DivergenceStatus::NoMajority { .. }, DivergenceStatus::Parted { .. }) => true,
-                (DivergenceStatus::Parted { .. }, DivergenceStatus::Parted { .. }) => found.is_renewed,
-                (DivergenceStatus::Parted { .. } | DivergenceStatus::NoMajority { .. }, _) => false,
+                | (DivergenceStatus::NoMajority { .. }, DivergenceStatus::Diverged { .. }) => true,
+                (DivergenceStatus::Diverged { .. }, DivergenceStatus::Diverged { .. }) => found.is_renewed,
+                (DivergenceStatus::Diverged { .. } | DivergenceStatus::NoMajority { .. }, _) => false,
             };
             if is_news {
                 found.standing = standing;

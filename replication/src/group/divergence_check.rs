@@ -122,7 +122,7 @@ async fn wait_until_due(
         let found_before = *found.borrow_and_update();
         let is_due = match found_before.standing {
             DivergenceStatus::Agrees { upto } => index > upto || found_before.is_unconfirmed_leader(),
-            DivergenceStatus::Parted { .. } | DivergenceStatus::NoMajority { .. } => true,
+            DivergenceStatus::Diverged { .. } | DivergenceStatus::NoMajority { .. } => true,
         };
         if is_due {
             return Some(());
@@ -209,7 +209,7 @@ impl GroupInner {
             DigestVerdict::Alone { majority } => {
                 engine.gate.freeze();
                 engine.raft.runtime_config().elect(false);
-                if accord.stop_serving(DivergenceStatus::Parted { since: index }) {
+                if accord.stop_serving(DivergenceStatus::Diverged { since: index }) {
                     tracing::error!(
                         %group, index, %own, %majority,
                         "this replica's state has diverged from the majority; it has stopped serving"

@@ -439,12 +439,12 @@ impl RaftStateMachine<Consensus> for GroupState {
         snapshot: GroupSnapshot,
     ) -> Result<(), io::Error> {
         match snapshot {
-            GroupSnapshot::Arrived(progress, parted) => {
+            GroupSnapshot::Arrived(progress, diverged) => {
                 let gate = Arc::clone(&self.gate);
                 let _passing = gate.admit_write().await?;
                 let Self { store, group, node, running, tables, marks, .. } = self;
                 let place = SnapshotInstaller { store, group: *group, node: *node, running, tables, marks };
-                place.install(progress, parted).await
+                place.install(progress, diverged).await
             }
             GroupSnapshot::Durable | GroupSnapshot::Export(_) => Err(io::Error::other(format!(
                 "cannot install the snapshot at {meta}: it is this replica's own"

@@ -13,7 +13,6 @@ use rand::{RngExt, SeedableRng};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep_until};
 
-use super::anti_entropy;
 use super::box_offices::DirectPings;
 use super::identity::MemberIdentity;
 use super::neighbors::{NeighborMonitor, PING_INTERVAL};
@@ -23,7 +22,7 @@ use super::runtime::{
 };
 use super::settings::{HEADER_BYTES, foca_config, suspicion_timeout};
 use super::timers::TimerQueue;
-use super::{Liveness, Members, MembershipCounters, MembershipOptions};
+use super::{Liveness, Members, MembershipCounters, MembershipOptions, anti_entropy};
 use crate::identity::NodeId;
 use crate::transport::Transport;
 
@@ -69,7 +68,7 @@ pub(super) struct MembershipTask {
     pub(super) direct: DirectPings,
     members: watch::Sender<Arc<Members>>,
     /// When pending member list changes will be published.
-    tell_at: Option<Instant>,
+    publish_at: Option<Instant>,
     /// The cluster size that foca is configured for.
     pub(super) set_for: usize,
     /// Suspected members, with the deadline at which each is declared down unless it refutes the suspicion.
@@ -106,7 +105,7 @@ impl MembershipTask {
             neighbours: NeighborMonitor::default(),
             direct: DirectPings::default(),
             members,
-            tell_at: None,
+            publish_at: None,
             set_for: 1,
             suspicions: Vec::new(),
             pings: 0,
@@ -128,7 +127,7 @@ impl MembershipTask {
         let mut ask_at = start;
         loop {
             let mut due = announce_at.min(compare_at).min(ping_at).min(ask_at);
-            for other in [self.outside.timers.next_deadline(), self.tell_at].into_iter().flatten() {
+            for other in [self.outside.timers.next_deadline(), self.publish_at].into_iter().flatten() {
                 due = due.min(other);
             }
             tokio::select! {
@@ -188,9 +187,9 @@ impl MembershipTask {
                 self.publish_members();
             }
             if std::mem::take(&mut self.outside.has_news) | self.suspects_changed() {
-                self.tell_at.get_or_insert(now + PUBLISH_DELAY);
+                self.publish_at.get_or_insert(now + PUBLISH_DELAY);
             }
-            if self.tell_at.is_some_and(|at| at <= now) {
+            if self.publish_at.is_some_and(|at| at <= now) {
                 self.publish_members();
             }
         }
@@ -503,7 +502,7 @@ impl MembershipTask {
     }
 
     fn publish_members(&mut self) {
-        self.tell_at = None;
+        self.publish_at = None;
         // Comparing the lists is much cheaper than building the map.
         let own = foca::Member::alive(self.foca.identity().clone());
         if self.foca.iter_membership_state().chain([&own]).eq(&self.published) {
@@ -528,10 +527,10 @@ impl MembershipTask {
         }
         let mut members: Members = members.into_iter().collect();
         members.insert(own.id().node, own.id().to_member(Liveness::Alive, self.is_box_office()));
-        let is_news = self.members.send_if_modified(|told| {
-            let is_changed = **told != members;
+        let is_news = self.members.send_if_modified(|reported| {
+            let is_changed = **reported != members;
             if is_changed {
-                *told = Arc::new(members);
+                *reported = Arc::new(members);
             }
             is_changed
         });

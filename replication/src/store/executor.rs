@@ -6,8 +6,7 @@
 //! [`PipelineStep`], either to simulate disk latency or indefinitely to simulate a crash.
 
 use std::fmt;
-use std::sync::Arc;
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 
 use futures_util::FutureExt;
@@ -26,13 +25,13 @@ pub enum PipelineStep {
     /// The log jobs are durable, but no sender has been notified yet.
     LogWritten,
     /// The sender of one log job has been notified.
-    LogTold,
+    LogNotified,
     /// Jobs for `state.redb` were dequeued, but nothing is applied yet.
     StateTaken,
     /// The state jobs are committed but not synced, and no sender has been notified yet.
     StateCommitted,
     /// The sender of one state job has been notified.
-    StateTold,
+    StateNotified,
     /// The state is about to be synced to disk.
     StateSyncing,
     /// The state is durable, but no group has been notified yet.
@@ -44,10 +43,10 @@ impl PipelineStep {
     pub const ALL: [Self; 8] = [
         Self::LogTaken,
         Self::LogWritten,
-        Self::LogTold,
+        Self::LogNotified,
         Self::StateTaken,
         Self::StateCommitted,
-        Self::StateTold,
+        Self::StateNotified,
         Self::StateSyncing,
         Self::StateSynced,
     ];

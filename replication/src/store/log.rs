@@ -200,7 +200,7 @@ impl LogWriter {
                     self.drive.pause_at(PipelineStep::LogWritten).await;
                     for done in answers {
                         done(Ok(()));
-                        self.drive.pause_at(PipelineStep::LogTold).await;
+                        self.drive.pause_at(PipelineStep::LogNotified).await;
                     }
                 }
                 Err(error) => {

@@ -163,7 +163,7 @@ impl StateWriter {
             self.drive.pause_at(PipelineStep::StateCommitted).await;
             for job in jobs.drain(..) {
                 job.committed();
-                self.drive.pause_at(PipelineStep::StateTold).await;
+                self.drive.pause_at(PipelineStep::StateNotified).await;
             }
         }
         if !syncs.is_empty() {
@@ -238,7 +238,7 @@ mod tests {
     struct FailingJob {
         panics: bool,
         store: Store,
-        told: Option<oneshot::Sender<StoreError>>,
+        notify: Option<oneshot::Sender<StoreError>>,
     }
 
     impl StateJob for FailingJob {
@@ -252,8 +252,8 @@ mod tests {
 
     impl Drop for FailingJob {
         fn drop(&mut self) {
-            let told = self.told.take().map(|told| told.send(self.store.stopped_error()));
-            assert!(told.is_some_and(|told| told.is_ok()), "the test should still be waiting");
+            let notify = self.notify.take().map(|notify| notify.send(self.store.stopped_error()));
+            assert!(notify.is_some_and(|notify| notify.is_ok()), "the test should still be waiting");
         }
     }
 
@@ -293,8 +293,8 @@ mod tests {
         for (panics, reason) in [(false, "it fails"), (true, "panicked")] {
             let folder = tempfile::tempdir().unwrap();
             let store = Store::open(StoreOptions::new(folder.path())).unwrap();
-            let (told, reasons) = oneshot::channel();
-            let job = FailingJob { panics, store: store.clone(), told: Some(told) };
+            let (notify, reasons) = oneshot::channel();
+            let job = FailingJob { panics, store: store.clone(), notify: Some(notify) };
             store.submit_state_job(Box::new(job)).unwrap();
             let found = reasons.await.unwrap().to_string();
             assert!(found.contains(reason), "{found}");

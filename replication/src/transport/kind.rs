@@ -26,7 +26,7 @@ pub enum TrafficKind {
     /// Operator requests that one node relays to another.
     Admin = 10,
     /// Image files.
-    Pictures = 11,
+    Images = 11,
     /// Snapshots of groups, copied for another node's backup.
     Backup = 12,
     /// Signing keys, during a rotation.
@@ -46,7 +46,7 @@ impl TrafficKind {
         Self::Seats,
         Self::Join,
         Self::Admin,
-        Self::Pictures,
+        Self::Images,
         Self::Backup,
         Self::Keys,
     ];
@@ -72,7 +72,7 @@ impl TrafficKind {
             Self::Gossip | Self::Seats => 30,
             Self::FeedBroadcast => 20,
             Self::FeedPull => 10,
-            Self::Snapshot | Self::Pictures | Self::Backup => 0,
+            Self::Snapshot | Self::Images | Self::Backup => 0,
         }
     }
 }

@@ -14,9 +14,9 @@ use super::gossip_cluster::{
 };
 
 fn gossiped_value(node: &Node, of: u64, key: &str) -> Option<String> {
-    let told = node.gossip.watch_values();
-    let told = told.borrow();
-    told.get(&NodeId(of)).and_then(|values| values.get(key)).cloned()
+    let gossiped = node.gossip.watch_values();
+    let gossiped = gossiped.borrow();
+    gossiped.get(&NodeId(of)).and_then(|values| values.get(key)).cloned()
 }
 
 #[tokio::test(start_paused = true)]

@@ -34,9 +34,9 @@ async fn send_frames(peer: &MemoryTransport, kind: TrafficKind, frames: Vec<Byte
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn garbage_from_a_peer_is_rejected_counted_and_harmless() {
     let cluster = Cluster::with_voters(3).await;
-    let told = Arc::new(Mutex::new(Vec::new()));
-    let tell = Arc::clone(&told);
-    cluster.node(1).network.on_unknown_group(move |group, from| tell.lock().push((group, from)));
+    let reported = Arc::new(Mutex::new(Vec::new()));
+    let notify = Arc::clone(&reported);
+    cluster.node(1).network.on_unknown_group(move |group, from| notify.lock().push((group, from)));
     let peer = cluster.links.join(NodeId(9), Dispatcher::new());
     let term = cluster.node(1).group.metrics().term;
 
@@ -67,7 +67,7 @@ async fn garbage_from_a_peer_is_rejected_counted_and_harmless() {
     let unknown = [&[1, 2][..], &77_u64.to_le_bytes()].concat();
     let answers = send_frames(&peer, TrafficKind::Consensus, vec![unknown.into()]).await;
     assert_eq!(answers.len(), 1, "the peer receives a rejection");
-    assert_eq!(*told.lock(), [(GroupId(77), NodeId(9))]);
+    assert_eq!(*reported.lock(), [(GroupId(77), NodeId(9))]);
 
     cluster.write("still there").await;
     assert_eq!(cluster.assert_converged().await.len(), 1);

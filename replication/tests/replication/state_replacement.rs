@@ -105,7 +105,7 @@ async fn power_cut_during_state_replacement_leaves_the_old_or_the_new_state() {
     let upto = cluster.node(1).group.metrics().last_index;
 
     // Stop the learner before it detects that it has diverged.
-    let parted = loop {
+    let diverged = loop {
         let learner = CrashableLearner::new(&FileContents::default(), &PowerSupply::default());
         learner.run_until(&cluster, true, |group| *group.watch_applied_index().borrow() >= upto).await;
         let files = learner.content();
@@ -116,12 +116,12 @@ async fn power_cut_during_state_replacement_leaves_the_old_or_the_new_state() {
         cluster.stop(1).await;
         cluster.start_node(1).await;
     };
-    let wrong = read_journals(&parted, &cluster).await.0;
+    let wrong = read_journals(&diverged, &cluster).await.0;
     assert_eq!(wrong[0].command, CORRUPTED_COMMAND);
     let agrees = |group: &Group<JournalMachine>| matches!(group.metrics().standing, DivergenceStatus::Agrees { upto: so_far } if so_far >= upto);
 
     let measured = PowerSupply::default();
-    let learner = CrashableLearner::new(&parted, &measured);
+    let learner = CrashableLearner::new(&diverged, &measured);
     assert!(learner.run_until(&cluster, false, agrees).await);
     assert_eq!(read_journals(&learner.content(), &cluster).await, (right.clone(), vec![wrong.clone()]));
     let operations = measured.operation_count();
@@ -134,7 +134,7 @@ async fn power_cut_during_state_replacement_leaves_the_old_or_the_new_state() {
         // iteration.
         cluster.stop(1).await;
         cluster.start_node(1).await;
-        let learner = CrashableLearner::new(&parted, &PowerSupply::cut_at(cut));
+        let learner = CrashableLearner::new(&diverged, &PowerSupply::cut_at(cut));
         learner.run_until(&cluster, false, agrees).await;
         let files = FileContents {
             log: learner.log.content_after_crash(&mut dice),

@@ -298,13 +298,13 @@ mod tests {
         let chunks = parse(text).unwrap();
         let zone = now.time_zone().clone();
         let time = |t: Timestamp| t.to_zoned_datetime(zone.clone()).strftime("%m-%d %H:%M").to_string();
-        let mut told = Vec::new();
+        let mut reported = Vec::new();
         let mut rest: Vec<Option<String>> = chunks.iter().map(|chunk| Some(chunk.words.join(" "))).collect();
         let habits = LocaleContext { now, currency: Currency::USD, is_day_first: false };
         let mut readings = parse_constraints(&chunks, &habits, &FakeGazetteer);
         add_leading_words(&chunks, &mut readings);
         for reading in readings {
-            told.push(match reading.meaning {
+            reported.push(match reading.meaning {
                 QueryConstraint::Code(code) => format!("zip {code}"),
                 QueryConstraint::UnknownZip(zip) => format!("unknown {zip}"),
                 QueryConstraint::City { name, region: None } => format!("city {name}"),
@@ -320,7 +320,7 @@ mod tests {
             rest[reading.chunks].fill(None);
         }
         let rest: Vec<String> = rest.into_iter().flatten().collect();
-        format!("{} | {}", rest.join(" "), told.join("; "))
+        format!("{} | {}", rest.join(" "), reported.join("; "))
     }
 
     /// Each row has the expected description and texts that mean the same.
@@ -550,8 +550,8 @@ mod tests {
     fn assert_descriptions(cases: impl Iterator<Item = (&'static str, &'static str)>) {
         let wrong: Vec<String> = cases
             .map(|(text, expected)| (text, describe_constraints(text), expected))
-            .filter(|(_, told, expected)| told != expected)
-            .map(|(text, told, expected)| format!("{text:?} is {told:?}, not {expected:?}"))
+            .filter(|(_, reported, expected)| reported != expected)
+            .map(|(text, reported, expected)| format!("{text:?} is {reported:?}, not {expected:?}"))
             .collect();
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     }

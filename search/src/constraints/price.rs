@@ -133,11 +133,11 @@ pub(super) fn is_currency_word(word: &str) -> bool {
 
 /// Parses a currency symbol, name or code. Uncommon codes must be uppercase, because "all" and "try" are also
 /// words.
-fn parse_currency(text: &str, usual: Currency) -> Option<Currency> {
+fn parse_currency(text: &str, default: Currency) -> Option<Currency> {
     let word = fold(text);
-    let is_dollar_signed = DOLLAR_SIGN_CURRENCIES.contains(&usual.code());
+    let is_dollar_signed = DOLLAR_SIGN_CURRENCIES.contains(&default.code());
     if text == "$" || word == "pesos" && is_dollar_signed {
-        return Some(if is_dollar_signed { usual } else { Currency::USD });
+        return Some(if is_dollar_signed { default } else { Currency::USD });
     }
     let is_it = |(code, names): &&(&str, &[&str])| {
         code.eq_ignore_ascii_case(&word) || names.contains(&text) || names.contains(&word.as_str())

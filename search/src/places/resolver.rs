@@ -122,9 +122,9 @@ impl PlaceResolver {
                 .or_else(|unknown| self.resolve_city(text, listed).ok_or(unknown));
         }
         // A town that only a venue names can be followed by its region too.
-        let parted = || text.trim().rsplit_once(' ').map(|(city, region)| format!("{city},{region}"));
+        let diverged = || text.trim().rsplit_once(' ').map(|(city, region)| format!("{city},{region}"));
         self.resolve_city(text, listed)
-            .or_else(|| self.resolve_city(&parted()?, listed))
+            .or_else(|| self.resolve_city(&diverged()?, listed))
             .ok_or(UnknownPlace::City)
     }
 
@@ -241,7 +241,7 @@ impl PlaceResolver {
             None if code.to_us_zip().is_some() => countries.retain(|country| is_likely(*country)),
             None => {}
         }
-        let is_telling = code.candidate_countries().len() == 1
+        let is_notifying = code.candidate_countries().len() == 1
             || beside.is_some()
             || code.format_pattern().contains('A')
             || code.as_str().len() > 6;
@@ -253,7 +253,7 @@ impl PlaceResolver {
             let has_venues =
                 || !listed.in_city(&CityName::new(&format!("{},{}", place.city, place.country))).is_empty();
             place.source == LocalitySource::Table
-                || is_telling
+                || is_notifying
                 || self.country == Some(place.country)
                 || with_venues.contains(&place.country) && has_venues()
         });

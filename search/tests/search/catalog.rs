@@ -118,8 +118,8 @@ fn parse_event_documents(
     fields: &[&str],
     venues: &BTreeMap<&str, (u128, VenueLocation)>,
 ) -> Vec<Document> {
-    let list = |text: &str, parted_by| {
-        text.split(parted_by)
+    let list = |text: &str, diverged_by| {
+        text.split(diverged_by)
             .map(str::trim)
             .filter(|part| !part.is_empty())
             .map(str::to_owned)

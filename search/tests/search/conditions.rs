@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use jiff::ToSpan as _;
 use jiff::civil::Time;
-use marquee_search::document::{Document, DocumentExtension, DocumentKey, EntityClass, Kind};
+use marquee_search::document::{Document, DocumentKey, DocumentSupplement, EntityClass, Kind};
 use marquee_search::index::{Index, Options};
 use marquee_search::query::{Audience, Hit, Query, Scope, SearchOutcome, Sort};
 
@@ -18,11 +18,11 @@ static CATALOG: LazyLock<(TestCatalog, Index)> = LazyLock::new(|| {
     let index = Index::in_memory(Options::default()).unwrap();
     let mut writer = index.writer().unwrap();
     for document in &catalog.documents {
-        let extension = DocumentExtension {
+        let supplement = DocumentSupplement {
             age_rating: event_field(catalog.name_for_key(document.key), 11).to_owned(),
-            ..DocumentExtension::default()
+            ..DocumentSupplement::default()
         };
-        writer.put_with(document, &extension).unwrap();
+        writer.put_with(document, &supplement).unwrap();
     }
     writer.commit(b"").unwrap();
     (catalog, index)

@@ -226,9 +226,9 @@ fn an_index_serves_while_it_is_rebuilt() {
             searches_of_reader.fetch_add(1, Ordering::Relaxed);
         }
     });
-    let told = Arc::new(Mutex::new(Vec::new()));
-    let telling = Arc::clone(&told);
-    let mut rebuild = index.rebuild(move |documents| telling.lock().unwrap().push(documents)).unwrap();
+    let reported = Arc::new(Mutex::new(Vec::new()));
+    let notifying = Arc::clone(&reported);
+    let mut rebuild = index.rebuild(move |documents| notifying.lock().unwrap().push(documents)).unwrap();
     for id in 0..3_000 {
         rebuild.put(&event_document(id, "Young Song")).unwrap();
     }
@@ -245,7 +245,7 @@ fn an_index_serves_while_it_is_rebuilt() {
     }
     stop.store(true, Ordering::Relaxed);
     reader.join().unwrap();
-    assert_eq!(*told.lock().unwrap(), [1_000, 2_000, 3_000, 3_000]);
+    assert_eq!(*reported.lock().unwrap(), [1_000, 2_000, 3_000, 3_000]);
 
     assert!(matches!(writer.put(&event_document(1, "x")), Err(IndexError::Superseded)));
     assert!(matches!(writer.commit(b"x"), Err(IndexError::Superseded)));

@@ -41,9 +41,11 @@ fn parse_table_rows<const N: usize>(table: &str) -> impl Iterator<Item = [&str; 
 }
 
 /// Checks each row of a table. The last column is the expected result.
-fn check_table<const N: usize>(table: &str, tell: impl Fn([&str; N]) -> String) {
-    let told = parse_table_rows(table).map(|row| (row, tell(row))).filter(|(row, told)| row[N - 1] != told);
-    let wrong: Vec<String> = told.map(|(row, told)| format!("{row:?} is {told:?}")).collect();
+fn check_table<const N: usize>(table: &str, describe: impl Fn([&str; N]) -> String) {
+    let reported = parse_table_rows(table)
+        .map(|row| (row, describe(row)))
+        .filter(|(row, reported)| row[N - 1] != reported);
+    let wrong: Vec<String> = reported.map(|(row, reported)| format!("{row:?} is {reported:?}")).collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -228,8 +230,8 @@ fn small_town_matches_only_when_plausible() {
         jazz in Aspen                | Aspen, CO
         Konzerte in Kreischa         | Kreischa, DE";
     check_table(table, |[text, _]| {
-        let told = INDEX.search(&Query::new(text, NOW.parse().unwrap()), None).unwrap().understood;
-        told.place.map(|place| place.label).unwrap_or_default()
+        let reported = INDEX.search(&Query::new(text, NOW.parse().unwrap()), None).unwrap().understood;
+        reported.place.map(|place| place.label).unwrap_or_default()
     });
 }
 
@@ -240,9 +242,9 @@ fn dates_and_prices_use_local_zone_and_currency() {
         4/6 in Dresden under $30 | US | 2027-04-05T22:00:00Z 3000 USD";
     check_table(table, |[text, country, _]| {
         let query = Query { country: Country::new(country), ..Query::new(text, NOW.parse().unwrap()) };
-        let told = INDEX.search(&query, None).unwrap().understood;
-        let most = told.price_max.unwrap();
-        format!("{} {} {:?}", told.dates.unwrap().0, most.minor, most.currency)
+        let reported = INDEX.search(&query, None).unwrap().understood;
+        let most = reported.price_max.unwrap();
+        format!("{} {} {:?}", reported.dates.unwrap().0, most.minor, most.currency)
     });
 }
 

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use jiff::{Timestamp, ToSpan};
 use marquee_search::document::{
-    Accessibility, Currency, Document, DocumentExtension, DocumentKey, EntityClass, Kind,
+    Accessibility, Currency, Document, DocumentKey, DocumentSupplement, EntityClass, Kind,
 };
 use marquee_search::feed::Interests;
 use marquee_search::index::{Index, Options};
@@ -488,8 +488,8 @@ fn a_started_event_is_found_until_its_sale_ends() {
     document.starts = vec![start];
     let index = Index::in_memory(Options::default()).unwrap();
     let mut writer = index.writer().unwrap();
-    let extension = DocumentExtension { late_sales: vec![sale], ..DocumentExtension::default() };
-    writer.put_with(&document, &extension).unwrap();
+    let supplement = DocumentSupplement { late_sales: vec![sale], ..DocumentSupplement::default() };
+    writer.put_with(&document, &supplement).unwrap();
     writer.commit(b"").unwrap();
     let found =
         |query: &Query| index.search(query, None).unwrap().hits.first().and_then(|hit| hit.next_start);

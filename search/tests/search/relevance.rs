@@ -36,13 +36,13 @@ fn relevance_meets_ndcg_thresholds() {
     assert!(judged.len() >= 60, "only {} queries", judged.len());
     let mean = judged.iter().map(|(gain, _)| gain).sum::<f64>() / judged.len() as f64;
     let worst: Vec<&str> =
-        judged.iter().filter(|(gain, _)| *gain < 0.9).map(|(_, told)| told.as_str()).collect();
-    let told = format!("mean {mean:.4} of {} queries; below 0.9:\n{}", judged.len(), worst.join("\n"));
+        judged.iter().filter(|(gain, _)| *gain < 0.9).map(|(_, reported)| reported.as_str()).collect();
+    let reported = format!("mean {mean:.4} of {} queries; below 0.9:\n{}", judged.len(), worst.join("\n"));
     if let Ok(path) = std::env::var("RELEVANCE_REPORT") {
-        std::fs::write(path, &told).unwrap();
+        std::fs::write(path, &reported).unwrap();
     }
-    assert!(mean >= MEAN_NDCG_MIN, "{told}");
-    assert!(judged.iter().all(|(gain, _)| *gain >= QUERY_NDCG_MIN), "{told}");
+    assert!(mean >= MEAN_NDCG_MIN, "{reported}");
+    assert!(judged.iter().all(|(gain, _)| *gain >= QUERY_NDCG_MIN), "{reported}");
 }
 
 /// Returns the normalized gain of one query line, and a description of its results.
@@ -55,10 +55,11 @@ fn score_query(index: &Index, catalog: &TestCatalog, line: &str) -> (f64, String
     query.limit = NDCG_CUTOFF;
     let results = index.search(&query, None).unwrap();
     let found: Vec<&str> = results.hits.iter().map(|hit| catalog.name_for_key(hit.key)).collect();
-    let told = |gain: f64| format!("{gain:.3} {asked:?} ({:?}) finds {}", results.effort, found.join(", "));
+    let reported =
+        |gain: f64| format!("{gain:.3} {asked:?} ({:?}) finds {}", results.effort, found.join(", "));
     if expected.trim() == "nothing" {
         let gain = if found.is_empty() { 1.0 } else { 0.0 };
-        return (gain, told(gain));
+        return (gain, reported(gain));
     }
     let grades: BTreeMap<&str, i32> = expected
         .split(',')
@@ -72,7 +73,7 @@ fn score_query(index: &Index, catalog: &TestCatalog, line: &str) -> (f64, String
     best.sort_unstable_by(|a, b| b.cmp(a));
     let gain = discounted_cumulative_gain(found.iter().map(|id| grades.get(id).copied().unwrap_or(0)))
         / discounted_cumulative_gain(best);
-    (gain, told(gain))
+    (gain, reported(gain))
 }
 
 fn discounted_cumulative_gain(grades: impl IntoIterator<Item = i32>) -> f64 {

@@ -301,7 +301,7 @@ fn run_in_process(seed: u64, options: &Options) -> anyhow::Result<bool> {
     let recovery = (options.recovery || bug.is_some())
         .then_some(recovery::Scenario { has_box_office: options.box_office, bug });
     let commerce = options.commerce;
-    let is_told = options.trace;
+    let prints_trace = options.trace;
     anyhow::ensure!(
         !commerce || office.is_none() || recovery.is_some(),
         "--commerce combines with a box office only in --recovery"
@@ -312,7 +312,7 @@ fn run_in_process(seed: u64, options: &Options) -> anyhow::Result<bool> {
     // Use a new thread, so that its `HashMap` hash keys are drawn from the seeded generator.
     let run =
         std::thread::Builder::new().name("cluster".to_owned()).stack_size(16 << 20).spawn(move || {
-            let options = world::Options { wishes, sabotage, office, recovery, commerce, is_told };
+            let options = world::Options { wishes, sabotage, office, recovery, commerce, prints_trace };
             let outcome = match script {
                 _ if is_self_repair => return self_repair::run(seed, options, repair_bug),
                 Some(script) => script.run(seed, options),

@@ -115,7 +115,7 @@ fn cash_sale(plan: &OrderPlan) -> Operation {
         options: None,
     };
     let tender = Tender::Cash { given: None };
-    Operation::Trade(Box::new(TillTransaction { sale: Some(sale), back: None, tender, expected: None }))
+    Operation::Transact(Box::new(TillTransaction { sale: Some(sale), back: None, tender, expected: None }))
 }
 
 fn office_outcome(outcome: Outcome) -> anyhow::Result<OfficeOutcome> {

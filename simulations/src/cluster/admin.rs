@@ -188,11 +188,11 @@ impl AdminClient {
     }
 
     /// Performs one operator action.
-    pub(crate) async fn perform(mut self, duty: OperatorAction) {
+    pub(crate) async fn perform(mut self, role: OperatorAction) {
         let stage = Arc::clone(&self.visitor.public.stage);
-        stage.mark_busy(&self.visitor.name, format!("{duty:?}"));
-        note!(self.visitor.public.trace, "operator: {duty:?}");
-        let done = match duty.clone() {
+        stage.mark_busy(&self.visitor.name, format!("{role:?}"));
+        note!(self.visitor.public.trace, "operator: {role:?}");
+        let done = match role.clone() {
             OperatorAction::Drain { node, for_ms } => self.drain_node(node, for_ms).await,
             OperatorAction::Reshuffle { group, replicas } => {
                 // The directory may reject this, because nodes may have been removed.
@@ -221,9 +221,9 @@ impl AdminClient {
             self.visitor
                 .public
                 .auditor
-                .record_violation(format!("an operator action never completed: {duty:?}"));
+                .record_violation(format!("an operator action never completed: {role:?}"));
         }
-        note!(self.visitor.public.trace, "operator: finished {duty:?}");
+        note!(self.visitor.public.trace, "operator: finished {role:?}");
         stage.mark_idle(&self.visitor.name);
     }
 
@@ -231,7 +231,7 @@ impl AdminClient {
     async fn promote_standby(&mut self, venue: u32, preferred: NodeId) -> Option<()> {
         for by in std::iter::once(preferred).chain(REGIONAL_NODES) {
             let result = self.send_directory_command(Command::Seize { venue, to: GroupId(by.0), by }).await?;
-            if !matches!(result, Err(marquee_state::directory::Refusal::UnfitSuccessor)) {
+            if !matches!(result, Err(marquee_state::directory::Refusal::InvalidSuccessor)) {
                 return result.ok().map(drop);
             }
         }

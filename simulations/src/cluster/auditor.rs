@@ -459,10 +459,10 @@ impl Auditor {
         let histories = self.books.lock().histories.clone();
         for ((performance, seat), history) in histories {
             if !is_linearizable(&history) {
-                let told: Vec<_> = history.iter().map(|operation| format!("{operation:?}")).collect();
-                let told = told.join("\n    ");
+                let reported: Vec<_> = history.iter().map(|operation| format!("{operation:?}")).collect();
+                let reported = reported.join("\n    ");
                 self.record_violation(format!(
-                    "seat {seat} of {performance} is not linearizable:\n    {told}"
+                    "seat {seat} of {performance} is not linearizable:\n    {reported}"
                 ));
             }
         }

@@ -172,7 +172,7 @@ pub(super) fn have_same_index(world: &World) -> bool {
 
 /// Describes each replica's progress.
 fn describe_progress(world: &World) -> String {
-    let told = voters_by_group(world).into_iter().flat_map(|(group, replicas)| {
+    let reported = voters_by_group(world).into_iter().flat_map(|(group, replicas)| {
         replicas.into_iter().map(move |(node, replica)| {
             let metrics = replica.group().metrics();
             let lags = replica.group().replica_lags();
@@ -182,7 +182,7 @@ fn describe_progress(world: &World) -> String {
             format!("group {group} on node {node}: applied {applied} of {last}, term {term}, lags {lags:?}")
         })
     });
-    told.collect::<Vec<_>>().join("; ")
+    reported.collect::<Vec<_>>().join("; ")
 }
 
 fn have_same_catalog(world: &World) -> bool {
@@ -194,14 +194,14 @@ fn have_same_catalog(world: &World) -> bool {
 fn catalog_difference(world: &World) -> Option<String> {
     let lives =
         world.sites.iter().filter_map(|(node, site)| Some((node, site.life.as_ref()?.seen.context()?)));
-    let told: Vec<_> = lives
+    let reported: Vec<_> = lives
         .map(|(node, context)| (node, describe_catalog(world, &context.copy, &context.views.current())))
         .collect();
-    let Some((first, expected)) = told.first() else { return Some("no node is running".to_owned()) };
+    let Some((first, expected)) = reported.first() else { return Some("no node is running".to_owned()) };
     if let Some(unknown) = expected.iter().find(|line| line.ends_with(" None")) {
         return Some(format!("{first} lacks {unknown}"));
     }
-    let (node, differing) = told.iter().find(|(_node, here)| here != expected)?;
+    let (node, differing) = reported.iter().find(|(_node, here)| here != expected)?;
     let other = differing.iter().find(|line| !expected.contains(line));
     let lost = expected.iter().find(|line| !differing.contains(line));
     Some(format!("{node} has {other:?} where {first} has {lost:?}"))

@@ -292,9 +292,9 @@ impl Plan {
     /// options initialize the cluster. Nodes at the first feature level all need the same options.
     #[must_use]
     pub(crate) fn ledger_options(&self, node: NodeId, mut dice: SeededRng) -> marquee_ledger::Options {
-        let usual = marquee_ledger::Options::default();
+        let default = marquee_ledger::Options::default();
         if self.begins_earlier || node == NodeId(1) {
-            return usual;
+            return default;
         }
         marquee_ledger::Options {
             keys_max: dice.between(2, 4_000) as usize,
@@ -430,9 +430,9 @@ mod tests {
 
     #[test]
     fn plans_depend_only_on_the_seed() {
-        let told = |seed| format!("{:?}", Plan::new(seed, PlanConstraints::default()));
-        assert_eq!(told(1), told(1));
-        assert_ne!(told(1), told(2));
+        let reported = |seed| format!("{:?}", Plan::new(seed, PlanConstraints::default()));
+        assert_eq!(reported(1), reported(1));
+        assert_ne!(reported(1), reported(2));
     }
 
     #[test]

@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use marquee_cluster::replica::Replica;
 use marquee_ledger::box_office::till::{RequestedSeats, Tender};
-use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTransaction, TillBasket};
 use marquee_ledger::command::{SeatOrArea, Secret, Selection};
 use marquee_ledger::gift_cards::{Card, CardAction, CardCommand, CardTerms};
 use marquee_ledger::ids::CardId;
@@ -93,7 +93,7 @@ impl Season {
         let prices = vec![PackagePrice::new("all".to_owned(), "all".to_owned(), 4_000)];
         let mut definition = PackageDefinition::new(
             "Series".to_owned(),
-            PackageKind::Series,
+            PackageKind::Fixed,
             season.performances().to_vec(),
             prices,
         );
@@ -173,12 +173,12 @@ impl Season {
         sale.buyer.name.clone_from(&name);
         let request = TillBasket::new(
             till,
-            BasketTrade::Sale(sale),
+            BasketTransaction::Sale(sale),
             Tender::Cash { given: None },
             secret,
             "Kim".to_owned(),
         );
-        let result = client.submit(Command::TradeAtTill(Box::new(request))).await?;
+        let result = client.submit(Command::TransactAtTill(Box::new(request))).await?;
         client.public.stage.mark_idle(&client.name);
         if result.is_ok() {
             let mut records = self.records.lock();

@@ -275,7 +275,7 @@ pub(super) fn detect_situations(world: &World, leaders: &BTreeMap<GroupId, Group
     for (node, replica) in world.replicas() {
         let group = replica.group();
         let standing = group.metrics().standing;
-        Situation::ReplicaDiverged.record_if(matches!(standing, DivergenceStatus::Parted { .. }));
+        Situation::ReplicaDiverged.record_if(matches!(standing, DivergenceStatus::Diverged { .. }));
         Situation::NoMajorityState.record_if(matches!(standing, DivergenceStatus::NoMajority { .. }));
         let Some(leader) = leaders.get(&replica.id()) else { continue };
         let is_too_slow = leader.replica.group().timeouts().heartbeat > group.timeouts().election_min;

@@ -24,15 +24,15 @@ struct TraceState {
     hasher: blake3::Hasher,
     lines: u64,
     now_ms: u64,
-    is_told: bool,
+    prints_trace: bool,
 }
 
 impl Trace {
     /// Creates an empty trace. If `is_told` is set, lines are also printed to standard output.
     #[must_use]
-    pub(crate) fn new(is_told: bool) -> Self {
+    pub(crate) fn new(prints_trace: bool) -> Self {
         let hasher = blake3::Hasher::new();
-        Self(Arc::new(Mutex::new(TraceState { hasher, lines: 0, now_ms: 0, is_told })))
+        Self(Arc::new(Mutex::new(TraceState { hasher, lines: 0, now_ms: 0, prints_trace })))
     }
 
     /// Sets the timestamp for subsequent lines.
@@ -47,7 +47,7 @@ impl Trace {
         let line = format!("{:>8} {line}\n", inner.now_ms);
         inner.hasher.update(line.as_bytes());
         inner.lines += 1;
-        if inner.is_told {
+        if inner.prints_trace {
             // Ignore write errors: the pipe may be closed.
             let _written = std::io::stdout().write_all(line.as_bytes());
         }

@@ -69,7 +69,7 @@ pub struct Options {
     /// Whether to run the commerce scenario instead of the customer workload. In the recovery scenario, it adds documents.
     pub commerce: bool,
     /// Whether to print the trace while running.
-    pub is_told: bool,
+    pub prints_trace: bool,
 }
 
 /// The result of running a seed.
@@ -266,7 +266,7 @@ pub(crate) struct World {
 
 impl World {
     pub(super) fn new(seed: u64, plan: Plan, options: Options) -> std::io::Result<Self> {
-        let trace = Trace::new(options.is_told);
+        let trace = Trace::new(options.prints_trace);
         let mut dice = SeededRng::new(seed ^ 0x5eed);
         let network = MemoryNetwork::with_conditions(NetworkConditions::new(seed, plan.link));
         let gateway = SimulatedGateway::new(dice.fork(1), plan.gateway_lost_per_mille);
@@ -373,9 +373,9 @@ impl World {
     }
 
     /// Starts an operator action in the background.
-    pub(super) fn spawn_operator_action(&mut self, duty: OperatorAction) {
+    pub(super) fn spawn_operator_action(&mut self, role: OperatorAction) {
         let director = self.new_admin_client();
-        self.outside.spawn(director.perform(duty));
+        self.outside.spawn(director.perform(role));
     }
 
     /// Sends a request to one node in the next step, and ignores the response.

@@ -122,7 +122,7 @@ async fn sell(
     faults: &[(Fault, u32)],
     buyers: usize,
     options: SaleOptions,
-    mut tell: impl FnMut(String),
+    mut notify: impl FnMut(String),
 ) -> anyhow::Result<FailoverReport> {
     let fleet = Fleet::start(program, NODE_COUNT, data).await?;
     let mut organizer = fleet.organizer(1).await?;
@@ -149,14 +149,14 @@ async fn sell(
     let mut outages = Vec::new();
     for (fault, times) in faults {
         if fault.cuts_links() && !sale.fleet.network().can_cut_links() {
-            tell(format!("{fault:?}: skipped, because cutting links requires network namespaces and nft"));
+            notify(format!("{fault:?}: skipped, because cutting links requires network namespaces and nft"));
             continue;
         }
         let mut outage = Outage { fault: *fault, held_ms: Vec::new(), booked_ms: Vec::new() };
         for round in 1..=*times {
             let after = sale.measure_outage(*fault).await.with_context(|| format!("{fault:?} {round}"))?;
             let [held, booked] = after.map(|after| u64::try_from(after.as_millis()).unwrap_or(u64::MAX));
-            tell(format!(
+            notify(format!(
                 "{fault:?} {round}/{times}: first hold after {held} ms, first booking after {booked} ms"
             ));
             outage.held_ms.push(held);
@@ -167,7 +167,7 @@ async fn sell(
         outages.push(outage);
     }
     if options.browsers > 0 {
-        tell(format!("{} browsers reached their booking page", sale.browser_orders.len()));
+        notify(format!("{} browsers reached their booking page", sale.browser_orders.len()));
     }
     sale.finish(outages, performances).await
 }

@@ -54,7 +54,7 @@ pub async fn run_moves(
     data: &Path,
     calm: u32,
     buyers: usize,
-    mut tell: impl FnMut(String),
+    mut notify: impl FnMut(String),
 ) -> anyhow::Result<MoveReport> {
     let fleet = Fleet::start(program, NODE_COUNT, data).await?;
     let mut organizer = fleet.organizer(1).await?;
@@ -71,13 +71,13 @@ pub async fn run_moves(
     let mut outages_ms = Vec::new();
     for _move in 0..calm {
         let frozen = tour.move_undisturbed().await?;
-        tell(format!("moved: sales were frozen for {frozen} ms"));
+        notify(format!("moved: sales were frozen for {frozen} ms"));
         frozen_ms.push(frozen);
     }
     for after in KILL_DELAYS_MS.map(Duration::from_millis) {
         let outage = tour.move_and_kill(after).await.with_context(|| format!("killed after {after:?}"))?;
         let outage = u64::try_from(outage.as_millis()).unwrap_or(u64::MAX);
-        tell(format!("leader killed after {after:?}: sales resumed after {outage} ms"));
+        notify(format!("leader killed after {after:?}: sales resumed after {outage} ms"));
         outages_ms.push(outage);
     }
     tour.finish(frozen_ms, outages_ms, performances).await
@@ -113,8 +113,8 @@ impl MoveRun {
         let mut operator = self.fleet.operator(through).await?;
         let path = format!("/v1/cluster/venues/{}/move", self.venue);
         let form = json!({ "to": format!("n{}", self.next_owner()) });
-        let told: Value = operator.call("POST", &path, Some(&form)).await?;
-        ensure!(told["decided"] == true, "the move was not started: {told}");
+        let reported: Value = operator.call("POST", &path, Some(&form)).await?;
+        ensure!(reported["decided"] == true, "the move was not started: {reported}");
         Ok(())
     }
 
@@ -126,8 +126,8 @@ impl MoveRun {
         let to = format!("g{}", self.next_owner());
         let looked = poll_until("the venue's move", async || {
             let look: Value = operator.call("GET", &path, None).await.ok()?;
-            let is_told = !is_calm || look["frozen_ms"].is_u64();
-            (look["group"] == to.as_str() && look["moving_to"].is_null() && is_told).then_some(look)
+            let prints_trace = !is_calm || look["frozen_ms"].is_u64();
+            (look["group"] == to.as_str() && look["moving_to"].is_null() && prints_trace).then_some(look)
         });
         looked.await
     }

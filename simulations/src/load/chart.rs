@@ -92,8 +92,8 @@ impl Panel {
 
     fn draw(&self, name: &str, counts: &LoadStats, svg: &mut String) {
         let title_y = self.top - 22.0;
-        let told = format!("{name}: {:.0}/s, latency in ms", counts.per_second());
-        draw_text(svg, MARGIN_LEFT, title_y, "title", "start", &told);
+        let reported = format!("{name}: {:.0}/s, latency in ms", counts.per_second());
+        draw_text(svg, MARGIN_LEFT, title_y, "title", "start", &reported);
         for (nth, (line, class, _value)) in LINES.iter().enumerate() {
             draw_text(svg, WIDTH - MARGIN_RIGHT - 70.0 * (2 - nth) as f64, title_y, class, "end", line);
         }

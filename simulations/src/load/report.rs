@@ -231,9 +231,9 @@ mod tests {
         let lost = Findings { lost: 1, examples: vec!["gone".to_owned()], ..Findings::default() };
         let report = Report::new(vec![scenario("rush", Findings::default()), scenario("holds", lost)]);
         assert!(!report.is_correct());
-        let mut told = Vec::new();
-        report.write(&mut told).unwrap();
-        let told = String::from_utf8(told).unwrap();
-        assert!(told.contains("holds: FAILED: gone") && told.contains("lost 1"), "{told}");
+        let mut reported = Vec::new();
+        report.write(&mut reported).unwrap();
+        let reported = String::from_utf8(reported).unwrap();
+        assert!(reported.contains("holds: FAILED: gone") && reported.contains("lost 1"), "{reported}");
     }
 }

@@ -42,7 +42,7 @@ pub struct ScaleMeasurement {
     /// Time until all nodes knew each other, after a simultaneous start.
     pub formed_s: f64,
     /// Time until a value gossiped by one node reached all nodes.
-    pub told_s: f64,
+    pub gossip_s: f64,
     /// Median time until a change published at the leader reached half of the nodes.
     pub half_s: f64,
     /// Like [`half_s`](Self::half_s), for 99 % of the nodes.
@@ -105,13 +105,13 @@ impl FeedSink for ArrivalTimes {
 ///
 /// # Errors
 /// Fails if a phase times out or a store cannot be created.
-pub fn measure(nodes: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Result<ScaleMeasurement> {
+pub fn measure(nodes: u64, seed: u64, notify: impl Fn(&str)) -> anyhow::Result<ScaleMeasurement> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_time().start_paused(true).build()?;
-    runtime.block_on(measure_all(nodes, seed, tell))
+    runtime.block_on(measure_all(nodes, seed, notify))
 }
 
-async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Result<ScaleMeasurement> {
+async fn measure_all(count: u64, seed: u64, notify: impl Fn(&str)) -> anyhow::Result<ScaleMeasurement> {
     let network = WorldNetwork::new(seed);
     let delivery = tokio::spawn(network.clone().deliver());
     let arrivals = Arc::<ArrivalTimes>::default();
@@ -123,14 +123,14 @@ async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Resu
     // Check the lengths first, because reading every member at every node takes quadratic time.
     let is_formed = || nodes.values().all(knows_all) && nodes.values().all(sees_all_active);
     let formed = wait_until("all nodes know each other", is_formed).await?;
-    tell(&format!("{count} nodes know each other after {:.1} s", formed.as_secs_f64()));
+    notify(&format!("{count} nodes know each other after {:.1} s", formed.as_secs_f64()));
     // Start the changes now: by the time that one value has reached every node, gossip is in its steady state.
     let mut exchanges = JoinSet::new();
     for (number, node) in &nodes {
         exchanges.spawn(periodic::change_gossip_values(NodeId(*number), node.gossip.clone()));
     }
-    let told = measure_gossip(&nodes).await?;
-    tell(&format!("gossip reaches all nodes after {:.1} s", told.as_secs_f64()));
+    let gossiped = measure_gossip(&nodes).await?;
+    notify(&format!("gossip reaches all nodes after {:.1} s", gossiped.as_secs_f64()));
 
     for (number, node) in &nodes {
         exchanges.spawn(periodic::send_heartbeats(network.clone(), NodeId(*number), count));
@@ -158,7 +158,7 @@ async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Resu
         handshake_bytes: per_node(costs.handshake_bytes, IDLE_DURATION),
         keep_alive_bytes: per_node(costs.keep_alive_bytes, IDLE_DURATION),
     };
-    tell(&format!("an idle node has {:.0} connections", connections.mean));
+    notify(&format!("an idle node has {:.0} connections", connections.mean));
     // The remaining phases do not depend on these exchanges, which take most of the simulation's CPU time.
     exchanges.shutdown().await;
 
@@ -173,15 +173,15 @@ async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Resu
     let bytes_per_change = (feed(TrafficKind::FeedBroadcast) + feed(TrafficKind::FeedPull))
         * time.as_secs_f64()
         / CHANGE_COUNT as f64;
-    tell(&format!("a change reaches all nodes after {:.2} s", spread.all_s));
+    notify(&format!("a change reaches all nodes after {:.2} s", spread.all_s));
 
     let (suspected, down) = measure_failure_detection(&network, &mut nodes, count).await?;
-    tell(&format!("a failed node is suspected after {suspected:?} and marked down after {down:?}"));
+    notify(&format!("a failed node is suspected after {suspected:?} and marked down after {down:?}"));
     delivery.abort();
     Ok(ScaleMeasurement {
         nodes: count,
         formed_s: formed.as_secs_f64(),
-        told_s: told.as_secs_f64(),
+        gossip_s: gossiped.as_secs_f64(),
         half_s: spread.half_s,
         most_s: spread.most_s,
         all_s: spread.all_s,
@@ -246,12 +246,12 @@ async fn wait_until(what: &str, is_so: impl Fn() -> bool) -> anyhow::Result<Dura
 }
 
 async fn measure_gossip(nodes: &BTreeMap<u64, Node>) -> anyhow::Result<Duration> {
-    let Some((number, teller)) = nodes.last_key_value() else { anyhow::bail!("there are no nodes") };
-    teller.gossip.set("marker", "42".to_owned());
+    let Some((number, notifier)) = nodes.last_key_value() else { anyhow::bail!("there are no nodes") };
+    notifier.gossip.set("marker", "42".to_owned());
     let hears = |node: &Node| {
-        let told = node.gossip.watch_values();
-        let told = told.borrow();
-        told.get(&NodeId(*number)).is_some_and(|values| values.contains_key("marker"))
+        let gossiped = node.gossip.watch_values();
+        let gossiped = gossiped.borrow();
+        gossiped.get(&NodeId(*number)).is_some_and(|values| values.contains_key("marker"))
     };
     wait_until("all nodes have the gossiped value", || nodes.values().all(hears)).await
 }

@@ -26,14 +26,14 @@ pub fn plot_times(measured: &[ScaleMeasurement]) -> String {
     let spread: [Line<'_>; 3] =
         [("50 %", &|at| at.half_s), ("99 %", &|at| at.most_s), ("all", &|at| at.all_s)];
     let death: [Line<'_>; 2] = [("suspected", &|at| at.suspected_s), ("down at 99 %", &|at| at.down_s)];
-    let told: [Line<'_>; 2] = [("gossip reaches all", &|at| at.told_s), ("formed", &|at| at.formed_s)];
+    let reported: [Line<'_>; 2] = [("gossip reaches all", &|at| at.gossip_s), ("formed", &|at| at.formed_s)];
     draw(
         "Propagation time by cluster size",
         measured,
         &[
             ("Catalog change: seconds to reach 50 %, 99 % and all of the nodes", &spread),
             ("Node failure: seconds until first suspected and until 99 % mark it down", &death),
-            ("Gossip and cluster formation: seconds", &told),
+            ("Gossip and cluster formation: seconds", &reported),
         ],
     )
 }
@@ -131,7 +131,7 @@ mod tests {
         let at = |nodes: u64| ScaleMeasurement {
             nodes,
             formed_s: 1.0,
-            told_s: 2.0,
+            gossip_s: 2.0,
             half_s: 0.1,
             most_s: 0.3,
             all_s: 0.4,

@@ -25,7 +25,7 @@ use marquee_state::catalog::entity::{
     EntityMetadata, Event, EventDetails, EventKind, HoldTimeouts, Performance, Point, Schedule, TermsOfSale,
     Venue, VenueDetails, VenueKind,
 };
-use marquee_state::machine::{ChangePublisher as _, PublicChange, PublicExtensions};
+use marquee_state::machine::{ChangePublisher as _, PublicChange, PublicSupplements};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -206,7 +206,7 @@ fn inject_catalog(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
         stamp += 1;
         changes.push((stamp, PublicChange::Catalog(change)));
         if changes.len() == CHANGES_PER_BATCH || is_last {
-            spread.committed(REMOTE_GROUP, std::mem::take(&mut changes), &PublicExtensions::default());
+            spread.committed(REMOTE_GROUP, std::mem::take(&mut changes), &PublicSupplements::default());
         }
     };
     for shown in catalog.venues() {
@@ -262,7 +262,7 @@ fn to_catalog_venue(venue: &catalog::Venue) -> Venue {
         time_zone: "America/Chicago".to_owned(),
         tax: None,
     };
-    Venue { id: VenueId(venue.id), stamp: initial_stamp(), facts, pictures: Vec::new(), relocated_ms: None }
+    Venue { id: VenueId(venue.id), stamp: initial_stamp(), facts, images: Vec::new(), relocated_ms: None }
 }
 
 fn to_catalog_event(event: catalog::Event) -> Event {

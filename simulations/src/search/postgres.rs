@@ -83,7 +83,7 @@ pub struct PostgresMeasurement {
 pub fn measure(
     catalog: &Catalog,
     questions: &[SearchQuery],
-    tell: impl Fn(&str),
+    describe: impl Fn(&str),
 ) -> anyhow::Result<PostgresMeasurement> {
     let server = Server::start()?;
     let mut connection = server.connect()?;
@@ -91,12 +91,12 @@ pub fn measure(
     let began = Instant::now();
     load_catalog(&mut connection, catalog)?;
     let loading = began.elapsed();
-    tell("loaded");
+    describe("loaded");
     let began = Instant::now();
     connection.batch_execute(CREATE_INDEXES_SQL)?;
     connection.batch_execute("VACUUM ANALYZE")?;
     let indexing = began.elapsed();
-    tell("indexed");
+    describe("indexed");
     let mut asked = Vec::new();
     let ways: [(QueryKind, SqlBuilder); 5] = [
         (QueryKind::TextPlaceDate, filtered_text_sql),
@@ -113,7 +113,7 @@ pub fn measure(
                 Ok(answer.iter().filter(|message| matches!(message, SimpleQueryMessage::Row(_))).count())
             })?,
         ));
-        tell(way.name());
+        describe(way.name());
     }
     let sizes = "SELECT pg_total_relation_size('documents') + pg_total_relation_size('performances')
         + pg_total_relation_size('names')";

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { test } from "node:test";
 
 import { Gate } from "../../../node/pages/assets/door/gate.js";
-import { Failed } from "../../../node/pages/assets/door/line.js";
+import { Failed } from "../../../node/pages/assets/door/client.js";
 import { Lists } from "../../../node/pages/assets/door/lists.js";
 import { barcodeReadings } from "../../../node/pages/assets/door/readings.js";
 

@@ -71,7 +71,7 @@ pub(crate) fn file_seeds() -> Vec<Vec<u8>> {
         BackupRecord::Group(header.clone()),
         BackupRecord::Rows(chunks[0].clone()),
         BackupRecord::GroupEnd(GroupAudit::default()),
-        BackupRecord::Picture(Bytes::from_static(b"image")),
+        BackupRecord::Image(Bytes::from_static(b"image")),
         BackupRecord::Coverage(BackupCoverage::default()),
         BackupRecord::End,
     ];

@@ -69,11 +69,11 @@ async fn backup_of_a_running_node_can_be_restored() {
     let back_up = ["backup", "--data", data.to_str().unwrap(), "--json", "--to", copy.to_str().unwrap()];
     let made = run(&back_up).await;
     assert!(made.status.success(), "{}", decode_utf8(&made.stderr));
-    let told: Value = serde_json::from_slice(&made.stdout).unwrap();
+    let reported: Value = serde_json::from_slice(&made.stdout).unwrap();
     assert_eq!(
-        (&told["groups"]["g1"]["tickets_valid"], &told["key_made"]),
+        (&reported["groups"]["g1"]["tickets_valid"], &reported["key_made"]),
         (&json!(3), &json!(true)),
-        "{told}"
+        "{reported}"
     );
     let after = buy(&demo.guest(), &stage, 2).await;
     let again = run(&back_up).await;
@@ -262,8 +262,8 @@ async fn last_of_three_nodes_is_recovered_and_the_lost_nodes_stay_out() {
     fleet.kill(3).unwrap();
     let settings = fleet.settings(1);
     let recover = ["cluster", "recover", "--config", settings.as_str(), "--accept-loss"];
-    let told = fleet.run(1, &recover[..4], "").await.unwrap_err();
-    assert!(format!("{told:?}").contains("Nothing was changed"), "{told:?}");
+    let reported = fleet.run(1, &recover[..4], "").await.unwrap_err();
+    assert!(format!("{reported:?}").contains("Nothing was changed"), "{reported:?}");
     fleet.run(1, &recover, "").await.unwrap();
     assert!(fleet.run(1, &recover, "").await.is_err(), "a second recovery is rejected");
     fleet.restart(1).await.unwrap();

@@ -12,7 +12,7 @@ async fn venue_moves_under_load_survive_leader_failures() {
     let program = Executable { file: binary_path(), before: Vec::new() };
     // Visible with `--nocapture`.
     #[allow(clippy::print_stderr, reason = "prints measurements for the developer")]
-    let tell = |words: String| eprintln!("{words}");
-    let moved = run_moves(program, folder.path(), 2, 4, tell).await.unwrap();
+    let notify = |words: String| eprintln!("{words}");
+    let moved = run_moves(program, folder.path(), 2, 4, notify).await.unwrap();
     assert!(moved.is_correct(), "{moved:?}");
 }

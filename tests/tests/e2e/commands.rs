@@ -78,9 +78,9 @@ async fn demo_prints_urls_and_logins_and_an_account_can_be_added() {
     let folder = create_temp_dir();
     let data = folder.path().join("data");
     let demo = DemoProcess::start(&data).await;
-    let told = demo.startup_info();
-    assert!(told["gateway"].as_str().unwrap().starts_with("http://127.0.0.1:"), "{told}");
-    assert!(told["nodes"][0]["pid"].as_u64().is_some(), "{told}");
+    let reported = demo.startup_info();
+    assert!(reported["gateway"].as_str().unwrap().starts_with("http://127.0.0.1:"), "{reported}");
+    assert!(reported["nodes"][0]["pid"].as_u64().is_some(), "{reported}");
     for role in ["customer", "organizer", "support", "operator"] {
         let roles = demo.signed_in(role).await.get("/v1/accounts/me").await.expect_status(200);
         let has_it = roles["roles"].as_array().unwrap().iter().any(|has| has == role);
@@ -160,7 +160,7 @@ async fn node_does_not_start_with_invalid_settings_or_missing_keys() {
     DemoProcess::start(&data).await.stop().await;
     std::fs::remove_dir_all(data.join("keys")).unwrap();
     let whole = format!("http.listen = '127.0.0.1:0'\nstorage.data_dir = {data:?}");
-    for (settings, more, told) in [
+    for (settings, more, reported) in [
         ("", &["--check"][..], "is empty"),
         ("logging.filter = 'inf0=='", &["--check"], "logging.filter"),
         (&whole, &[], "ticket"),
@@ -169,7 +169,7 @@ async fn node_does_not_start_with_invalid_settings_or_missing_keys() {
         std::fs::write(&file, settings).unwrap();
         let ended = run(&[&["serve", "--config", file.to_str().unwrap()], more].concat()).await;
         let words = decode_utf8(&ended.stderr);
-        assert!(!ended.status.success() && words.lines().last().unwrap().contains(told), "{words}");
+        assert!(!ended.status.success() && words.lines().last().unwrap().contains(reported), "{words}");
     }
 }
 

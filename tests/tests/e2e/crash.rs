@@ -115,11 +115,11 @@ impl BuyerPool {
             let stage = stage.clone();
             let bought = bought.clone();
             let another = another.clone();
-            let told = move || {
+            let reported = move || {
                 bought.fetch_add(1, Ordering::SeqCst);
                 another.notify_one();
             };
-            buyers.spawn(buy_until_crash(guest, stage, format!("{round}-{buyer}"), told));
+            buyers.spawn(buy_until_crash(guest, stage, format!("{round}-{buyer}"), reported));
         }
         Self { buyers, bought, another }
     }
@@ -146,7 +146,7 @@ async fn buy_until_crash(
     guest: Client,
     stage: Arc<TestVenue>,
     name: String,
-    told: impl Fn(),
+    reported: impl Fn(),
 ) -> (Vec<AcknowledgedSale>, Option<SavedRequest>) {
     let mut acknowledged = Vec::new();
     for nth in 0.. {
@@ -174,7 +174,7 @@ async fn buy_until_crash(
                 token: ordered["token"].as_str().unwrap().to_owned(),
                 seat: held["seats"][0]["id"].as_str().unwrap().to_owned(),
             });
-            told();
+            reported();
         }
     }
     (acknowledged, None)

@@ -12,14 +12,14 @@ const BUYER_COUNT: usize = 15;
 
 /// Returns the `Message-ID`s of the e-mails that the servers accepted, by buyer.
 fn message_ids_by_buyer(servers: &[MockSmtpServer]) -> BTreeMap<String, BTreeSet<String>> {
-    let mut letters: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-    for (_sender, letter) in servers.iter().flat_map(|server| server.taken.lock().clone()) {
-        let letter = String::from_utf8_lossy(&letter).replace("\r\n ", " ");
-        let header = |name: &str| letter.lines().find_map(|line| line.strip_prefix(name)).unwrap().to_owned();
-        letters.entry(header("To:")).or_default().insert(header("Message-ID:"));
+    let mut emails: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    for (_sender, email) in servers.iter().flat_map(|server| server.taken.lock().clone()) {
+        let email = String::from_utf8_lossy(&email).replace("\r\n ", " ");
+        let header = |name: &str| email.lines().find_map(|line| line.strip_prefix(name)).unwrap().to_owned();
+        emails.entry(header("To:")).or_default().insert(header("Message-ID:"));
     }
-    letters.retain(|to, _names| to.contains("buyer-"));
-    letters
+    emails.retain(|to, _names| to.contains("buyer-"));
+    emails
 }
 
 #[tokio::test]

@@ -83,25 +83,25 @@ pub(crate) fn create_temp_dir() -> TestDirectory {
 /// A `marquee demo` process with the sandbox gateway and an empty catalog.
 pub(crate) struct DemoProcess {
     process: Process,
-    told: Value,
+    startup: Value,
 }
 
 impl DemoProcess {
     /// Starts the demo on a data directory and waits until it is ready.
     pub(crate) async fn start(data: &Path) -> Self {
         let mut process = Process::empty_demo(&mut marquee(), data).unwrap();
-        let ready = move || Self { told: process.read_line().unwrap().parse().unwrap(), process };
+        let ready = move || Self { startup: process.read_line().unwrap().parse().unwrap(), process };
         tokio::task::spawn_blocking(ready).await.unwrap()
     }
 
     /// Returns the JSON that the process printed when it became ready.
     pub(crate) fn startup_info(&self) -> &Value {
-        &self.told
+        &self.startup
     }
 
     /// Returns the node's base URL.
     pub(crate) fn url(&self) -> &str {
-        self.told["nodes"][0]["http"].as_str().unwrap()
+        self.startup["nodes"][0]["http"].as_str().unwrap()
     }
 
     /// Returns an anonymous client.
@@ -111,7 +111,7 @@ impl DemoProcess {
 
     /// Returns a client signed in with the demo account for `role`.
     pub(crate) async fn signed_in(&self, role: &str) -> Client {
-        let accounts = self.told["accounts"].as_array().unwrap();
+        let accounts = self.startup["accounts"].as_array().unwrap();
         let login = accounts.iter().find(|account| account["role"] == role).unwrap();
         let email = login["email"].as_str().unwrap();
         let password = login["password"].as_str().unwrap();

@@ -40,7 +40,8 @@ pub enum DocumentCommand {
     Issue(Box<DocumentRequest>),
     /// Starts new series after the repair of a diverged replica, which is not a [rollback](crate::recovery::rollback). Idempotent.
     #[stored(since = 12, fields = 2)]
-    RestartSeries {
+    #[serde(rename = "RestartSeries")]
+    RestartSequence {
         /// The venue's number.
         venue: u32,
         /// Time of the diverged state's last entry, in Unix milliseconds.
@@ -251,10 +252,10 @@ pub(crate) struct OrderDocuments {
 /// The state of a venue's series. The last number of a series is the last key among its documents.
 #[derive(Default, Stored, Deserialize)]
 #[stored(since = 12, fields = 2)]
-pub(crate) struct DocumentSeries {
+pub(crate) struct NumberSequence {
     /// The organization at index `i` has the seller number `i + 1`.
     pub(crate) sellers: Vec<OrganizationId>,
-    /// The highest epoch of a [`DocumentCommand::RestartSeries`], or 0.
+    /// The highest epoch of a [`DocumentCommand::RestartSequence`], or 0.
     pub(crate) restarted_epoch: u64,
 }
 
@@ -264,7 +265,7 @@ impl DocumentCommand {
     pub fn partition(&self) -> u32 {
         match self {
             Self::Issue(request) => request.order.partition(),
-            Self::RestartSeries { venue, .. } => *venue,
+            Self::RestartSequence { venue, .. } => *venue,
         }
     }
 }
@@ -311,7 +312,7 @@ impl DocumentPaymentMethod {
     }
 }
 
-impl DocumentSeries {
+impl NumberSequence {
     pub(crate) fn seller_number(&self, organization: OrganizationId) -> Option<u32> {
         (1..).zip(&self.sellers).find(|(_number, known)| **known == organization).map(|found| found.0)
     }
@@ -401,7 +402,7 @@ impl Reader<'_> {
         limit: usize,
     ) -> Result<Vec<Document>, FatalError> {
         let office = OfficeId::for_venue(venue).0;
-        let series = self.read_office_record::<DocumentSeries>(office, 0)?;
+        let series = self.read_office_record::<NumberSequence>(office, 0)?;
         let Some(seller) = series.and_then(|series| series.seller_number(organization)) else {
             return Ok(Vec::new());
         };
@@ -421,7 +422,7 @@ impl Reader<'_> {
     pub fn venues_with_documents(&self) -> Result<Vec<u32>, FatalError> {
         let mut venues = Vec::new();
         for venue in self.with_office_table(crate::recovery::rollback::office_partitions)? {
-            if self.read_office_record::<DocumentSeries>(OfficeId::for_venue(venue).0, 0)?.is_some()
+            if self.read_office_record::<NumberSequence>(OfficeId::for_venue(venue).0, 0)?.is_some()
                 && self.migration_state(venue)?.is_selling()
             {
                 venues.push(venue);

@@ -35,7 +35,7 @@ pub struct NotADocumentNumber;
 
 impl DocumentNumber {
     /// Returns the number before the first one of the series that is open at `at_ms`.
-    pub(crate) fn series_start(venue: u32, seller: u32, epoch: u64, at_ms: u64, utc_offset_s: i32) -> Self {
+    pub(crate) fn sequence_start(venue: u32, seller: u32, epoch: u64, at_ms: u64, utc_offset_s: i32) -> Self {
         let year = year_of(at_ms.saturating_add_signed(i64::from(utc_offset_s) * 1_000));
         Self { venue, seller, year, epoch: epoch.min(EPOCH_MAX), sequence: 0 }
     }
@@ -97,7 +97,7 @@ mod tests {
     fn year_changes_at_local_midnight() {
         // 2029-01-01T00:00:00Z, after a leap year.
         let new_year_ms = 1_861_920_000_000;
-        let year = |at_ms, offset_s| DocumentNumber::series_start(7, 1, 0, at_ms, offset_s).year;
+        let year = |at_ms, offset_s| DocumentNumber::sequence_start(7, 1, 0, at_ms, offset_s).year;
         assert_eq!([year(new_year_ms - 1, 0), year(new_year_ms, 0)], [2028, 2029]);
         assert_eq!([year(new_year_ms - 1, 3_600), year(new_year_ms, -3_600)], [2029, 2028]);
     }

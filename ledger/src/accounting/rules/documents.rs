@@ -2,7 +2,7 @@
 
 use crate::accounting::documents::{
     Document, DocumentCommand, DocumentDetails, DocumentKind, DocumentLine, DocumentNumber, DocumentPayment,
-    DocumentPaymentMethod, DocumentRequest, DocumentSeries, MAX_CORRECTIONS, OrderDocuments, amounts,
+    DocumentPaymentMethod, DocumentRequest, MAX_CORRECTIONS, NumberSequence, OrderDocuments, amounts,
     read_document, read_order_documents,
 };
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
@@ -24,10 +24,10 @@ impl LedgerEntry<'_> {
     pub(crate) fn apply_document_command(&mut self, command: &DocumentCommand) -> CommandResult {
         match command {
             DocumentCommand::Issue(request) => self.issue_document(request),
-            DocumentCommand::RestartSeries { venue, epoch } => {
+            DocumentCommand::RestartSequence { venue, epoch } => {
                 let rows = &mut self.tables.offices;
                 let office = OfficeId::for_venue(*venue).0;
-                let mut series = rows.one::<DocumentSeries>(office, 0)?.unwrap_or_default();
+                let mut series = rows.one::<NumberSequence>(office, 0)?.unwrap_or_default();
                 series.restarted_epoch = series.restarted_epoch.max(*epoch);
                 rows.put_record(office, 0, &series)?;
                 Ok(Outcome::Done)
@@ -299,7 +299,7 @@ impl LedgerEntry<'_> {
         let organization = document.heading.organization;
         let office = OfficeId::for_venue(venue).0;
         let now_ms = self.at.now_ms;
-        let mut series = self.tables.offices.one::<DocumentSeries>(office, 0)?.unwrap_or_default();
+        let mut series = self.tables.offices.one::<NumberSequence>(office, 0)?.unwrap_or_default();
         let seller = match series.seller_number(organization) {
             Some(seller) => seller,
             None => {
@@ -310,7 +310,8 @@ impl LedgerEntry<'_> {
         };
         // Unlike the greater of the two epochs, their sum changes with every rollback, whatever the clocks said.
         let epoch = self.rollback_epoch(venue).saturating_add(series.restarted_epoch);
-        let start = DocumentNumber::series_start(venue, seller, epoch, now_ms, document.heading.utc_offset_s);
+        let start =
+            DocumentNumber::sequence_start(venue, seller, epoch, now_ms, document.heading.utc_offset_s);
         let end = DocumentNumber { sequence: u32::MAX, ..start };
         let last = self.tables.offices.items_down_from::<Document>(office, end.key(), 1)?.pop();
         let count = last.map_or(0, |key| key.saturating_sub(start.key()));

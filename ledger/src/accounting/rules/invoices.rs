@@ -3,7 +3,7 @@
 use super::documents::{DAY_MS, changes_recipient};
 use crate::accounting::documents::{
     Document, DocumentDetails, DocumentHeading, DocumentKind, DocumentNumber, DocumentPayment,
-    DocumentSeries, InvoiceRequest, InvoiceSettings, IssueMode, MAX_CORRECTIONS, MissingContent,
+    InvoiceRequest, InvoiceSettings, IssueMode, MAX_CORRECTIONS, MissingContent, NumberSequence,
     OrderDocuments, WaitingInvoice, read_document, read_order_documents,
 };
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
@@ -226,7 +226,7 @@ impl LedgerEntry<'_> {
     fn is_new_seller(&self, document: &Document) -> Result<bool, FatalError> {
         let venue = document.order.partition();
         let office = OfficeId::for_venue(venue).0;
-        let series = self.tables.offices.one::<DocumentSeries>(office, 0)?.unwrap_or_default();
+        let series = self.tables.offices.one::<NumberSequence>(office, 0)?.unwrap_or_default();
         let Some(seller) = series.seller_number(document.heading.organization) else { return Ok(true) };
         let start = DocumentNumber { venue, seller, year: 0, epoch: 0, sequence: 0 };
         let Some((_key, first)) = self.tables.offices.some::<Document>(office, start.key(), 1)?.pop() else {
@@ -258,16 +258,17 @@ impl LedgerEntry<'_> {
     fn till_recipient(&self, order: &Order) -> Result<Option<String>, FatalError> {
         let mut recipient = None;
         for (_at_ms, remark) in order.remarks() {
-            if matches!(remark.deed, OrderAction::BuyerChanged { .. }) {
+            if matches!(remark.action, OrderAction::BuyerChanged { .. }) {
                 return Ok(None);
             }
             if let (OrderAction::Sold, Some(Actor::Clerk { receipt: Some((till_id, number)), .. })) =
-                (&remark.deed, &remark.actor)
+                (&remark.action, &remark.actor)
                 && order.is_invoice()
                 && till_id.office() == order.performance.office()
                 && let Some(receipt) = self.tables.offices.one::<Receipt>(till_id.0, u128::from(*number))?
-                && let ReceiptEvent::Traded { sold: Some(sold), tender: till::Tender::Invoice { to }, .. } =
-                    receipt.event
+                && let ReceiptEvent::Transacted {
+                    sold: Some(sold), tender: till::Tender::Invoice { to }, ..
+                } = receipt.event
                 && sold.order == order.id
                 && !to.is_empty()
             {
@@ -307,7 +308,7 @@ impl LedgerEntry<'_> {
 }
 
 const fn may_be_paid(order: &Order) -> bool {
-    matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed)
+    matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Expired)
 }
 
 fn paid_at_ms(order: &Order) -> Option<u64> {
@@ -318,7 +319,7 @@ fn paid_at_ms(order: &Order) -> Option<u64> {
     }
     if order.is_on_invoice() {
         let payments =
-            order.remarks().filter(|(_at_ms, remark)| matches!(remark.deed, OrderAction::InvoicePaid(_)));
+            order.remarks().filter(|(_at_ms, remark)| matches!(remark.action, OrderAction::InvoicePaid(_)));
         return payments.map(|(at_ms, _remark)| at_ms).max();
     }
     order.capture_posting().filter(|_sale| order.amount_due() > 0).map(|sale| sale.at_ms)

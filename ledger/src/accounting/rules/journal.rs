@@ -32,7 +32,7 @@ impl LedgerEntry<'_> {
             None => accounting::read_head(&*self.tables.offices, scope)?,
         };
         let next = previous.map_or(1, |previous| previous.number.saturating_add(1));
-        let head = JournalHead::new(next.max(accounting::series_start(self.rollback_epoch(venue))), at_ms);
+        let head = JournalHead::new(next.max(accounting::sequence_start(self.rollback_epoch(venue))), at_ms);
         if previous.is_none_or(|previous| previous.day != head.day) {
             for boundary in previous.into_iter().chain([head]) {
                 self.tables.offices.put_record(scope, boundary.boundary_key(), &DayBoundary)?;

@@ -5,7 +5,7 @@ use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::box_office::OfficeRefusal;
 use crate::box_office::allotment::Allotment;
 use crate::box_office::till::Till;
-use crate::box_office::till_basket::ReceiptExtension;
+use crate::box_office::till_basket::ReceiptSupplement;
 use crate::change::OrderNotice;
 use crate::command::Outcome;
 use crate::error::FatalError;
@@ -35,7 +35,8 @@ impl LedgerEntry<'_> {
             till.unpaid.retain(|unpaid| (unpaid.receipt, unpaid.amount) != (receipt, amount));
             self.announce_confirmed_sale(id, &till, order)?;
             if self.level >= levels::CONFIRMATION_TIMES
-                && let Some(mut basket) = self.tables.offices.one::<ReceiptExtension>(id.0, receipt.into())?
+                && let Some(mut basket) =
+                    self.tables.offices.one::<ReceiptSupplement>(id.0, receipt.into())?
             {
                 basket.confirmed_at_ms = Some(self.at.now_ms);
                 self.tables.offices.put_record(id.0, receipt.into(), &basket)?;

@@ -17,7 +17,7 @@ impl LedgerEntry<'_> {
         let closed = match &receipt.event {
             ReceiptEvent::Opened | ReceiptEvent::Moved { .. } => None,
             ReceiptEvent::Closed { session } => Some(session),
-            ReceiptEvent::Traded { .. } | ReceiptEvent::HandedOut { .. } => return Ok(()),
+            ReceiptEvent::Transacted { .. } | ReceiptEvent::HandedOut { .. } => return Ok(()),
         };
         let office = till.office();
         let rows = &mut self.tables.offices;

@@ -16,12 +16,12 @@ use crate::store::rows::{MemberCreator, OfficeRows};
 impl LedgerEntry<'_> {
     pub(super) fn apply_member_command(&mut self, office: OfficeId, act: &MemberCommand) -> CommandResult {
         match act {
-            MemberCommand::Enrol { name, duty, invitation, permissions } => {
-                self.enroll_member(office, name, duty, *invitation, *permissions)
+            MemberCommand::Enrol { name, role, invitation, permissions } => {
+                self.enroll_member(office, name, role, *invitation, *permissions)
             }
             MemberCommand::SetPermissions(number, permissions) => {
                 let member = self.tables.offices.one::<Member>(office.0, (*number).into())?;
-                let clerk = member.filter(|member| matches!(member.duty, OfficeRole::Clerk { .. }));
+                let clerk = member.filter(|member| matches!(member.role, OfficeRole::Clerk { .. }));
                 let clerk =
                     Member { permissions: *permissions, ..clerk.ok_or_else(|| not_found_refusal("clerk"))? };
                 self.tables.offices.put_record(office.0, (*number).into(), &clerk)?;
@@ -73,11 +73,11 @@ impl LedgerEntry<'_> {
         &mut self,
         office: OfficeId,
         name: &str,
-        duty: &OfficeRole,
+        role: &OfficeRole,
         invitation: Option<u128>,
         permissions: ClerkPermissions,
     ) -> CommandResult {
-        match (duty, office.is_venue_office()) {
+        match (role, office.is_venue_office()) {
             (OfficeRole::Scanner { .. }, false) | (OfficeRole::Reseller, true) => {
                 return Err(OfficeRefusal::OtherOffice.into());
             }
@@ -98,7 +98,7 @@ impl LedgerEntry<'_> {
         let member = Member {
             number: self.numbers.id,
             name: name.to_owned(),
-            duty: duty.clone(),
+            role: role.clone(),
             invitation: invitation.map(|hash| HashedCredential { hash, until_ms }),
             keys: Vec::new(),
             permissions,

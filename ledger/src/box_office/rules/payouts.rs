@@ -1,7 +1,7 @@
 //! Refunds that a box office pays out, and their tax.
 
 use crate::apply::{ApplyError, LedgerEntry};
-use crate::box_office::till_basket::{OwedPayout, ReceiptExtension};
+use crate::box_office::till_basket::{OwedPayout, ReceiptSupplement};
 use crate::box_office::till_exchange::{PricedReturn, RefundSource};
 use crate::box_office::till_tax::{RefundTax, TaxShares};
 use crate::change::OrderNotice;
@@ -112,14 +112,14 @@ impl LedgerEntry<'_> {
         }
         if !priced.cards.is_empty() {
             let cards = priced.cards.clone();
-            let extension = ReceiptExtension {
+            let supplement = ReceiptSupplement {
                 first_receipt: receipt,
                 last_receipt: receipt,
                 cards,
                 issued: None,
                 confirmed_at_ms: None,
             };
-            self.tables.offices.put_record(till.0, receipt.into(), &extension)?;
+            self.tables.offices.put_record(till.0, receipt.into(), &supplement)?;
         }
         let Some(tax) = self.tax_of_return(till, priced)? else { return Ok(()) };
         self.tables.offices.put_record(till.0, receipt.into(), &tax)

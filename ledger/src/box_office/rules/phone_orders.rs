@@ -136,9 +136,9 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         let mut deadline_ms = None;
         for (id, order) in orders {
-            let mut extension = self.load_extension(order)?;
-            extension.taken_by = Some(link.clerk.clone());
-            self.save_extension(order, &extension)?;
+            let mut supplement = self.load_supplement(order)?;
+            supplement.taken_by = Some(link.clerk.clone());
+            self.save_supplement(order, &supplement)?;
             // A free order is already booked.
             let Some(mut hold) = tables::read_hold(&*self.tables.holds, id.0)? else { continue };
             if !self.is_held_for_transfer(&hold)? {
@@ -166,7 +166,7 @@ impl LedgerEntry<'_> {
         hold.order = None;
         self.set_expiry(id, hold, link.expires_at_ms);
         self.save_hold(id, hold)?;
-        order.status = OrderStatus::Lapsed;
+        order.status = OrderStatus::Expired;
         self.save_order(&mut order)?;
         Ok(true)
     }

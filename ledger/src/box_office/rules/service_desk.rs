@@ -76,8 +76,8 @@ impl LedgerEntry<'_> {
             self.note_erased(Erased::OfficeRow);
         }
         if before != *note && self.has_after_sales_rules() {
-            let deed = OrderAction::DoorNoteChanged { is_blocked: note.is_blocked };
-            self.add_remark(&mut order, deed, &Cause { reason: &note.text, actor });
+            let action = OrderAction::DoorNoteChanged { is_blocked: note.is_blocked };
+            self.add_remark(&mut order, action, &Cause { reason: &note.text, actor });
             self.save_order(&mut order)?;
         }
         Ok(Outcome::Done)

@@ -57,7 +57,7 @@ impl LedgerEntry<'_> {
             clerk: settlement.clerk.clone(),
             currency: session.currency,
             amount,
-            event: ReceiptEvent::Traded {
+            event: ReceiptEvent::Transacted {
                 sold,
                 returned,
                 reason: String::new(),

@@ -18,7 +18,7 @@ use crate::orders::eligibility::{Action, Party, Prohibition};
 use crate::orders::history::{Actor, MAX_REMARKS, OrderAction};
 use crate::orders::order::OrderStatus;
 use crate::orders::rules::history::Cause;
-use crate::recovery::rollback::series_start;
+use crate::recovery::rollback::sequence_start;
 use crate::refusal::Refusal;
 use crate::store::rows::{BranchOrder, OfficeRows};
 
@@ -78,7 +78,7 @@ impl LedgerEntry<'_> {
         }
         let (currency, (amount, event)) = match (operation, till.session) {
             (Operation::Open(currency, float) | Operation::OpenWithRounding(currency, float, _), None) => {
-                till.sessions = till.sessions.max(series_start(self.rollback_epoch(id.partition()))) + 1;
+                till.sessions = till.sessions.max(sequence_start(self.rollback_epoch(id.partition()))) + 1;
                 (*currency, (check_cash_amount(*float)?, ReceiptEvent::Opened))
             }
             (Operation::Open(..) | Operation::OpenWithRounding(..), Some(_)) => {
@@ -86,7 +86,7 @@ impl LedgerEntry<'_> {
             }
             (
                 Operation::Move(..)
-                | Operation::Trade(_)
+                | Operation::Transact(_)
                 | Operation::Exchange(_)
                 | Operation::HandOut(_)
                 | Operation::Close(_),
@@ -102,12 +102,14 @@ impl LedgerEntry<'_> {
                 check_drawer_balance(&session, *amount)?;
                 (session.currency, (*amount, ReceiptEvent::Moved { reason: reason.clone() }))
             }
-            (Operation::Trade(trade), Some(session)) => {
-                (session.currency, self.apply_till_transaction(id, &mut till, &session, trade, &clerk)?)
-            }
-            (Operation::Exchange(trade), Some(session)) => {
-                (session.currency, self.apply_till_exchange(id, &mut till, &session, trade, &clerk)?)
-            }
+            (Operation::Transact(till_transaction), Some(session)) => (
+                session.currency,
+                self.apply_till_transaction(id, &mut till, &session, till_transaction, &clerk)?,
+            ),
+            (Operation::Exchange(till_transaction), Some(session)) => (
+                session.currency,
+                self.apply_till_exchange(id, &mut till, &session, till_transaction, &clerk)?,
+            ),
             (Operation::HandOut(order), Some(session)) => {
                 self.check_booked(id.office(), *order)?;
                 self.record_reprint(id.office(), *order, &clerk)?;

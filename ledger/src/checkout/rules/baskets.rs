@@ -52,7 +52,7 @@ impl LedgerEntry<'_> {
     }
 
     pub(crate) fn order_holds(&mut self, request: &BasketOrder) -> CommandResult {
-        let BasketOrder { holds: _, buyer, payment, campaign, cards: _, expected_rest: _, extension } =
+        let BasketOrder { holds: _, buyer, payment, campaign, cards: _, expected_rest: _, supplement } =
             request;
         let listed: Vec<_> = request.holds.iter().map(|entry| (entry.hold, entry.secret)).collect();
         if let [(id, secret)] = listed[..]
@@ -115,7 +115,7 @@ impl LedgerEntry<'_> {
         let mut ids: Vec<_> = orders.iter().map(|order| order.id).collect();
         let status = self.start_payment(orders, &mut holds, due, metadata)?;
         for id in &ids {
-            self.store_optional_data(*id, campaign.as_deref(), extension)?;
+            self.store_optional_data(*id, campaign.as_deref(), supplement)?;
         }
         if let Some(link) = link {
             self.start_link_payment(holds.iter().map(|(id, _hold)| *id).zip(ids.iter().copied()), &link)?;

@@ -6,7 +6,7 @@ use crate::apply::{CommandResult, LedgerEntry};
 use crate::catalog::terms::{RefundPolicy, Terms};
 use crate::change::OutboxTask;
 use crate::checkout::input::OrderDetails;
-use crate::checkout::order_input::{OrderPlacement, OrderSeats};
+use crate::checkout::order_input::{NewOrder, OrderSeats};
 use crate::command::{HoldRequest, Outcome, PaymentChoice, Secret};
 use crate::customers::marketing::MarketingChoice;
 use crate::error::FatalError;
@@ -17,10 +17,10 @@ use crate::levels;
 use crate::money::currency::Money;
 use crate::money::quote::quote;
 use crate::orders::order::{Buyer, Order, OrderStatus, PaymentStatus, Ticket, TicketStatus};
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::pricing::Pricing;
 use crate::privacy::rules::erased_tables::Erased;
-use crate::recovery::lost_payments::Purchase;
+use crate::recovery::lost_payments::LostPurchase;
 use crate::refusal::Refusal;
 use crate::reports::campaigns::Campaign;
 use crate::store::tables::order_key;
@@ -28,7 +28,7 @@ use crate::tickets::rules::check_name_count;
 use crate::waiting_room::RoomPass;
 
 impl LedgerEntry<'_> {
-    pub(crate) fn place_order(&mut self, placement: &OrderPlacement) -> CommandResult {
+    pub(crate) fn place_order(&mut self, placement: &NewOrder) -> CommandResult {
         match &placement.seats {
             OrderSeats::Held { hold, secret } => self.order_hold(placement, *hold, *secret, None),
             OrderSeats::New { request, pass } => self.hold_and_order(placement, request, pass.as_ref()),
@@ -37,7 +37,7 @@ impl LedgerEntry<'_> {
 
     pub(crate) fn order_hold(
         &mut self,
-        request: &OrderPlacement,
+        request: &NewOrder,
         id: HoldId,
         secret: Secret,
         cards: Option<&HoldCards>,
@@ -59,7 +59,7 @@ impl LedgerEntry<'_> {
         }
         self.check_whole_links([(id, &hold)].into_iter())?;
         let link = self.load_payment_link(id, &hold)?;
-        let OrderPlacement { buyer, payment, names, .. } = request;
+        let NewOrder { buyer, payment, names, .. } = request;
         check_name_count(names, hold.places.len())?;
         let proposed = ProposedOrder {
             performance: hold.performance,
@@ -77,7 +77,7 @@ impl LedgerEntry<'_> {
         // All checks passed; no rejection past this point.
         let outcome = self.make_order_with(cards, (id, hold), &more_customers, buyer, payment, details)?;
         if let Outcome::Ordered { order, .. } = outcome {
-            self.store_optional_data(order, request.campaign.as_deref(), &request.extension)?;
+            self.store_optional_data(order, request.campaign.as_deref(), &request.supplement)?;
             self.name_new_order(order, names)?;
         }
         if let (Some(link), Outcome::Ordered { order, .. }) = (link, &outcome) {
@@ -88,11 +88,11 @@ impl LedgerEntry<'_> {
 
     fn hold_and_order(
         &mut self,
-        placement: &OrderPlacement,
+        placement: &NewOrder,
         request: &HoldRequest,
         pass: Option<&RoomPass>,
     ) -> CommandResult {
-        let OrderPlacement { buyer, payment, names, .. } = placement;
+        let NewOrder { buyer, payment, names, .. } = placement;
         check_buyer(buyer)?;
         check_account(payment)?;
         let mut granted = self.validate_hold(request)?;
@@ -117,7 +117,7 @@ impl LedgerEntry<'_> {
         self.record_pass_hold(owner_holds, id)?;
         let outcome = self.make_order(id, hold, &more_customers, buyer, payment, details)?;
         if let Outcome::Ordered { order, .. } = outcome {
-            self.store_optional_data(order, placement.campaign.as_deref(), &placement.extension)?;
+            self.store_optional_data(order, placement.campaign.as_deref(), &placement.supplement)?;
             self.name_new_order(order, names)?;
         }
         Ok(outcome)
@@ -128,7 +128,7 @@ impl LedgerEntry<'_> {
         &mut self,
         order: OrderId,
         campaign: Option<&Campaign>,
-        input: &OrderExtension,
+        input: &OrderSupplement,
     ) -> Result<(), FatalError> {
         if let Some(campaign) = campaign {
             self.attribute_order(order, campaign)?;
@@ -136,11 +136,11 @@ impl LedgerEntry<'_> {
         if input.is_empty() {
             return Ok(());
         }
-        let mut extension = input.clone();
+        let mut supplement = input.clone();
         if self.level >= levels::WHOLE_PURCHASES {
-            extension = self.load_extension(order)?.with_input(extension);
+            supplement = self.load_supplement(order)?.with_input(supplement);
         }
-        self.save_extension(order, &extension)
+        self.save_supplement(order, &supplement)
     }
 
     pub(crate) fn make_order(
@@ -169,7 +169,7 @@ impl LedgerEntry<'_> {
         buyer: &Buyer,
         payment: &PaymentChoice,
         details: Option<Box<OrderDetails>>,
-    ) -> Result<(Order, Purchase), FatalError> {
+    ) -> Result<(Order, LostPurchase), FatalError> {
         let id = OrderId(self.next_id(hold.performance));
         let now_ms = self.at.now_ms;
         let steps = self.steps;
@@ -179,7 +179,7 @@ impl LedgerEntry<'_> {
         if let Some(connected) = &mut connected {
             connected.fee = steps.fee_below(connected, hold.amount_due());
         }
-        let purchase = Purchase {
+        let purchase = LostPurchase {
             performance: hold.performance,
             layout_version: terms.layout_version,
             hold: hold_id,
@@ -216,7 +216,7 @@ impl LedgerEntry<'_> {
         mut orders: Vec<Order>,
         holds: &mut [(HoldId, Hold)],
         due: i64,
-        metadata: Option<Purchase>,
+        metadata: Option<LostPurchase>,
     ) -> Result<OrderStatus, FatalError> {
         for (order, (_id, hold)) in orders.iter_mut().zip(&mut *holds) {
             let charged = if order.is_basket_member() { 0 } else { due };
@@ -283,7 +283,7 @@ impl LedgerEntry<'_> {
         order: &mut Order,
         holds: &[(HoldId, Hold)],
         due: i64,
-        mut metadata: Option<Purchase>,
+        mut metadata: Option<LostPurchase>,
     ) -> Result<u64, FatalError> {
         if let Some(metadata) =
             metadata.as_mut().filter(|_metadata| order.is_in_basket() || due < order.amount_due())
@@ -361,7 +361,7 @@ pub(crate) fn set_booked(order: &mut Order) {
 /// Returns an unpaid order that counts toward no ticket limit yet.
 pub(crate) fn new_order(
     id: OrderId,
-    purchase: &Purchase,
+    purchase: &LostPurchase,
     terms: &Terms,
     payment: &PaymentChoice,
     now_ms: u64,

@@ -42,7 +42,7 @@ impl LedgerEntry<'_> {
         for id in records.iter().filter_map(|record| record.order()) {
             let Some(mut order) = self.stored_order(id)? else { continue };
             let holders =
-                order.tickets.iter_mut().filter_map(|ticket| Some(&mut ticket.gift.as_mut()?.holder));
+                order.tickets.iter_mut().filter_map(|ticket| Some(&mut ticket.transferred.as_mut()?.holder));
             let mut has_changed = false;
             for holder in holders.filter(|holder| is_theirs(holder)) {
                 holder.email.clone_from(new_email);
@@ -177,9 +177,11 @@ impl LedgerEntry<'_> {
             self.record_ended_consent(&order, &old.email)?;
         }
         // An erasure recognizes the sender of a transfer by name.
-        for gift in order.tickets.iter_mut().filter_map(|ticket| ticket.gift.as_mut()) {
-            if gift.from.name == old.name && gift.from.account.is_none_or(|from| Some(from) == old.account) {
-                gift.from.name.clone_from(&order.buyer.name);
+        for transferred in order.tickets.iter_mut().filter_map(|ticket| ticket.transferred.as_mut()) {
+            if transferred.from.name == old.name
+                && transferred.from.account.is_none_or(|from| Some(from) == old.account)
+            {
+                transferred.from.name.clone_from(&order.buyer.name);
             }
         }
         // The tickets now count toward the limits of both e-mail addresses.

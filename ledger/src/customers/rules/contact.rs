@@ -64,13 +64,15 @@ impl LedgerEntry<'_> {
             }
             return Ok(outcome);
         }
-        let OfficeCommand::Till(till, TillCommand::Ring { operation: Operation::Trade(trade), .. }) =
-            &mut action
+        let OfficeCommand::Till(
+            till,
+            TillCommand::Ring { operation: Operation::Transact(till_transaction), .. },
+        ) = &mut action
         else {
             return Err(InvalidContact::NoCustomer.into());
         };
         let till = office.till(*till);
-        let sale = trade.sale.as_mut().ok_or(InvalidContact::NoCustomer)?;
+        let sale = till_transaction.sale.as_mut().ok_or(InvalidContact::NoCustomer)?;
         let customer = pick.map(|id| self.check_pick(id, sale.performance)).transpose()?;
         if let Some(customer) = &customer {
             customer.complete(&mut sale.buyer);
@@ -84,7 +86,7 @@ impl LedgerEntry<'_> {
         if let Outcome::Office(made) = &outcome
             && let OfficeOutcome::Receipt(number) = **made
             && let Some(receipt) = self.tables.offices.one::<Receipt>(till.0, number.into())?
-            && let ReceiptEvent::Traded { sold: Some(sold), .. } = receipt.event
+            && let ReceiptEvent::Transacted { sold: Some(sold), .. } = receipt.event
         {
             let buyer = self.stored_order(sold.order)?.map_or(typed, |order| order.buyer);
             self.enter_contact(&CustomerEntry {
@@ -233,9 +235,9 @@ impl LedgerEntry<'_> {
         order: OrderId,
         change: &dyn Fn(&mut ContactDetails),
     ) -> Result<(), FatalError> {
-        let mut extension = self.load_extension(order)?;
-        change(&mut extension.contact);
-        self.save_extension(order, &extension)
+        let mut supplement = self.load_supplement(order)?;
+        change(&mut supplement.contact);
+        self.save_supplement(order, &supplement)
     }
 }
 

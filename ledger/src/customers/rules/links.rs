@@ -70,13 +70,13 @@ impl LedgerEntry<'_> {
         }
         match record {
             CustomerRecord::Order(id) => {
-                let mut extension = self.load_extension(id)?;
-                extension.customer = customer;
-                extension.contact = ContactDetails::default();
+                let mut supplement = self.load_supplement(id)?;
+                supplement.customer = customer;
+                supplement.contact = ContactDetails::default();
                 if let Some(order) = self.stored_order(id)? {
                     self.changes.push(Change::Order { order: id, status: order.status });
                 }
-                self.save_extension(id, &extension)
+                self.save_supplement(id, &supplement)
             }
             CustomerRecord::Renewal(package, id) => {
                 let Some(renewal) = self.office_row::<Renewal>(package.0, id.0)? else { return Ok(()) };

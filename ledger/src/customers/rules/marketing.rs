@@ -43,13 +43,13 @@ impl LedgerEntry<'_> {
             return Ok(());
         }
         let email = email.to_lowercase();
-        let mut extension = self.load_extension(order.id)?;
-        let ended = &mut extension.ended_consents;
+        let mut supplement = self.load_supplement(order.id)?;
+        let ended = &mut supplement.ended_consents;
         ended.retain(|earlier| !email.is_empty() && earlier.email != email);
         if ended.len() >= MAX_ENDED_CONSENTS {
             ended.remove(0);
         }
         ended.push(EndedConsent { performance: order.performance, at_ms: self.at.now_ms, email });
-        self.save_extension(order.id, &extension)
+        self.save_supplement(order.id, &supplement)
     }
 }

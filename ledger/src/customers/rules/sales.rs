@@ -163,7 +163,7 @@ impl LedgerEntry<'_> {
         latest: OrderId,
     ) -> Result<(), FatalError> {
         renewal.customer = self.customer_to_inherit(CustomerRecord::Order(latest))?;
-        renewal.contact = self.load_extension(latest)?.contact;
+        renewal.contact = self.load_supplement(latest)?.contact;
         if let Some(id) = renewal.customer {
             renewal.buyer = self.load_linked_customer(id)?.as_buyer(std::mem::take(&mut renewal.buyer));
         }
@@ -232,7 +232,7 @@ impl LedgerEntry<'_> {
     /// Returns whether the record is an order that continues a subscription, and so stays with the subscriber.
     fn is_subscribers(&self, record: CustomerRecord) -> Result<bool, FatalError> {
         let Some(order) = record.order() else { return Ok(false) };
-        let sale = self.load_extension(order)?.package;
+        let sale = self.load_supplement(order)?.package;
         Ok(sale.is_some_and(|sale| sale.renewal.is_some() || sale.added_to.is_some()))
     }
 

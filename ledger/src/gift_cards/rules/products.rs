@@ -92,9 +92,9 @@ impl LedgerEntry<'_> {
             && let Some(message) =
                 self.tables.offices.one::<HeldCardMessage>(order.performance.0, order.hold.0)?
         {
-            let mut extension = self.load_extension(order.id)?;
-            extension.card_message = message.0;
-            self.save_extension(order.id, &extension)?;
+            let mut supplement = self.load_supplement(order.id)?;
+            supplement.card_message = message.0;
+            self.save_supplement(order.id, &supplement)?;
         }
         Ok(())
     }

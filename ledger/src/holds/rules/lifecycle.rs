@@ -234,7 +234,7 @@ impl LedgerEntry<'_> {
         let mut order = tables::read_order(&*self.tables.orders, order_id)?.ok_or_else(|| {
             FatalError::contradiction(format!("{id} names {order_id}, which does not exist"))
         })?;
-        order.status = OrderStatus::Lapsed;
+        order.status = OrderStatus::Expired;
         if order.is_paid_by_transfer() {
             self.end_transfer(&mut order)?;
         }

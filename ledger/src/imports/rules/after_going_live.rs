@@ -42,7 +42,7 @@ impl LedgerEntry<'_> {
         )?;
         self.add_confirmations(&order)?;
         self.recount_visitors(&order)?;
-        let holders = order.tickets.iter().filter_map(|ticket| ticket.gift.as_ref()?.holder.account);
+        let holders = order.tickets.iter().filter_map(|ticket| ticket.transferred.as_ref()?.holder.account);
         for account in holders.chain(order.buyer.account) {
             self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
         }
@@ -63,7 +63,7 @@ impl LedgerEntry<'_> {
         let by_hand = order.refunds.iter().filter(|refund| refund.status == RefundStatus::PaidOtherwise);
         let paid = by_hand.map(|refund| refund.amount).sum::<i64>() - credit;
         self.tables.offices.delete_record::<Purchase>(order.performance.office().0, order.id.0)?;
-        order.postings.retain(|posting| posting.remark.as_ref().is_some_and(|remark| is_kept(remark.deed)));
+        order.postings.retain(|posting| posting.remark.as_ref().is_some_and(|remark| is_kept(remark.action)));
         order.refunds.clear();
         order.purchase = None;
         order.tickets.iter_mut().for_each(|ticket| ticket.is_charged_back = false);

@@ -29,7 +29,7 @@ use crate::orders::order::{Buyer, Order, PaymentStatus};
 use crate::orders::rules::history::Cause;
 use crate::pricing::Percent;
 use crate::privacy::rules::erased_tables::Erased;
-use crate::recovery::lost_payments::Purchase;
+use crate::recovery::lost_payments::LostPurchase;
 use crate::refusal::Refusal;
 use crate::reports::campaigns::{Campaign, CampaignOrder};
 use crate::reports::sales_totals::OrderSales;
@@ -180,7 +180,7 @@ impl LedgerEntry<'_> {
         let rows = &mut self.tables.offices;
         let office = OfficeId::for_venue(import.venue).0;
         rows.pack_records::<Transaction>(office, orders)?;
-        rows.pack_records::<money::Purchase>(office, orders)?;
+        rows.pack_records::<money::LostPurchase>(office, orders)?;
         rows.pack_records::<OrderSales>(office, orders)?;
         rows.pack_records::<OrderOrigin>(office, orders)?;
         rows.pack_records::<CampaignOrder>(office, orders)?;
@@ -414,7 +414,7 @@ fn paid_order(
     if !has_email {
         buyer.language.clear();
     }
-    let purchase = Purchase {
+    let purchase = LostPurchase {
         performance: imported.performance,
         layout_version: imported.layout_version,
         hold: HoldId(id.0),

@@ -179,7 +179,7 @@ impl Draft<'_> {
         values.retain(|_ticket, value| *value > 0);
         while amount > 0 {
             let is_transferred =
-                |(order, ticket): TicketIndex| self.order(order).tickets[ticket].gift.is_some();
+                |(order, ticket): TicketIndex| self.order(order).tickets[ticket].transferred.is_some();
             let closest = values.iter().min_by_key(|(ticket, value)| {
                 (
                     !self.order(ticket.0).kind().is_admission(),

@@ -167,10 +167,14 @@ impl<'c> Draft<'c> {
         self.add_effect(order, Effect::Notify(notice));
     }
 
-    pub(super) fn add_remark(&mut self, order: usize, deed: OrderAction, reason: &str) {
+    pub(super) fn add_remark(&mut self, order: usize, action: OrderAction, reason: &str) {
         let actor = self.context.actor;
-        let remark =
-            AuditRemark { deed, reason: reason.to_owned(), by: actor.account(), actor: Some(actor.clone()) };
+        let remark = AuditRemark {
+            action,
+            reason: reason.to_owned(),
+            by: actor.account(),
+            actor: Some(actor.clone()),
+        };
         self.changes[order].is_edited = true;
         self.changes[order].remarks.push(remark);
     }

@@ -131,7 +131,7 @@ impl Draft<'_> {
             let mut earlier = 0;
             let mut later = 0;
             for (at_ms, remark) in order.remarks() {
-                if let OrderAction::RefundWrittenOff(id) = remark.deed {
+                if let OrderAction::RefundWrittenOff(id) = remark.action {
                     let sum = if at_ms < self.context.epoch { &mut earlier } else { &mut later };
                     *sum += order.refunds.get(usize::from(id.0)).map_or(0, |refund| refund.amount);
                 }

@@ -466,7 +466,7 @@ impl Draft<'_> {
         let order = self.order(payer);
         let branch = [self.context.actor.into(), Initiator::System];
         let recorded = order.remarks().filter_map(|(_at_ms, remark)| {
-            let OrderAction::PaidOut(amount) = remark.deed else { return None };
+            let OrderAction::PaidOut(amount) = remark.action else { return None };
             branch.contains(&remark.actor.as_ref()?.into()).then_some(amount)
         });
         let rest = order.total - recorded.sum::<i64>();

@@ -128,7 +128,7 @@ impl SeatClaim {
     /// Returns whether the owner's version of an order leaves its seats unprotected. It expires if only the yielding
     /// group has recorded the payment.
     pub(crate) fn is_needed(stored: Option<&Order>) -> bool {
-        stored.is_none_or(|order| matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed))
+        stored.is_none_or(|order| matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Expired))
     }
 
     pub(crate) fn is_valid_at(&self, venue: u32) -> bool {
@@ -194,14 +194,14 @@ impl Reader<'_> {
     pub fn remaining_records(&self, order: &Order) -> Result<RemainingRecords, FatalError> {
         let erasures =
             self.read_office_record::<DeferredErasures>(order.performance.office().0, order.id.0)?;
-        let extension = self.stored_extension(order.id)?;
+        let supplement = self.stored_supplement(order.id)?;
         Ok(RemainingRecords {
             order: order.clone(),
             scans: self.ticket_scans(order)?,
             note: self.note_or_default(order)?,
             erasures: erasures.unwrap_or_default().0,
-            contact: extension.contact,
-            attendees: extension.attendees,
+            contact: supplement.contact,
+            attendees: supplement.attendees,
             customer: self.customer_to_adopt(order.id)?,
         })
     }

@@ -31,7 +31,10 @@ impl LedgerEntry<'_> {
             }
             // Tickets that the buyer transferred to their own account no longer count as transferred.
             for ticket in &mut order.tickets {
-                ticket.gift = ticket.gift.take().filter(|gift| gift.holder.account != Some(account));
+                ticket.transferred = ticket
+                    .transferred
+                    .take()
+                    .filter(|transferred| transferred.holder.account != Some(account));
             }
             self.add_task(OutboxTask::IndexOrder { account, order: *id })?;
             self.add_remark(&mut order, OrderAction::LinkedToAccount, &Cause::by(Actor::Buyer));

@@ -28,7 +28,9 @@ impl LedgerEntry<'_> {
         // All checks passed; no rejection past this point.
         let mut count = 0;
         for ticket in &mut order.tickets {
-            if ticket.status == TicketStatus::Valid && ticket.gift.is_none() && !has_confirmed(ticket, &terms)
+            if ticket.status == TicketStatus::Valid
+                && ticket.transferred.is_none()
+                && !has_confirmed(ticket, &terms)
             {
                 ticket.comes_ms = moved.bought_before_ms;
                 count += 1;

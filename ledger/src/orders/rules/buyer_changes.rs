@@ -66,8 +66,8 @@ impl LedgerEntry<'_> {
         if let Some(account) = buyer.account.filter(|_account| buyer.account != order.buyer.account) {
             self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
         }
-        let deed = OrderAction::BuyerChanged { former: order.secret };
-        self.add_remark(&mut order, deed, &Cause::account(reason, *by, Actor::Buyer));
+        let action = OrderAction::BuyerChanged { former: order.secret };
+        self.add_remark(&mut order, action, &Cause::account(reason, *by, Actor::Buyer));
         order.secret = *secret;
         // Consent belongs to an e-mail address, so only a corrected name keeps it.
         if !order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
@@ -78,7 +78,8 @@ impl LedgerEntry<'_> {
             }
             // Correcting only a mistyped e-mail address must not cost a group its names.
             if is_handed_over && order.buyer.name != buyer.name {
-                let is_own = |index: usize| order.tickets.get(index).is_some_and(|own| own.gift.is_none());
+                let is_own =
+                    |index: usize| order.tickets.get(index).is_some_and(|own| own.transferred.is_none());
                 self.remove_names(&order, &|index, _name| is_own(index))?;
             }
             self.rotate_card_codes(&order, by.map_or(Initiator::Buyer, Initiator::Account))?;
@@ -91,7 +92,7 @@ impl LedgerEntry<'_> {
         order.buyer = buyer.clone();
         self.note_erased(Erased::Buyer);
         let epoch = self.rollback_epoch(order.id.partition());
-        let own = order.tickets.iter_mut().filter(|ticket| ticket.gift.is_none());
+        let own = order.tickets.iter_mut().filter(|ticket| ticket.transferred.is_none());
         for ticket in own.filter(|ticket| ticket.status == TicketStatus::Valid) {
             ticket.offered = None;
             ticket.replace_code(epoch);

@@ -27,7 +27,7 @@ impl LedgerEntry<'_> {
     /// Returns whether a hold stays open when its performance is canceled. A reservation does, because staff
     /// need its name and phone number. It cannot be sold, and ends as usual: by release or by expiry.
     pub(crate) fn outlasts_cancellation(&self, hold: &Hold) -> bool {
-        let is_being_paid = self.level >= levels::ORDER_EXTENSIONS && hold.order.is_some();
+        let is_being_paid = self.level >= levels::ORDER_SUPPLEMENTS && hold.order.is_some();
         self.level >= levels::CANCELLATION_FOLLOW_UP && hold.holder == RESERVATION_HOLDER && !is_being_paid
     }
 

@@ -76,12 +76,12 @@ impl LedgerEntry<'_> {
 
     /// Appends an audit remark, unless the group's feature level predates the action. The caller must save the
     /// order.
-    pub(crate) fn add_remark(&self, order: &mut Order, deed: OrderAction, cause: &Cause<'_>) {
-        let is_old = matches!(deed, OrderAction::Cancelled { .. } | OrderAction::BuyerChanged { .. });
+    pub(crate) fn add_remark(&self, order: &mut Order, action: OrderAction, cause: &Cause<'_>) {
+        let is_old = matches!(action, OrderAction::Cancelled { .. } | OrderAction::BuyerChanged { .. });
         if is_old || self.has_after_sales_rules() {
             let by = cause.actor.account();
             let actor = self.stored_actor(&cause.actor);
-            let remark = AuditRemark { deed, reason: cause.reason.to_owned(), by, actor };
+            let remark = AuditRemark { action, reason: cause.reason.to_owned(), by, actor };
             order.postings.push(Posting { at_ms: self.at.now_ms, lines: Vec::new(), remark: Some(remark) });
         }
     }

@@ -17,9 +17,9 @@ use crate::orders::history::Actor;
 use crate::orders::order::{Buyer, Order};
 use crate::orders::rules::history::Cause;
 use crate::packages::{
-    AddedDate, AddedDateRequest, KeepingCursor, KeptDate, KeptSeats, Package, PackageDate, PackageDefinition,
-    PackageHold, PackageRefusal, PackageSale, RENEWALS_PER_STEP, Renewal, RenewalStatus, Subscription,
-    is_upcoming, select_typed_seats,
+    AddedDate, AddedDateRequest, KeepingCursor, Package, PackageDate, PackageDefinition, PackageHold,
+    PackageRefusal, PackageSale, RENEWALS_PER_STEP, Renewal, RenewalStatus, ReservedDate, ReservedSeats,
+    Subscription, is_upcoming, select_typed_seats,
 };
 use crate::pricing::SaleKind;
 use crate::store::rows::OfficeRows;
@@ -80,7 +80,7 @@ impl LedgerEntry<'_> {
                 let rows =
                     self.tables.offices.some::<Subscription>(package.id.0, from.0, RENEWALS_PER_STEP + 1)?;
                 for (id, _entry) in rows.iter().take(RENEWALS_PER_STEP) {
-                    self.update_kept_dates(package, OrderId(*id))?;
+                    self.update_reserved_dates(package, OrderId(*id))?;
                 }
                 if let Some((next, _entry)) = rows.get(RENEWALS_PER_STEP) {
                     return Ok(Some(KeepingCursor::Subscription(OrderId(*next))));
@@ -104,14 +104,18 @@ impl LedgerEntry<'_> {
     }
 
     /// Makes the kept seats and reservations of a subscription match its current state.
-    pub(super) fn update_kept_dates(&mut self, package: &Package, first: OrderId) -> Result<(), FatalError> {
-        let Some(sale) = self.load_extension(first)?.package else { return Ok(()) };
+    pub(super) fn update_reserved_dates(
+        &mut self,
+        package: &Package,
+        first: OrderId,
+    ) -> Result<(), FatalError> {
+        let Some(sale) = self.load_supplement(first)?.package else { return Ok(()) };
         for added in package.added.iter().filter(|added| !sale.includes(added.performance)) {
             let Some(date) = self.upcoming_date(added.performance)? else { continue };
-            let mut row = self.load_kept_date(added, first)?;
+            let mut row = self.load_reserved_date(added, first)?;
             let subscriber = self.subscriber_on(&date, first)?.filter(|_subscriber| !row.is_released);
             self.revive_kill_part(&row.kept)?;
-            row.kept = KeptDate::new(added).kept;
+            row.kept = ReservedDate::new(added).kept;
             if let Some(id) = row.reservation {
                 row.reservation = self.end_outdated_reservation(id, subscriber.as_ref())?;
             }
@@ -141,7 +145,7 @@ impl LedgerEntry<'_> {
         first: OrderId,
     ) -> Result<(), FatalError> {
         let Some((performance, order)) = sale.orders.first().copied() else { return Ok(()) };
-        let Some(mut row) = self.tables.offices.one::<KeptDate>(performance.0, first.0)? else {
+        let Some(mut row) = self.tables.offices.one::<ReservedDate>(performance.0, first.0)? else {
             return Ok(());
         };
         if let Some(booked) = sale.latest_active_order(&*self.tables.orders)? {
@@ -151,11 +155,11 @@ impl LedgerEntry<'_> {
                     .pass_customer_on(CustomerRecord::Order(own.latest.id), CustomerRecord::Order(order))?
                 && own.latest.buyer.email.eq_ignore_ascii_case(&booked.buyer.email)
             {
-                let mut extension = self.load_extension(order)?;
-                if extension.customer.is_none() {
-                    extension.contact.merge(&self.load_extension(own.latest.id)?.contact);
+                let mut supplement = self.load_supplement(order)?;
+                if supplement.customer.is_none() {
+                    supplement.contact.merge(&self.load_supplement(own.latest.id)?.contact);
                 }
-                self.save_extension(order, &extension)?;
+                self.save_supplement(order, &supplement)?;
             }
         } else if row.order == Some(order) {
             row.order = None;
@@ -182,12 +186,12 @@ impl LedgerEntry<'_> {
         self.check_sales_open(id.partition())?;
         let date = self.upcoming_date(performance)?.ok_or(PackageRefusal::DateNotUpcoming)?;
         let Subscriber { latest, mut seats } =
-            self.subscriber_on(&date, first)?.ok_or(PackageRefusal::NoKeptSeats)?;
+            self.subscriber_on(&date, first)?.ok_or(PackageRefusal::NoReservedSeats)?;
         let mut inventory = self.inventory(performance)?.clone();
         revive(&mut inventory, &row.kept)?;
         seats.retain(|(place, _type)| !matches!(place, SeatOrArea::Seat(seat) if !inventory.is_free(*seat)));
         if seats.is_empty() || row.reservation.is_some() || self.is_erasure_requested(&latest)? {
-            return Err(PackageRefusal::NoKeptSeats.into());
+            return Err(PackageRefusal::NoReservedSeats.into());
         }
         let selection = select_typed_seats(&seats, &date.terms.concessions);
         let chosen = seat_selection::select_seats(&inventory, &selection, self.limits.max_seats_per_hold())?;
@@ -212,7 +216,7 @@ impl LedgerEntry<'_> {
             self.make_hold(&HoldRequest { performance, holder, selection, secret, options: None }, granted)?;
         let set = PackageHold {
             package: id,
-            is_series: false,
+            is_fixed: false,
             renewal: None,
             holds: vec![(performance, hold_id)],
             shares: set.shares.remove(0),
@@ -223,7 +227,7 @@ impl LedgerEntry<'_> {
         row.reservation = comp_by.is_none().then_some(hold_id);
         self.tables.offices.put_record(performance.0, first.0, &row)?;
         let Some(by) = comp_by else {
-            let mut phone = self.load_extension(latest.id)?.contact.phone.text;
+            let mut phone = self.load_supplement(latest.id)?.contact.phone.text;
             if latest.buyer.name.is_empty() {
                 // Only a change of the name shows that an erasure must end the reservation.
                 phone.clear();
@@ -258,11 +262,15 @@ impl LedgerEntry<'_> {
         if let Some(first) = subscription {
             let row = self.load_open_date(&package, performance, first)?;
             self.package_changes.subscriptions.insert((id, first));
-            self.tables.offices.put_record(performance.0, first.0, &KeptDate { is_released: true, ..row })?;
+            self.tables.offices.put_record(
+                performance.0,
+                first.0,
+                &ReservedDate { is_released: true, ..row },
+            )?;
             return Ok(());
         }
         let added = package.added.iter_mut().find(|added| added.performance == performance);
-        let added = added.ok_or(PackageRefusal::NoKeptSeats)?;
+        let added = added.ok_or(PackageRefusal::NoReservedSeats)?;
         added.is_released = true;
         self.revive_added_date(added)?;
         Ok(self.save_package(&package)?)
@@ -275,7 +283,7 @@ impl LedgerEntry<'_> {
         };
         let seats = std::mem::take(&mut kill.seats);
         self.save_kill(added.kill, &kill)?;
-        let kept = KeptSeats { performance: added.performance, kill: added.kill, seats };
+        let kept = ReservedSeats { performance: added.performance, kill: added.kill, seats };
         revive(self.inventory_mut(added.performance)?, &kept)
     }
 
@@ -303,17 +311,17 @@ impl LedgerEntry<'_> {
         package: &Package,
         performance: PerformanceId,
         first: OrderId,
-    ) -> Result<KeptDate, ApplyError> {
+    ) -> Result<ReservedDate, ApplyError> {
         let is_added = package.added.iter().any(|added| added.performance == performance);
         let is_subscribed = self.tables.offices.one::<Subscription>(package.id.0, first.0)?.is_some();
-        let row = self.tables.offices.one::<KeptDate>(performance.0, first.0)?;
+        let row = self.tables.offices.one::<ReservedDate>(performance.0, first.0)?;
         Ok(row
             .filter(|row| is_added && is_subscribed && row.order.is_none())
-            .ok_or(PackageRefusal::NoKeptSeats)?)
+            .ok_or(PackageRefusal::NoReservedSeats)?)
     }
 
-    fn load_kept_date(&self, added: &AddedDate, first: OrderId) -> Result<KeptDate, FatalError> {
-        Ok(self.tables.offices.one(added.performance.0, first.0)?.unwrap_or_else(|| KeptDate::new(added)))
+    fn load_reserved_date(&self, added: &AddedDate, first: OrderId) -> Result<ReservedDate, FatalError> {
+        Ok(self.tables.offices.one(added.performance.0, first.0)?.unwrap_or_else(|| ReservedDate::new(added)))
     }
 
     fn subscriber_on(
@@ -337,7 +345,7 @@ impl LedgerEntry<'_> {
         Ok(self.package_dates(&[performance])?.pop())
     }
 
-    fn added_date_kill(&self, kept: &KeptSeats) -> KillRecord {
+    fn added_date_kill(&self, kept: &ReservedSeats) -> KillRecord {
         KillRecord {
             performance: kept.performance,
             reason: "Kept for subscribers".to_owned(),

@@ -39,7 +39,7 @@ impl LedgerEntry<'_> {
             validated.push(self.validate_package_hold(request, *performance, sale)?);
         }
         // All checks passed; no rejection past this point.
-        self.take_kept_seats(&checked)?;
+        self.take_reserved_seats(&checked)?;
         let expires_at_ms =
             validated.iter().map(|(granted, _owner)| granted.expires_at_ms).max().unwrap_or(0);
         let mut holds = Vec::new();
@@ -74,7 +74,7 @@ impl LedgerEntry<'_> {
         for ((performance, hold), shares) in set.iter().zip(&checked.shares) {
             let row = PackageHold {
                 package: checked.package.id,
-                is_series: checked.package.is_series(),
+                is_fixed: checked.package.is_fixed(),
                 renewal: checked.renewal.as_ref().map(|renewal| renewal.id),
                 holds: set.clone(),
                 shares: shares.clone(),
@@ -153,13 +153,13 @@ impl LedgerEntry<'_> {
         sets: Vec<PackageHold>,
         basket: &[Order],
     ) -> Result<(), FatalError> {
-        for PackageHold { package, is_series, renewal, holds, added_to, .. } in sets {
+        for PackageHold { package, is_fixed, renewal, holds, added_to, .. } in sets {
             let orders = holds
                 .iter()
                 .filter_map(|(_performance, hold)| basket.iter().find(|order| order.hold == *hold));
             let orders = orders.map(|order| (order.performance, order.id)).collect();
             self.record_package_sale(
-                &PackageSale { package, is_series, renewal, orders, added_to },
+                &PackageSale { package, is_fixed, renewal, orders, added_to },
                 &basket[0].buyer,
             )?;
         }

@@ -99,7 +99,7 @@ impl LedgerEntry<'_> {
             if self.memory.sells_venue(package.partition())
                 && let Some(renewal) = self.tables.offices.one::<Renewal>(package.0, id.0)?
             {
-                self.update_kept_seats(&renewal)?;
+                self.update_reserved_seats(&renewal)?;
             }
         }
         // A renewal that was just booked has freed its seats by now.
@@ -107,7 +107,7 @@ impl LedgerEntry<'_> {
             if self.memory.sells_venue(id.partition())
                 && let Some(package) = self.find_package(id)?.filter(|package| !package.added.is_empty())
             {
-                self.update_kept_dates(&package, first)?;
+                self.update_reserved_dates(&package, first)?;
             }
         }
         Ok(())
@@ -140,7 +140,7 @@ impl LedgerEntry<'_> {
                 || previous.partition() != id.partition()
                 || self
                     .find_package(previous)?
-                    .is_none_or(|known| !known.is_series() || known.seller != seller))
+                    .is_none_or(|known| !known.is_fixed() || known.seller != seller))
         {
             return Err(PackageRefusal::InvalidRenewal.into());
         }
@@ -158,7 +158,7 @@ impl LedgerEntry<'_> {
             unchanged.map_or_else(|| definition.derive_shares(&dates), |old| Ok(old.shares.clone()))?;
         let series = old
             .as_ref()
-            .filter(|_old| definition.kind == PackageKind::Series && self.level >= levels::ADDED_DATES);
+            .filter(|_old| definition.kind == PackageKind::Fixed && self.level >= levels::ADDED_DATES);
         if let Some(old) = series
             && self.has_subscribers(id)?
         {
@@ -205,7 +205,7 @@ impl LedgerEntry<'_> {
         let before = &old.definition;
         // Below this level, no seats would be kept at an added performance.
         let extends_series = self.level < levels::ADDED_DATES
-            && new.kind == PackageKind::Series
+            && new.kind == PackageKind::Fixed
             && new.performances.iter().any(|id| !before.performances.contains(id));
         if ((before.kind != new.kind || extends_series) && self.has_subscribers(old.id)?)
             || (new.renewal.is_none() && self.tables.offices.has_any::<Renewal>(old.id.0)?)

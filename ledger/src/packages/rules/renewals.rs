@@ -128,7 +128,7 @@ impl LedgerEntry<'_> {
 
     pub(crate) fn erase_renewal(&mut self, package: PackageId, id: RenewalId) -> Result<(), FatalError> {
         let Some(renewal) = self.tables.offices.one::<Renewal>(package.0, id.0)? else { return Ok(()) };
-        self.revive_kept_seats(&renewal)?;
+        self.revive_reserved_seats(&renewal)?;
         self.update_links(CustomerRecord::Renewal(package, id), renewal.customer, None)?;
         self.note_erased(Erased::OfficeRow);
         self.tables.offices.delete_record::<Renewal>(package.0, id.0)
@@ -136,7 +136,7 @@ impl LedgerEntry<'_> {
 
     /// Erases the renewals that name the buyer of a package's order: the one that it completed, and next season's.
     pub(crate) fn erase_renewals_of(&mut self, order: &Order) -> Result<(), FatalError> {
-        let Some(sale) = self.load_extension(order.id)?.package else { return Ok(()) };
+        let Some(sale) = self.load_supplement(order.id)?.package else { return Ok(()) };
         let mut renewals = Vec::from_iter(sale.renewal.map(|id| (sale.package, id)));
         if let Some(first) = sale.first_order() {
             let packages =
@@ -158,8 +158,8 @@ impl LedgerEntry<'_> {
     /// Updates next season's open renewals after the set that includes `order` was booked or canceled, or its buyer
     /// was changed.
     pub(crate) fn update_next_renewals(&mut self, order: OrderId) -> Result<(), FatalError> {
-        let Some(sale) = self.load_extension(order)?.package else { return Ok(()) };
-        let Some(first) = sale.first_order().filter(|_id| sale.is_series) else { return Ok(()) };
+        let Some(sale) = self.load_supplement(order)?.package else { return Ok(()) };
+        let Some(first) = sale.first_order().filter(|_id| sale.is_fixed) else { return Ok(()) };
         for (id, mut next) in self.tables.offices.all::<Package>(group_scope(first.partition()))? {
             if next.definition.previous() != Some(sale.package) || !next.accepts_renewals(self.at.now_ms) {
                 continue;

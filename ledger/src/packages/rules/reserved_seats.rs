@@ -11,7 +11,7 @@ use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::holds::inventory::Inventory;
 use crate::ids::{HoldId, PerformanceId};
-use crate::packages::{KeptDate, KeptSeats, PackageDate, PackageSale, Renewal, RenewalStatus};
+use crate::packages::{PackageDate, PackageSale, Renewal, RenewalStatus, ReservedDate, ReservedSeats};
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 use crate::store::tables::KillRecord;
@@ -21,23 +21,23 @@ const RENEWAL_REASON: &str = "Kept for season ticket renewals";
 impl LedgerEntry<'_> {
     /// Frees the seats and earlier holds of a sale's renewal. If the renewal is still open when the command ends, the
     /// seats that the sale did not take are killed again.
-    pub(crate) fn take_kept_seats(&mut self, sale: &CheckedPackage) -> Result<(), FatalError> {
+    pub(crate) fn take_reserved_seats(&mut self, sale: &CheckedPackage) -> Result<(), FatalError> {
         let Some(renewal) = &sale.renewal else { return Ok(()) };
         for (id, hold) in self.renewal_holds(renewal)? {
             self.free_hold(id, &hold)?;
         }
         self.package_changes.renewals.insert((renewal.package, renewal.id));
-        self.revive_kept_seats(renewal)
+        self.revive_reserved_seats(renewal)
     }
 
     /// Returns the kept seats of a sale's open renewal or added date, and the holds that may have taken them.
-    pub(crate) fn seats_kept_for(
+    pub(crate) fn seats_reserved_for(
         &self,
         performance: PerformanceId,
         sale: &PackageSale,
-    ) -> Result<(Vec<KeptSeats>, Vec<HoldId>), FatalError> {
+    ) -> Result<(Vec<ReservedSeats>, Vec<HoldId>), FatalError> {
         if let Some(first) = sale.added_to
-            && let Some(row) = self.tables.offices.one::<KeptDate>(performance.0, first.0)?
+            && let Some(row) = self.tables.offices.one::<ReservedDate>(performance.0, first.0)?
         {
             return Ok((vec![row.kept], Vec::from_iter(row.reservation)));
         }
@@ -51,13 +51,13 @@ impl LedgerEntry<'_> {
         Ok((Vec::new(), Vec::new()))
     }
 
-    /// Frees the seats of [`seats_kept_for`](Self::seats_kept_for) until the command ends.
-    pub(crate) fn revive_seats_kept_for(
+    /// Frees the seats of [`seats_reserved_for`](Self::seats_reserved_for) until the command ends.
+    pub(crate) fn revive_seats_reserved_for(
         &mut self,
         performance: PerformanceId,
         sale: &PackageSale,
     ) -> Result<(), FatalError> {
-        let (kept, _holds) = self.seats_kept_for(performance, sale)?;
+        let (kept, _holds) = self.seats_reserved_for(performance, sale)?;
         if !kept.is_empty() {
             self.package_changes.subscriptions.extend(sale.added_to.map(|first| (sale.package, first)));
             self.package_changes.renewals.extend(sale.renewal.map(|renewal| (sale.package, renewal)));
@@ -89,7 +89,7 @@ impl LedgerEntry<'_> {
                 )?;
                 killed.extend(&seats);
                 renewal.conflicts.extend(taken.into_iter().map(|seat| (performance, seat)));
-                renewal.kept.push(KeptSeats { performance, kill, seats });
+                renewal.kept.push(ReservedSeats { performance, kill, seats });
             }
             killed.sort_unstable();
             let record = self.renewal_kill(performance, killed);
@@ -99,9 +99,9 @@ impl LedgerEntry<'_> {
     }
 
     /// Kills the free seats of an open renewal, and revives those of any other.
-    pub(super) fn update_kept_seats(&mut self, renewal: &Renewal) -> Result<(), FatalError> {
+    pub(super) fn update_reserved_seats(&mut self, renewal: &Renewal) -> Result<(), FatalError> {
         if renewal.status != RenewalStatus::Open {
-            return self.revive_kept_seats(renewal);
+            return self.revive_reserved_seats(renewal);
         }
         for kept in &renewal.kept {
             let Some(inventory) = self.memory.inventory(&self.tables, kept.performance, self.at.index)?
@@ -118,11 +118,11 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    pub(super) fn revive_kept_seats(&mut self, renewal: &Renewal) -> Result<(), FatalError> {
+    pub(super) fn revive_reserved_seats(&mut self, renewal: &Renewal) -> Result<(), FatalError> {
         renewal.kept.iter().try_for_each(|kept| self.revive_kill_part(kept))
     }
 
-    pub(super) fn revive_kill_part(&mut self, kept: &KeptSeats) -> Result<(), FatalError> {
+    pub(super) fn revive_kill_part(&mut self, kept: &ReservedSeats) -> Result<(), FatalError> {
         let Some(mut kill) = tables::read_record::<KillRecord>(&*self.tables.kills, kept.kill)? else {
             return Ok(());
         };
@@ -131,7 +131,7 @@ impl LedgerEntry<'_> {
         revive(self.inventory_mut(kept.performance)?, kept)
     }
 
-    /// Returns a copy of an inventory as [`take_kept_seats`](Self::take_kept_seats) would leave it.
+    /// Returns a copy of an inventory as [`take_reserved_seats`](Self::take_reserved_seats) would leave it.
     pub(super) fn inventory_for_subscriber(
         &mut self,
         performance: PerformanceId,
@@ -164,7 +164,7 @@ impl LedgerEntry<'_> {
 }
 
 /// Frees the kept seats that their kill still owns.
-pub(super) fn revive(inventory: &mut Inventory, kept: &KeptSeats) -> Result<(), FatalError> {
+pub(super) fn revive(inventory: &mut Inventory, kept: &ReservedSeats) -> Result<(), FatalError> {
     let mut seats = kept.seats.clone();
     seats.retain(|seat| inventory.owner(*seat) == Some(kept.kill));
     inventory.transition_seats(seats.into_iter().map(SeatOrArea::Seat), killed_by(kept.kill), FREE_SEAT)

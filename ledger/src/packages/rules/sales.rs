@@ -14,15 +14,15 @@ use crate::holds::rules::seat_selection;
 use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
 use crate::orders::order::{Buyer, Order};
 use crate::packages::{
-    MAX_SERIES_DATES, Package, PackageDate, PackageRefusal, PackageSale, PricedSet, Renewal, RenewalStatus,
-    SubscribedSeats, Subscription,
+    MAX_FIXED_PACKAGE_DATES, Package, PackageDate, PackageRefusal, PackageSale, PricedSet, Renewal,
+    RenewalStatus, SubscribedSeats, Subscription,
 };
 use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 
-/// A complete set whose seats are free, or will be after [`take_kept_seats`](LedgerEntry::take_kept_seats).
+/// A complete set whose seats are free, or will be after [`take_reserved_seats`](LedgerEntry::take_reserved_seats).
 pub(crate) struct CheckedPackage {
     pub(crate) package: Package,
     pub(crate) dates: Vec<(PerformanceId, PricedSale)>,
@@ -35,7 +35,7 @@ impl CheckedPackage {
         let renewal = self.renewal.as_ref().map(|renewal| renewal.id);
         PackageSale {
             package: self.package.id,
-            is_series: self.package.is_series(),
+            is_fixed: self.package.is_fixed(),
             renewal,
             orders,
             added_to: None,
@@ -58,19 +58,19 @@ impl LedgerEntry<'_> {
         if renewal.is_none() {
             package.check_on_sale(self.at.now_ms)?;
         }
-        if selections.len() > MAX_SERIES_DATES {
+        if selections.len() > MAX_FIXED_PACKAGE_DATES {
             return Err(Refusal::Basket(BasketRefusal::HoldCount).into());
         }
-        if package.is_series() && selections.len() != 1 {
+        if package.is_fixed() && selections.len() != 1 {
             return Err(PackageRefusal::Incomplete.into());
         }
         let mut needed = package.definition.performances.clone();
-        needed.retain(|id| package.is_series() || selections.iter().any(|(chosen, _seats)| chosen == id));
+        needed.retain(|id| package.is_fixed() || selections.iter().any(|(chosen, _seats)| chosen == id));
         let remaining = PackageDate::remaining(self.package_dates(&needed)?);
         let mut chosen = Vec::new();
         for (performance, selection) in selections {
             let date = package.find_date(&remaining, *performance)?;
-            let others = if package.is_series() { remaining.as_slice() } else { &[] };
+            let others = if package.is_fixed() { remaining.as_slice() } else { &[] };
             chosen.push((
                 *performance,
                 self.select_common_seats(&package, renewal.as_ref(), date, others, selection)?,
@@ -106,10 +106,10 @@ impl LedgerEntry<'_> {
         };
         let contact = renewal.flatten().filter(is_own).map(|renewal| renewal.contact).unwrap_or_default();
         for (_performance, order) in &sale.orders {
-            let mut extension = self.load_extension(*order)?;
-            extension.package = Some(sale.clone());
-            extension.contact.merge(&contact);
-            self.save_extension(*order, &extension)?;
+            let mut supplement = self.load_supplement(*order)?;
+            supplement.package = Some(sale.clone());
+            supplement.contact.merge(&contact);
+            self.save_supplement(*order, &supplement)?;
         }
         Ok(())
     }
@@ -117,18 +117,18 @@ impl LedgerEntry<'_> {
     /// Ends the subscription that an order belongs to, if any, and returns whether it is to a series. Its renewals follow
     /// when the command ends.
     pub(crate) fn end_subscription(&mut self, order: OrderId) -> Result<bool, FatalError> {
-        let Some(sale) = self.load_extension(order)?.package else { return Ok(false) };
+        let Some(sale) = self.load_supplement(order)?.package else { return Ok(false) };
         let Some(first) = sale.first_order() else { return Ok(false) };
-        let mut extension = self.load_extension(first)?;
-        extension.is_subscription_ended = true;
-        self.save_extension(first, &extension)?;
+        let mut supplement = self.load_supplement(first)?;
+        supplement.is_subscription_ended = true;
+        self.save_supplement(first, &supplement)?;
         self.package_changes.orders.insert(first);
-        Ok(sale.is_series)
+        Ok(sale.is_fixed)
     }
 
     /// Updates the index and the renewals of a set after one of its orders has changed.
     pub(super) fn update_subscription(&mut self, changed: OrderId) -> Result<(), FatalError> {
-        let Some(sale) = self.load_extension(changed)?.package else {
+        let Some(sale) = self.load_supplement(changed)?.package else {
             // An exchange's order counts for the set of the order that it replaces.
             let order = tables::read_order(&*self.tables.orders, changed)?;
             let replaced = order.as_ref().and_then(Order::completed_replacement);
@@ -178,12 +178,12 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn subscribed_seats(&self, first: OrderId) -> Result<Option<SubscribedSeats>, FatalError> {
-        SubscribedSeats::read(&*self.tables.orders, &self.load_extension(first)?)
+        SubscribedSeats::read(&*self.tables.orders, &self.load_supplement(first)?)
     }
 
     fn is_subscription_ended(&self, sale: &PackageSale) -> Result<bool, FatalError> {
         let Some(first) = sale.first_order() else { return Ok(false) };
-        Ok(self.load_extension(first)?.is_subscription_ended)
+        Ok(self.load_supplement(first)?.is_subscription_ended)
     }
 
     /// Selects seats that are free at `date` and all `others`. The usual selection runs on a copy of the inventory that

@@ -13,8 +13,8 @@ use crate::orders::eligibility::Party;
 use crate::orders::history::Actor;
 use crate::orders::order::Order;
 use crate::packages::{
-    MovableSeries, MovedSeats, Package, PackageDate, Renewal, RenewalStatus, SEAT_MOVE_GATEWAY, SeatMap,
-    SeatMoveRefusal, SeatMoveRequest,
+    MovableSubscription, MovedSeats, Package, PackageDate, Renewal, RenewalStatus, SEAT_MOVE_GATEWAY,
+    SeatMap, SeatMoveRefusal, SeatMoveRequest,
 };
 use crate::pricing::{Pricing, SaleKind};
 use crate::refusal::Refusal;
@@ -42,9 +42,14 @@ impl LedgerEntry<'_> {
         let id = self.load_order(request.order)?.id;
         self.check_sales_open(id.partition())?;
         let tables = &self.tables;
-        let series =
-            MovableSeries::read(&*tables.orders, &*tables.offers, &*tables.offices, id, self.at.now_ms)?
-                .ok_or(SeatMoveRefusal::NotMovable)?;
+        let series = MovableSubscription::read(
+            &*tables.orders,
+            &*tables.offers,
+            &*tables.offices,
+            id,
+            self.at.now_ms,
+        )?
+        .ok_or(SeatMoveRefusal::NotMovable)?;
         let seats =
             series.pair_seats(&request.seats).ok_or(SeatMoveRefusal::SeatCount(series.seats.len() as u32))?;
         let known = self.inventory(series.dates[0].performance)?.plan.seats.len();
@@ -65,9 +70,9 @@ impl LedgerEntry<'_> {
         }
         let (hall, layout_version) = series.dates[0].seat_map;
         let seats = series.indices.iter().copied().zip(seats).collect();
-        let mut extension = self.load_extension(series.first_order)?;
-        extension.moved_seats = Some(MovedSeats { hall, layout_version, seats });
-        self.save_extension(series.first_order, &extension)?;
+        let mut supplement = self.load_supplement(series.first_order)?;
+        supplement.moved_seats = Some(MovedSeats { hall, layout_version, seats });
+        self.save_supplement(series.first_order, &supplement)?;
         self.package_changes.orders.insert(series.first_order);
         renewals.into_iter().try_for_each(|renewal| self.move_renewal(renewal))?;
         Ok(Outcome::Treated { count: moves.len() as u32 })
@@ -84,7 +89,7 @@ impl LedgerEntry<'_> {
 
     fn select_moved_seats(
         &mut self,
-        series: &MovableSeries,
+        series: &MovableSubscription,
         seats: &[SeatIndex],
     ) -> Result<Vec<OrderMove>, ApplyError> {
         let mut moves = Vec::new();
@@ -110,7 +115,7 @@ impl LedgerEntry<'_> {
                 moves.push(change);
             }
         }
-        for performance in series.kept_dates.iter().copied() {
+        for performance in series.reserved_dates.iter().copied() {
             let inventory = self.inventory(performance)?;
             let terms = &inventory.offer.terms;
             if (terms.hall, terms.layout_version) != series.dates[0].seat_map {
@@ -214,7 +219,7 @@ impl LedgerEntry<'_> {
     /// Rejects seats that the subscriber's open renewals could not keep.
     fn check_renewal_moves(
         &mut self,
-        series: &MovableSeries,
+        series: &MovableSubscription,
         seats: &[SeatIndex],
     ) -> Result<Vec<RenewalMove>, ApplyError> {
         let typed = seats.iter().zip(&series.seats);
@@ -271,7 +276,7 @@ impl LedgerEntry<'_> {
         for (id, hold) in self.renewal_holds(&old)? {
             self.free_hold(id, &hold)?;
         }
-        self.revive_kept_seats(&old)?;
+        self.revive_reserved_seats(&old)?;
         self.add_renewals(&dates, &mut [new])
     }
 }

@@ -134,8 +134,8 @@ impl PayLater {
     /// From feature level 15 on, [`TransferDeadlines`] moves it to the end of a day.
     #[must_use]
     pub fn due_at_ms(&self, now_ms: u64, starts_at_ms: u64) -> Option<u64> {
-        let usual_ms = now_ms.saturating_add(u64::from(self.days) * DAY_MS);
-        let due_at_ms = usual_ms.min(starts_at_ms.saturating_sub(DUE_BEFORE_START_MS));
+        let typical_ms = now_ms.saturating_add(u64::from(self.days) * DAY_MS);
+        let due_at_ms = typical_ms.min(starts_at_ms.saturating_sub(DUE_BEFORE_START_MS));
         (due_at_ms >= now_ms.saturating_add(MIN_PAYMENT_PERIOD_MS)).then_some(due_at_ms)
     }
 }
@@ -198,7 +198,7 @@ impl Order {
             return None;
         }
         let requests = self.remarks().filter_map(|(_at_ms, remark)| {
-            let OrderAction::PaymentRequested { due_at_ms } = remark.deed else { return None };
+            let OrderAction::PaymentRequested { due_at_ms } = remark.action else { return None };
             Some(TransferDue { due_at_ms, instructions: &remark.reason })
         });
         requests.last()

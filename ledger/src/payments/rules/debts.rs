@@ -166,5 +166,5 @@ pub(crate) fn find_debt(order: &Order, refund: RefundId) -> Result<Debt, Refusal
 /// idempotency key than that refund, so sending it could pay the buyer twice.
 fn is_unconfirmed_remainder(order: &Order, id: RefundId) -> bool {
     order.refunds.get(usize::from(id.0)).is_some_and(Refund::is_unconfirmed)
-        && !order.remarks().any(|(_at_ms, remark)| remark.deed == OrderAction::RefundFailed(id))
+        && !order.remarks().any(|(_at_ms, remark)| remark.action == OrderAction::RefundFailed(id))
 }

@@ -84,27 +84,27 @@ impl LedgerEntry<'_> {
         came: CaptureTiming,
     ) -> CommandResult {
         use crate::orders::order::OrderStatus::{
-            AwaitingPayment, Booked, Cancelled, Declined, Lapsed, Unfulfilled,
+            AwaitingPayment, Booked, Cancelled, Declined, Expired, Unfulfilled,
         };
         match (order.status, result) {
-            (AwaitingPayment | Lapsed, PaymentResult::Processing { intent }) => {
+            (AwaitingPayment | Expired, PaymentResult::Processing { intent }) => {
                 self.update_pending_payment(&mut order, intent, PaymentStatus::Pending)?;
             }
-            (AwaitingPayment | Lapsed, PaymentResult::ActionRequired { intent, url }) => {
+            (AwaitingPayment | Expired, PaymentResult::ActionRequired { intent, url }) => {
                 self.update_pending_payment(
                     &mut order,
                     intent,
                     PaymentStatus::ActionRequired { url: url.clone() },
                 )?;
             }
-            (AwaitingPayment | Lapsed | Declined, PaymentResult::Captured { intent, amount }) => {
+            (AwaitingPayment | Expired | Declined, PaymentResult::Captured { intent, amount }) => {
                 self.record_capture(&mut order, (intent, *amount), came)?;
             }
             (AwaitingPayment, PaymentResult::Declined { code, message }) => {
                 let payment = PaymentStatus::Declined { code: code.clone(), message: message.clone() };
                 self.decline_order(&mut order, payment)?;
             }
-            (Lapsed, PaymentResult::Declined { code, message }) => {
+            (Expired, PaymentResult::Declined { code, message }) => {
                 let is_known = matches!(order.payment, PaymentStatus::Declined { .. });
                 order.payment = PaymentStatus::Declined { code: code.clone(), message: message.clone() };
                 self.remove_task(order.charge_task.take())?;
@@ -360,7 +360,7 @@ impl LedgerEntry<'_> {
         let has_lost_reservation = hold.is_none()
             && came == CaptureTiming::Now
             && order.replacement().is_none()
-            && self.load_extension(order.id)?.taken_by.is_some();
+            && self.load_supplement(order.id)?.taken_by.is_some();
         let is_resized = hold.as_ref().is_some_and(|hold| self.was_resized(hold, places));
         let needed = if hold.is_none() { self.unclaimed_seats(order, places)? } else { Vec::new() };
         let inventory = self.inventory(order.performance)?;

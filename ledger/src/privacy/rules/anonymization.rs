@@ -83,7 +83,7 @@ impl LedgerEntry<'_> {
         // The histories number their buyers and holders separately, so the person is identified by e-mail address.
         let person = stored.and_then(|order| match scope {
             ErasureScope::Holder { ticket, .. } => {
-                Some(&order.tickets.get(usize::from(ticket))?.gift.as_ref()?.holder)
+                Some(&order.tickets.get(usize::from(ticket))?.transferred.as_ref()?.holder)
             }
             ErasureScope::Recipient { ticket, .. } => {
                 order.tickets.get(usize::from(ticket))?.offered.as_ref()
@@ -396,8 +396,10 @@ impl LedgerEntry<'_> {
             is_personal && !std::mem::take(text).is_empty()
         };
         for remark in order.postings.iter_mut().filter_map(|posting| posting.remark.as_mut()) {
-            let is_about_buyer =
-                matches!(remark.deed, OrderAction::BuyerChanged { .. } | OrderAction::DoorNoteChanged { .. });
+            let is_about_buyer = matches!(
+                remark.action,
+                OrderAction::BuyerChanged { .. } | OrderAction::DoorNoteChanged { .. }
+            );
             clear(&mut remark.reason, is_about_buyer);
         }
         for refund in &mut order.refunds {
@@ -425,9 +427,9 @@ impl LedgerEntry<'_> {
             self.clear_customer_note(order.id, clear)?;
         }
         self.erase_names(order, erased, erases_buyer)?;
-        let mut extension = self.load_extension(order.id)?;
-        extension.erase(clear, erases_buyer);
-        self.save_extension(order.id, &extension)?;
+        let mut supplement = self.load_supplement(order.id)?;
+        supplement.erase(clear, erases_buyer);
+        self.save_supplement(order.id, &supplement)?;
         let mut changes = self.load_answer_changes(order)?;
         for change in &mut changes {
             clear(&mut change.reason, true);
@@ -518,12 +520,13 @@ impl LedgerEntry<'_> {
 /// its link.
 fn anonymize_tickets(order: &mut Order, is_theirs: impl Fn(&Buyer) -> bool) {
     for ticket in &mut order.tickets {
-        let offers = is_theirs(ticket.gift.as_ref().map_or(&order.buyer, |gift| &gift.holder));
+        let offers =
+            is_theirs(ticket.transferred.as_ref().map_or(&order.buyer, |transferred| &transferred.holder));
         if let Some(offered) = ticket.offered.as_mut().filter(|_to| offers) {
             *offered = anonymous_buyer();
         }
-        if let Some(gift) = &mut ticket.gift {
-            [&mut gift.holder, &mut gift.from]
+        if let Some(transferred) = &mut ticket.transferred {
+            [&mut transferred.holder, &mut transferred.from]
                 .into_iter()
                 .filter(|who| is_theirs(who))
                 .for_each(|who| *who = anonymous_buyer());
@@ -567,8 +570,10 @@ fn anonymize_holder(order: &mut Order, index: u8, transfers: u32) -> bool {
     if transfers.checked_sub(accepted) == Some(1) {
         return ticket.offered.as_mut().map(std::mem::take).is_some();
     }
-    let Some(gift) = ticket.gift.as_mut().filter(|_gift| accepted == transfers) else { return false };
-    let holder = std::mem::take(&mut gift.holder);
+    let Some(transferred) = ticket.transferred.as_mut().filter(|_transferred| accepted == transfers) else {
+        return false;
+    };
+    let holder = std::mem::take(&mut transferred.holder);
     anonymize_as_sender(order, &holder, Some(index));
     true
 }
@@ -577,16 +582,16 @@ fn anonymize_holder(order: &mut Order, index: u8, transfers: u32) -> bool {
 /// `held` is the index of the ticket that the person received, or `None` for the buyer.
 fn anonymize_as_sender(order: &mut Order, sender: &Buyer, held: Option<usize>) {
     for (index, ticket) in order.tickets.iter_mut().enumerate() {
-        let is_held = held.map_or(ticket.gift.is_none(), |held| held == index);
+        let is_held = held.map_or(ticket.transferred.is_none(), |held| held == index);
         if let Some(offered) = ticket.offered.as_mut().filter(|_to| is_held) {
             *offered = anonymous_buyer();
         }
         // A transfer does not record the sender's e-mail address, so a guest is recognized by name.
-        if let Some(gift) = &mut ticket.gift
-            && gift.from.name == sender.name
-            && (gift.from.account.is_none() || gift.from.account == sender.account)
+        if let Some(transferred) = &mut ticket.transferred
+            && transferred.from.name == sender.name
+            && (transferred.from.account.is_none() || transferred.from.account == sender.account)
         {
-            gift.from = anonymous_buyer();
+            transferred.from = anonymous_buyer();
         }
     }
 }

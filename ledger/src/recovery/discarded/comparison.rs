@@ -31,17 +31,17 @@ impl OrderDigest {
             status.is_unsent() || (status.is_owed() && order.is_paid_without_gateway())
         });
         let write_offs = order.remarks().filter(|(_at_ms, remark)| {
-            matches!(remark.deed, OrderAction::InvoiceWrittenOff(_) | OrderAction::RefundWrittenOff(_))
+            matches!(remark.action, OrderAction::InvoiceWrittenOff(_) | OrderAction::RefundWrittenOff(_))
         });
         let balances = (order.refundable(), order.receivable(), debts, write_offs.count() as u64);
         let codes: Vec<(u32, bool, bool)> = order
             .tickets
             .iter()
-            .map(|ticket| (ticket.serial, ticket.offered.is_some(), ticket.gift.is_some()))
+            .map(|ticket| (ticket.serial, ticket.offered.is_some(), ticket.transferred.is_some()))
             .collect();
         let buyer_changes = order
             .remarks()
-            .filter(|(_at_ms, remark)| matches!(remark.deed, OrderAction::BuyerChanged { .. }));
+            .filter(|(_at_ms, remark)| matches!(remark.action, OrderAction::BuyerChanged { .. }));
         let buyer_changes: Vec<u64> = buyer_changes.map(|(at_ms, _remark)| at_ms).collect();
         let is_original = buyer_changes.is_empty() && codes.iter().all(|code| *code == (0, false, false));
         Self {
@@ -145,7 +145,7 @@ pub(crate) fn merge_scans(stored: &TicketAttendance, discarded: &TicketAttendanc
 fn includes_refunds(discarded: &Order, stored: &Order, skips_dropped: bool) -> bool {
     let has_failed = |(number, refund): (u16, &Refund)| {
         let failure = OrderAction::RefundFailed(RefundId(number));
-        !refund.is_unconfirmed() && discarded.remarks().any(|(_at_ms, remark)| remark.deed == failure)
+        !refund.is_unconfirmed() && discarded.remarks().any(|(_at_ms, remark)| remark.action == failure)
     };
     let mut unmatched: Vec<(&Refund, bool)> =
         (0..).zip(&discarded.refunds).map(|entry| (entry.1, has_failed(entry))).collect();

@@ -255,9 +255,10 @@ impl DiscardedChange {
     /// If `is_lost` fails.
     pub fn unlink_accounts<E>(&mut self, is_lost: impl Fn(AccountId) -> Result<bool, E>) -> Result<(), E> {
         for DiscardedOrder { order, erasures, .. } in &mut self.orders {
-            let transfers = order.tickets.iter_mut().filter_map(|ticket| ticket.gift.as_mut());
-            for person in
-                transfers.flat_map(|gift| [&mut gift.holder, &mut gift.from]).chain([&mut order.buyer])
+            let transfers = order.tickets.iter_mut().filter_map(|ticket| ticket.transferred.as_mut());
+            for person in transfers
+                .flat_map(|transferred| [&mut transferred.holder, &mut transferred.from])
+                .chain([&mut order.buyer])
             {
                 if let Some(account) = person.account
                     && erasures.iter().all(|request| request.account != Some(account))

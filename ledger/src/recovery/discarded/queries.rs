@@ -245,7 +245,9 @@ fn affected_people<'o>(order: &'o Order, stored: Option<&Order>) -> Vec<&'o Buye
     let mut people = vec![&order.buyer];
     for (index, ticket) in order.tickets.iter().enumerate() {
         if stored.and_then(|stored| stored.tickets.get(index)) != Some(ticket) {
-            people.extend(ticket.gift.iter().map(|gift| &gift.holder).chain(&ticket.offered));
+            people.extend(
+                ticket.transferred.iter().map(|transferred| &transferred.holder).chain(&ticket.offered),
+            );
         }
     }
     people.retain(|person| !person.email.is_empty());

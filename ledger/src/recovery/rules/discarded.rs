@@ -385,8 +385,8 @@ impl LedgerEntry<'_> {
     }
 
     fn notify_of_adoption(&mut self, stored: Option<&Order>, order: &Order) -> Result<(), FatalError> {
-        for (index, ticket) in order.valid_tickets().filter(|(_index, ticket)| ticket.gift.is_some()) {
-            if stored.is_none_or(|stored| stored.tickets[index].gift != ticket.gift) {
+        for (index, ticket) in order.valid_tickets().filter(|(_index, ticket)| ticket.transferred.is_some()) {
+            if stored.is_none_or(|stored| stored.tickets[index].transferred != ticket.transferred) {
                 self.notify_holder(order.id, index, TicketNotice::Accepted)?;
             }
         }
@@ -406,7 +406,7 @@ impl LedgerEntry<'_> {
             OrderStatus::Cancelled => OrderNotice::Cancelled { refund },
             OrderStatus::Unfulfilled => OrderNotice::Unfulfilled,
             OrderStatus::AwaitingPayment => OrderNotice::PaymentDue,
-            OrderStatus::Lapsed | OrderStatus::Declined => OrderNotice::Expired,
+            OrderStatus::Expired | OrderStatus::Declined => OrderNotice::Expired,
         };
         self.notify_buyer(order, notice)
     }

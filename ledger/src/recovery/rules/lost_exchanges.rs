@@ -15,7 +15,8 @@ use crate::orders::order::{Buyer, Order, OrderStatus, PaymentStatus, RefundId, T
 use crate::orders::rules::history::Cause;
 use crate::payments::rules::gateway_updates::AMOUNT_MAX;
 use crate::recovery::lost_payments::{
-    ExchangeHistory, OrderHistory, PaymentRecovery, Purchase, PurchaseHistory, RecoveryCommand, TaskHistories,
+    ExchangeHistory, LostPurchase, OrderHistory, PaymentRecovery, PurchaseHistory, RecoveryCommand,
+    TaskHistories,
 };
 use crate::refusal::Refusal;
 use crate::store::rows::OfficeRows;
@@ -85,7 +86,7 @@ impl LedgerEntry<'_> {
         if matches!(replacement.by, Actor::Clerk { .. }) {
             replacement.by = Actor::System;
         }
-        let purchase = Purchase {
+        let purchase = LostPurchase {
             performance: order.performance,
             layout_version: self.inventory_mut(order.performance)?.offer.terms.layout_version,
             hold: order.hold,

@@ -26,7 +26,7 @@ use crate::orders::order::{Order, OrderStatus, PaymentStatus};
 use crate::orders::rules::history::Cause;
 use crate::payments::rules::gateway_updates::AMOUNT_MAX;
 use crate::pricing::Pricing;
-use crate::recovery::lost_payments::{GatewayRefund, PaymentRecovery, Purchase, PurchaseHistory};
+use crate::recovery::lost_payments::{GatewayRefund, LostPurchase, PaymentRecovery, PurchaseHistory};
 use crate::refusal::Refusal;
 use crate::store::tables;
 use crate::store::tables::order_key;
@@ -164,7 +164,7 @@ impl LedgerEntry<'_> {
     /// Checks that `seats` can be booked, unless there are none. Returns the purchase's hold if it still exists.
     pub(crate) fn check_lost_seats(
         &mut self,
-        purchase: &Purchase,
+        purchase: &LostPurchase,
         seats: &[PricedSeat],
     ) -> Result<Option<Hold>, ApplyError> {
         let performance = purchase.performance;

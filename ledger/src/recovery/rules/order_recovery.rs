@@ -100,7 +100,7 @@ impl LedgerEntry<'_> {
             id,
             // Use an unused hold id, because another buyer's hold may have taken the original one.
             hold: HoldId(self.next_id(lost.performance)),
-            status: OrderStatus::Lapsed,
+            status: OrderStatus::Expired,
             payment: PaymentStatus::Pending,
             postings: lost.postings.iter().filter(|posting| posting.remark.is_some()).cloned().collect(),
             charge_task: None,
@@ -111,7 +111,7 @@ impl LedgerEntry<'_> {
             order.status = OrderStatus::Declined;
             order.decline_transfer(EXPIRED_CODE);
             // The payment is recorded again.
-            let is_payment = |remark: &AuditRemark| matches!(remark.deed, OrderAction::InvoicePaid(_));
+            let is_payment = |remark: &AuditRemark| matches!(remark.action, OrderAction::InvoicePaid(_));
             order.postings.retain(|posting| !posting.remark.as_ref().is_some_and(is_payment));
         }
         order

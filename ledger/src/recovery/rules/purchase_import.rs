@@ -8,7 +8,7 @@ use crate::money;
 use crate::money::{Initiator, Purchase, Transaction, TransactionCause};
 use crate::orders::order::{Buyer, Order};
 use crate::orders::rows::OrderRows;
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::payments::bank_transfer::PaymentEvents;
 use crate::recovery::lost_payments::TaskHistories;
 use crate::refusal::Refusal;
@@ -73,17 +73,17 @@ impl LedgerEntry<'_> {
         self.import_returned_uses(order, rows)?;
         self.adopt_cards(order, &rows.cards)?;
         self.import_answer_changes(order, &rows.answer_changes)?;
-        let mut extension = self.load_extension(order.id)?;
-        if extension.is_empty() {
+        let mut supplement = self.load_supplement(order.id)?;
+        if supplement.is_empty() {
             // Only `adopt_customer` may link the order.
-            extension = OrderExtension { customer: None, ..rows.extension.clone() };
+            supplement = OrderSupplement { customer: None, ..rows.supplement.clone() };
         }
-        extension.is_subscription_ended |= rows.extension.is_subscription_ended;
-        extension.moved_seats = rows.extension.moved_seats.clone().or(extension.moved_seats);
-        if extension.moved_seats != self.load_extension(order.id)?.moved_seats {
+        supplement.is_subscription_ended |= rows.supplement.is_subscription_ended;
+        supplement.moved_seats = rows.supplement.moved_seats.clone().or(supplement.moved_seats);
+        if supplement.moved_seats != self.load_supplement(order.id)?.moved_seats {
             self.package_changes.adopted_moves.insert(order.id);
         }
-        self.save_extension(order.id, &extension)?;
+        self.save_supplement(order.id, &supplement)?;
         self.adopt_contact(order, buyer, &rows.contact)?;
         self.adopt_customer(order, buyer, rows.customer.as_deref())?;
         self.adopt_names(order, buyer, &rows.attendees)?;

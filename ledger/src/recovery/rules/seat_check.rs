@@ -45,10 +45,10 @@ impl LedgerEntry<'_> {
         let performance = order.performance;
         if self.level >= levels::SHARED_RECOVERY
             && !seats.is_empty()
-            && let Some(sale) = rows.and_then(|rows| rows.extension.package.as_ref())
+            && let Some(sale) = rows.and_then(|rows| rows.supplement.package.as_ref())
             && sale.package.partition() == performance.partition()
         {
-            self.count_kept_seats(check, performance, sale)?;
+            self.count_reserved_seats(check, performance, sale)?;
         }
         let seats = if check.ignores_claims { seats } else { self.unclaimed_seats(order, &seats)? };
         let mut needed = check.needed.get(&performance).cloned().unwrap_or_default();
@@ -75,18 +75,18 @@ impl LedgerEntry<'_> {
             }
         }
         for (performance, sale) in check.sets {
-            self.revive_seats_kept_for(performance, &sale)?;
+            self.revive_seats_reserved_for(performance, &sale)?;
         }
         Ok(())
     }
 
-    fn count_kept_seats(
+    fn count_reserved_seats(
         &mut self,
         check: &mut SeatCheck,
         performance: PerformanceId,
         sale: &PackageSale,
     ) -> Result<(), ApplyError> {
-        let (kept, holds) = self.seats_kept_for(performance, sale)?;
+        let (kept, holds) = self.seats_reserved_for(performance, sale)?;
         let inventory = self.inventory(performance)?;
         for part in &kept {
             let killed = part.seats.iter().filter(|seat| inventory.owner(**seat) == Some(part.kill));

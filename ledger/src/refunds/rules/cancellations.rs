@@ -98,7 +98,7 @@ impl LedgerEntry<'_> {
                 Cause::account(reason, *by, Actor::System)
             }
             CancellingParty::Buyer => {
-                let is_own = |index: &usize| order.tickets[*index].gift.is_none();
+                let is_own = |index: &usize| order.tickets[*index].transferred.is_none();
                 if self.has_after_sales_rules() && tickets.is_empty() && chosen.iter().any(is_own) {
                     chosen.retain(is_own);
                 }
@@ -294,8 +294,8 @@ impl LedgerEntry<'_> {
         let used = self.used_among(order, tickets)?;
         if !used.is_empty() {
             // The cast is safe: an order has at most 200 tickets.
-            let deed = OrderAction::UsedTicketsReturned { tickets: used.len() as u16, are_seats_freed };
-            self.add_remark(order, deed, cause);
+            let action = OrderAction::UsedTicketsReturned { tickets: used.len() as u16, are_seats_freed };
+            self.add_remark(order, action, cause);
             self.tables.offices.put_record(order.performance.office().0, order.id.0, &UsedReturn)?;
         }
         Ok(if are_seats_freed { Vec::new() } else { used })
@@ -329,7 +329,7 @@ impl LedgerEntry<'_> {
                 SeatOrArea::Seat(seat) if occupied.contains(index) => seats.push(seat),
                 place @ (SeatOrArea::Seat(_) | SeatOrArea::Area(_)) => freed.push(place),
             }
-            if order.tickets[*index].gift.is_some() {
+            if order.tickets[*index].transferred.is_some() {
                 self.notify_holder(order.id, *index, TicketNotice::Cancelled)?;
             }
         }

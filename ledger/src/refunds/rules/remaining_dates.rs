@@ -63,9 +63,9 @@ impl LedgerEntry<'_> {
                 record.notice.1 = notice;
             }
         }
-        let mut extension = self.load_extension(first.id)?;
-        extension.cancellation = Some(record);
-        self.save_extension(first.id, &extension)?;
+        let mut supplement = self.load_supplement(first.id)?;
+        supplement.cancellation = Some(record);
+        self.save_supplement(first.id, &supplement)?;
         Ok(Outcome::Refunding { refund: None, amount: Money { amount, currency: first.currency } })
     }
 

@@ -248,7 +248,7 @@ impl SalesTotals {
             return;
         }
         let is_sale = match order.status {
-            OrderStatus::AwaitingPayment | OrderStatus::Lapsed => {
+            OrderStatus::AwaitingPayment | OrderStatus::Expired => {
                 self.waiting += sign;
                 false
             }
@@ -336,7 +336,7 @@ impl Order {
             return false;
         }
         match self.status {
-            OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Booked => true,
+            OrderStatus::AwaitingPayment | OrderStatus::Expired | OrderStatus::Booked => true,
             OrderStatus::Cancelled => {
                 self.exchanged_ticket_count() < self.tickets.len() && !self.is_undone_import()
             }

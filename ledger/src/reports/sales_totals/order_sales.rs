@@ -199,7 +199,7 @@ impl Order {
     }
 
     pub(super) const fn is_unbooked(&self) -> bool {
-        matches!(self.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Declined)
+        matches!(self.status, OrderStatus::AwaitingPayment | OrderStatus::Expired | OrderStatus::Declined)
     }
 
     /// Returns whether the order got its tickets, or is charged and awaits a bank transfer.

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use marquee_ledger::accounting::{JournalSelection, PeriodClosing, series_start};
+use marquee_ledger::accounting::{JournalSelection, PeriodClosing, sequence_start};
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::orders::purchase::{PurchasePart, TillMethod, TillPayment};
@@ -169,7 +169,7 @@ fn numbers_start_a_new_series_after_a_rollback() {
     stage.apply_command(Command::RecordRollback { cause: RollbackCause::Recovery, clock_ms }).unwrap();
     buy(&mut stage, 1);
     buy(&mut stage, 2);
-    assert_eq!(numbers(&stage, 0, u64::MAX), [1, series_start(clock_ms), series_start(clock_ms) + 1]);
+    assert_eq!(numbers(&stage, 0, u64::MAX), [1, sequence_start(clock_ms), sequence_start(clock_ms) + 1]);
 }
 
 #[test]

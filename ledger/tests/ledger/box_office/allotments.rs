@@ -307,7 +307,7 @@ fn random_step_order_never_double_sells_or_loses_a_sale() {
             let seat = dice.u32(..11);
             let block = dice.usize(..house.allotments.len());
             let order = dice.usize(..=house.orders.len());
-            let deed = match dice.u8(..16) {
+            let action = match dice.u8(..16) {
                 0 | 1 => format!("allot {seat},{}", seat + 1),
                 2..=4 => format!("branch accept {block} late"),
                 5..=8 => format!("branch resell {seat}"),
@@ -318,9 +318,9 @@ fn random_step_order_never_double_sells_or_loses_a_sale() {
                 14 => format!("branch relinquish {block}"),
                 _ => format!("reclaim {block}"),
             };
-            if house.run_line(&deed) == "ok" {
-                resold += usize::from(deed.contains("resell"));
-                given_back.extend((deed.contains("void") || deed.contains("cancel")).then_some(order));
+            if house.run_line(&action) == "ok" {
+                resold += usize::from(action.contains("resell"));
+                given_back.extend((action.contains("void") || action.contains("cancel")).then_some(order));
             }
         }
         for block in 0..house.allotments.len() {

@@ -10,7 +10,7 @@ use marquee_ledger::box_office::member::ClerkPermissions;
 use marquee_ledger::box_office::till::{
     DeviceJob, Operation, RequestedSeats, Return, Sale, Session, Tender, Till, TillCommand, TillTransaction,
 };
-use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTransaction, TillBasket};
 use marquee_ledger::command::{Secret, Selection};
 use marquee_ledger::gift_cards::products::{CardProduct, CardProductKind};
 use marquee_ledger::gift_cards::{CardCode, CardCredential, CardState};
@@ -63,7 +63,7 @@ pub(crate) fn series_definition() -> PackageDefinition {
     let prices = vec![PackagePrice::new("A".to_owned(), "type-0".to_owned(), 3_200)];
     PackageDefinition::new(
         "Series".to_owned(),
-        PackageKind::Series,
+        PackageKind::Fixed,
         vec![performance(0), performance(2)],
         prices,
     )
@@ -118,13 +118,13 @@ impl BasketTill {
     ) -> Result<Slip, Refusal> {
         let sale =
             BasketSale { items, cards: cards.iter().copied().map(code).collect(), ..BasketSale::default() };
-        self.trade(BasketTrade::Sale(sale), tender)
+        self.till_transaction(BasketTransaction::Sale(sale), tender)
     }
 
     /// Activates the preprinted cards `GIFT`, with 25.00, and `PASS`.
     pub(crate) fn sell_cards(&mut self, tender: Tender) -> Result<Slip, Refusal> {
-        let gift = BasketItem::Card(GIFT_CARD, Some(2_500), Some(code("GIFT")));
-        self.sell(vec![gift, BasketItem::Card(PASS, None, Some(code("PASS")))], &[], tender)
+        let transferred = BasketItem::Card(GIFT_CARD, Some(2_500), Some(code("GIFT")));
+        self.sell(vec![transferred, BasketItem::Card(PASS, None, Some(code("PASS")))], &[], tender)
     }
 
     /// Exchanges an order for a seat of the performance at `index`.
@@ -146,30 +146,36 @@ impl BasketTill {
         };
         if !cards.is_empty() {
             let cards = cards.iter().copied().map(code).collect();
-            return self.trade(BasketTrade::Exchange(Box::new(sale), whole(order), cards), tender);
+            return self
+                .till_transaction(BasketTransaction::Exchange(Box::new(sale), whole(order), cards), tender);
         }
-        let trade = TillTransaction { sale: Some(sale), back: Some(whole(order)), tender, expected: None };
-        self.ring(Operation::Exchange(Box::new(trade)))?;
+        let till_transaction =
+            TillTransaction { sale: Some(sale), back: Some(whole(order)), tender, expected: None };
+        self.ring(Operation::Exchange(Box::new(till_transaction)))?;
         Ok(self.check_slip(self.state().receipts))
     }
 
     pub(crate) fn void(&mut self, sale: &Slip) -> Result<Slip, Refusal> {
-        let void = BasketTrade::Void {
+        let void = BasketTransaction::Void {
             receipt: sale.receipt,
             reason: "Mistake".to_owned(),
             frees_used_seats: false,
         };
-        self.trade(void, CASH)
+        self.till_transaction(void, CASH)
     }
 
-    pub(crate) fn trade(&mut self, trade: BasketTrade, tender: Tender) -> Result<Slip, Refusal> {
+    pub(crate) fn till_transaction(
+        &mut self,
+        till_transaction: BasketTransaction,
+        tender: Tender,
+    ) -> Result<Slip, Refusal> {
         let before = self.state();
-        let mut request = TillBasket::new(till_id(), trade, tender, Secret(7), "Kim".to_owned());
+        let mut request = TillBasket::new(till_id(), till_transaction, tender, Secret(7), "Kim".to_owned());
         request.is_quote = true;
-        let quote = self.0.0.submit(None, &Command::TradeAtTill(Box::new(request.clone())));
+        let quote = self.0.0.submit(None, &Command::TransactAtTill(Box::new(request.clone())));
         assert_eq!(self.state(), before);
         request.is_quote = false;
-        self.0.submit(&Command::TradeAtTill(Box::new(request)))?;
+        self.0.submit(&Command::TransactAtTill(Box::new(request)))?;
         let Ok(Outcome::TillQuote(quote)) = quote else { panic!("{quote:?}") };
         let slip = self.check_slip(before.receipts + 1);
         assert_eq!((quote.amount, quote.cards), (slip.amount, slip.by_cards));
@@ -198,8 +204,8 @@ impl BasketTill {
     }
 
     pub(crate) fn return_by(&mut self, id: OrderId, tender: Tender) -> Result<Slip, Refusal> {
-        let trade = TillTransaction { sale: None, back: Some(whole(id)), tender, expected: None };
-        self.ring(Operation::Trade(Box::new(trade)))?;
+        let till_transaction = TillTransaction { sale: None, back: Some(whole(id)), tender, expected: None };
+        self.ring(Operation::Transact(Box::new(till_transaction)))?;
         Ok(self.check_slip(self.state().receipts))
     }
 

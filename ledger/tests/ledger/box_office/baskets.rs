@@ -2,7 +2,7 @@
 
 use marquee_ledger::box_office::OfficeRefusal;
 use marquee_ledger::box_office::till::{Operation, RequestedSeats, Tender};
-use marquee_ledger::box_office::till_basket::{BasketItem, BasketTrade};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketTransaction};
 use marquee_ledger::checkout::basket::BasketRefusal;
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{SeatOrArea, Secret};
@@ -75,7 +75,7 @@ fn a_basket_records_its_first_terminal_approval_from_level_21() {
             till.0.0.now_ms += 1_000;
             till.approve(sale.receipt, sale.amount);
         }
-        let basket = till.0.0.read(|reader| reader.receipt_extension(till_id(), sale.receipt));
+        let basket = till.0.0.read(|reader| reader.receipt_supplement(till_id(), sale.receipt));
         assert_eq!(basket.unwrap().unwrap().confirmed_at_ms, expected);
     }
 }
@@ -189,13 +189,13 @@ fn an_exchange_moves_a_visit_within_the_limit_and_pays_nothing_out() {
 fn credit_replaces_the_money_of_a_confirmed_payment() {
     let mut till = BasketTill::open();
     let sale = till.sell(tickets(&[0, 2], 0), &[], Tender::Card).unwrap();
-    let credit = BasketTrade::Credit(whole(sale.orders[1]));
+    let credit = BasketTransaction::Credit(whole(sale.orders[1]));
     let open = Refusal::Office(OfficeRefusal::CardsOpen);
-    assert_eq!(till.trade(credit.clone(), CASH), Err(open));
+    assert_eq!(till.till_transaction(credit.clone(), CASH), Err(open));
     till.approve_all();
-    let slip = till.trade(credit, CASH).unwrap();
+    let slip = till.till_transaction(credit, CASH).unwrap();
     let card = till.0.0.read(|reader| {
-        let issued = reader.receipt_extension(till_id(), slip.receipt).unwrap().unwrap().issued;
+        let issued = reader.receipt_supplement(till_id(), slip.receipt).unwrap().unwrap().issued;
         reader.card(issued.unwrap(), START_MS).unwrap().unwrap()
     });
     assert_eq!((slip.amount, card.available), (0, 3_000));

@@ -56,8 +56,8 @@ pub(super) fn run_script(layout: &str, table: &str) -> ScriptRunner {
 #[track_caller]
 pub(super) fn continue_script(mut house: ScriptRunner, table: &str) -> ScriptRunner {
     for line in table.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
-        let (deed, expected) = line.split_once("=>").unwrap_or((line, "ok"));
-        assert_eq!(house.run_line(deed), expected.trim(), "{line}");
+        let (action, expected) = line.split_once("=>").unwrap_or((line, "ok"));
+        assert_eq!(house.run_line(action), expected.trim(), "{line}");
         for stage in [&mut house.venue, &mut house.away] {
             stage.audit();
             stage.reopen();
@@ -154,10 +154,10 @@ impl ScriptRunner {
         house
     }
 
-    pub(super) fn run_line(&mut self, deed: &str) -> String {
-        let (office, deed) =
-            deed.strip_prefix("branch ").map_or((VENUE_OFFICE, deed), |deed| (self.branch, deed));
-        let words = ScriptLine(deed.split_whitespace().collect());
+    pub(super) fn run_line(&mut self, action: &str) -> String {
+        let (office, action) =
+            action.strip_prefix("branch ").map_or((VENUE_OFFICE, action), |action| (self.branch, action));
+        let words = ScriptLine(action.split_whitespace().collect());
         let act = self
             .parse_counter_command(&words)
             .or_else(|| self.parse_door_command(&words))
@@ -183,7 +183,7 @@ impl ScriptRunner {
             "move" => Operation::Move(words.first_argument(), "bank".to_owned()),
             "hand-out" => Operation::HandOut(self.parse_ticket_id(words.0[1]).order()),
             "close" => Operation::Close(words.first_argument()),
-            "sell" | "return" => Operation::Trade(Box::new(self.parse_transaction(words))),
+            "sell" | "return" => Operation::Transact(Box::new(self.parse_transaction(words))),
             "paid" => {
                 return Some(OfficeCommand::Till(
                     till,

@@ -32,7 +32,7 @@ fn comps_ignore_the_sale_period_and_the_ticket_limit_but_not_taken_seats() {
     assert_eq!((order.status, order.total, order.is_comp()), (OrderStatus::Booked, 0, true));
     let (_at_ms, remark) = order.remarks().next().unwrap();
     assert_eq!(
-        (remark.deed, remark.reason.as_str(), remark.by),
+        (remark.action, remark.reason.as_str(), remark.by),
         (OrderAction::Comped, "Press", Some(AccountId(9)))
     );
     assert!(matches!(ledger.apply_command(command), Err(Refusal::SeatsTaken { .. })));

@@ -46,7 +46,7 @@ impl Call {
     /// Reserves more tickets than the online limit allows, and gives Ann an hour to pay.
     fn new() -> Self {
         let mut call = Self { ledger: TestLedger::new(), hold: HoldId(0) };
-        call.ledger.level = levels::ORDER_EXTENSIONS;
+        call.ledger.level = levels::ORDER_SUPPLEMENTS;
         let layout = fixture::parse_layout(".... area:9");
         call.apply(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
         let terms = Terms { ticket_limit: 1, ..fixture::default_terms() };
@@ -94,13 +94,13 @@ impl Call {
             seller: String::new(),
             options: None,
         };
-        let trade = TillTransaction {
+        let till_transaction = TillTransaction {
             sale: Some(sale),
             back: None,
             tender: Tender::Cash { given: None },
             expected: None,
         };
-        self.ring(Operation::Trade(Box::new(trade)))
+        self.ring(Operation::Transact(Box::new(till_transaction)))
     }
 
     fn check_out(&mut self, who: &str) -> Result<OrderId, Refusal> {
@@ -202,13 +202,13 @@ fn canceling_the_performance_ends_a_payment_in_progress() {
 
 #[test]
 fn a_paid_link_keeps_the_phone_number_from_feature_level_21_on() {
-    for (level, phone) in [(levels::ORDER_EXTENSIONS, ""), (levels::CONTACT_DETAILS, "555")] {
+    for (level, phone) in [(levels::ORDER_SUPPLEMENTS, ""), (levels::CONTACT_DETAILS, "555")] {
         let mut call = Call::new();
         call.ledger.level = level;
         let order = call.check_out("ann").unwrap();
         call.capture(order);
         assert_eq!(
-            call.ledger.read(|reader| reader.order_extension(order)).unwrap().contact.phone.text,
+            call.ledger.read(|reader| reader.order_supplement(order)).unwrap().contact.phone.text,
             phone
         );
     }
@@ -231,7 +231,7 @@ fn another_payer_of_a_link_gets_only_the_phone_number() {
         let Ok(Outcome::Ordered { order, .. }) = call.apply(Command::PlaceOrder(request)) else {
             panic!("no order")
         };
-        let stored = call.ledger.read(|reader| reader.order_extension(order)).unwrap().contact;
+        let stored = call.ledger.read(|reader| reader.order_supplement(order)).unwrap().contact;
         assert_eq!(stored.texts(), ["555", "", note]);
     }
 }
@@ -243,6 +243,6 @@ fn an_exchange_inherits_the_order_extension() {
     call.capture(order);
     call.amend(fixture::default_terms());
     let new = exchange_as_support(&mut call.ledger, order, &[0, 1]);
-    let extension = call.ledger.read(|reader| reader.order_extension(new)).unwrap();
-    assert_eq!(extension.taken_by.as_deref(), Some("Kim"));
+    let supplement = call.ledger.read(|reader| reader.order_supplement(new)).unwrap();
+    assert_eq!(supplement.taken_by.as_deref(), Some("Kim"));
 }

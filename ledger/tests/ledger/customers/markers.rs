@@ -172,7 +172,7 @@ fn take_path(shop: &mut Shop, path: Path, person: usize, subscriptions: &[OrderI
                     panic!("no order")
                 };
                 shop.apply(fixture::capture_command(order, total.amount)).unwrap();
-                assert!(shop.0.read(|reader| reader.order_extension(order)).unwrap().contact.is_blank());
+                assert!(shop.0.read(|reader| reader.order_supplement(order)).unwrap().contact.is_blank());
             }
             shop.newest_order(0)
         }
@@ -189,7 +189,7 @@ fn take_path(shop: &mut Shop, path: Path, person: usize, subscriptions: &[OrderI
             let renewal = shop.renewals().remove(person);
             let holds = shop.hold_set(NEXT, renewal_request(&renewal, &[number])).unwrap();
             let order = shop.pay_online(&holds, relative);
-            assert!(shop.0.read(|reader| reader.order_extension(order)).unwrap().contact.is_blank());
+            assert!(shop.0.read(|reader| reader.order_supplement(order)).unwrap().contact.is_blank());
             order
         }
         Path::ImportedOrders => {

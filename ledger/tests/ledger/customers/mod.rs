@@ -9,7 +9,7 @@ use marquee_ledger::box_office::member::ClerkPermissions;
 use marquee_ledger::box_office::till::{
     DeskCommand, DeviceJob, Operation, RequestedSeats, Reservation, Sale, TillCommand, TillTransaction,
 };
-use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTransaction, TillBasket};
 use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::command::Secret;
 use marquee_ledger::customers::contact::ContactInput;
@@ -67,8 +67,8 @@ fn ring(operation: Operation) -> Command {
 fn sale(date: usize, places: RequestedSeats, buyer: Buyer) -> Command {
     let performance = performance(date);
     let sale = Sale { performance, places, buyer, secret: Secret(8), seller: String::new(), options: None };
-    let trade = TillTransaction { sale: Some(sale), back: None, tender: CASH, expected: None };
-    ring(Operation::Trade(Box::new(trade)))
+    let till_transaction = TillTransaction { sale: Some(sale), back: None, tender: CASH, expected: None };
+    ring(Operation::Transact(Box::new(till_transaction)))
 }
 
 fn reservation(number: u32, name: &str, phone: &str) -> Command {
@@ -104,8 +104,9 @@ impl Shop {
     /// The items must include the first performance, whose order is returned.
     fn sell_items_to(&mut self, items: Vec<BasketItem>, buyer: Buyer, contact: ContactInput) -> OrderId {
         let sale = BasketSale { items, buyer, contact, ..BasketSale::default() };
-        let request = TillBasket::new(till_id(), BasketTrade::Sale(sale), CASH, Secret(7), "Kim".to_owned());
-        self.submit(&Command::TradeAtTill(Box::new(request))).unwrap();
+        let request =
+            TillBasket::new(till_id(), BasketTransaction::Sale(sale), CASH, Secret(7), "Kim".to_owned());
+        self.submit(&Command::TransactAtTill(Box::new(request))).unwrap();
         self.newest_order(0)
     }
 

@@ -1,6 +1,6 @@
 //! Adopting the changes that a restore discarded.
 
-use marquee_ledger::checkout::order_input::{OrderPlacement, OrderSeats};
+use marquee_ledger::checkout::order_input::{NewOrder, OrderSeats};
 use marquee_ledger::command::{CancellingParty, PaymentChoice};
 use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::customers::contact_records::{ContactCorrection, CustomerRecord};
@@ -113,19 +113,19 @@ fn an_erasure_after_the_restore_reaches_the_discarded_version() {
 #[test]
 fn an_order_extension_is_adopted_and_erased() {
     let (mut lost, mut restored, _known) = histories();
-    lost.0.level = levels::ORDER_EXTENSIONS;
-    restored.0.level = levels::ORDER_EXTENSIONS;
+    lost.0.level = levels::ORDER_SUPPLEMENTS;
+    restored.0.level = levels::ORDER_SUPPLEMENTS;
     let seats = OrderSeats::New { request: Box::new(fixture::hold_seats("bob", &[5])), pass: None };
-    let mut placement = OrderPlacement::new(seats, fixture::guest_buyer("bob"), fixture::sandbox_payment());
+    let mut placement = NewOrder::new(seats, fixture::guest_buyer("bob"), fixture::sandbox_payment());
     let email = placement.buyer.email.clone();
-    placement.extension.taken_by = Some(email.clone());
+    placement.supplement.taken_by = Some(email.clone());
     let placed = lost.0.submit(None, &Command::Order(Box::new(placement)));
     let Ok(Outcome::Ordered { order, .. }) = placed else { panic!("{placed:?}") };
     lost.capture(order);
     restored.record_changes_of(&lost);
     restored.adopt_change(order).unwrap();
     let taken_by =
-        |theater: &Theater| theater.0.read(|reader| reader.order_extension(order)).unwrap().taken_by;
+        |theater: &Theater| theater.0.read(|reader| reader.order_supplement(order)).unwrap().taken_by;
     assert_eq!(taken_by(&restored), Some(email));
     restored.apply(Command::Anonymise { orders: vec![order], account: None, erasure: None }).unwrap();
     assert_eq!(taken_by(&restored).as_deref(), Some(""));
@@ -148,7 +148,7 @@ fn contact_details_are_adopted_unless_their_buyer_was_erased() {
             restored.apply(Command::Anonymise { orders: vec![known], account: None, erasure: None }).unwrap();
         }
         restored.adopt_change(known).unwrap();
-        let phone = |id| restored.0.read(|reader| reader.order_extension(id)).unwrap().contact.phone.text;
+        let phone = |id| restored.0.read(|reader| reader.order_supplement(id)).unwrap().contact.phone.text;
         assert_eq!([known, new].map(phone), [if is_erased { "" } else { "555" }; 2]);
     }
 }

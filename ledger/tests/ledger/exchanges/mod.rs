@@ -108,7 +108,7 @@ impl Theater {
     fn with_terms(terms: Terms) -> Self {
         let mut theater = Self(TestLedger::new());
         theater.0.level = levels::ORDER_LINES;
-        theater.0.tells_programs = true;
+        theater.0.emits_webhook_events = true;
         let layout = fixture::parse_layout(".......... ,,,,,,,,,,");
         theater.apply(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
         let mut later = terms_with(exchange_rules());

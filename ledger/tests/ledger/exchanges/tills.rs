@@ -28,7 +28,7 @@ fn sale(performance: PerformanceId, seats: &[u32]) -> Sale {
     Sale { performance, places, buyer: Buyer::default(), secret, seller: String::new(), options: None }
 }
 
-fn trade(sale: Option<Sale>, order: Option<OrderId>, tender: Tender) -> Box<TillTransaction> {
+fn till_transaction(sale: Option<Sale>, order: Option<OrderId>, tender: Tender) -> Box<TillTransaction> {
     let back =
         order.map(|order| Return { order, tickets: None, reason: String::new(), frees_used_seats: false });
     Box::new(TillTransaction { sale, back, tender, expected: None })
@@ -68,16 +68,20 @@ impl Theater {
     }
 
     fn sell(&mut self, seats: &[u32], tender: Tender) -> OrderId {
-        self.ring(Operation::Trade(trade(Some(sale(PERFORMANCE, seats)), None, tender))).unwrap().1.unwrap()
+        self.ring(Operation::Transact(till_transaction(Some(sale(PERFORMANCE, seats)), None, tender)))
+            .unwrap()
+            .1
+            .unwrap()
     }
 
     fn swap(&mut self, order: OrderId, sale: Sale, tender: Tender) -> Result<(i64, OrderId), Refusal> {
-        let (amount, new) = self.ring(Operation::Exchange(trade(Some(sale), Some(order), tender)))?;
+        let (amount, new) =
+            self.ring(Operation::Exchange(till_transaction(Some(sale), Some(order), tender)))?;
         Ok((amount, new.unwrap()))
     }
 
     fn take_back(&mut self, order: OrderId, tender: Tender) -> Result<i64, Refusal> {
-        Ok(self.ring(Operation::Trade(trade(None, Some(order), tender)))?.0)
+        Ok(self.ring(Operation::Transact(till_transaction(None, Some(order), tender)))?.0)
     }
 
     /// Confirms the pending card payments and returns their amounts.
@@ -284,8 +288,8 @@ fn sell_and_return(is_online: bool) -> (Theater, OrderId, OrderId) {
     let old = if is_online { theater.buy(&[0]) } else { theater.sell(&[0], Tender::Card) };
     theater.confirm_cards();
     let before = (theater.order(old), theater.tasks().len());
-    let both = trade(Some(sale(LATER, &[0])), Some(old), Tender::Card);
-    let new = theater.ring(Operation::Trade(both)).unwrap().1.unwrap();
+    let both = till_transaction(Some(sale(LATER, &[0])), Some(old), Tender::Card);
+    let new = theater.ring(Operation::Transact(both)).unwrap().1.unwrap();
     assert_eq!((theater.order(old), theater.tasks().len()), before);
     (theater, old, new)
 }
@@ -323,12 +327,12 @@ fn independent_sale_is_voided_if_the_tax_of_its_return_has_changed() {
         let donation = Some(Donation { name: "Roof".to_owned(), suggested: Vec::new() });
         let taxed = theater.open_third(terms_with(SalesRules { tax, donation, ..exchange_rules() }));
         let options = Some(HoldOptions { donation: 500, ..HoldOptions::default() }.into());
-        let with_donation = trade(Some(Sale { options, ..sale(taxed, &[0]) }), None, Tender::Card);
-        let first = theater.ring(Operation::Trade(with_donation)).unwrap().1.unwrap();
+        let with_donation = till_transaction(Some(Sale { options, ..sale(taxed, &[0]) }), None, Tender::Card);
+        let first = theater.ring(Operation::Transact(with_donation)).unwrap().1.unwrap();
         theater.confirm_cards();
         let old = theater.exchange(ExchangeRequest { by: SUPPORT, ..request(first, taxed, &[10]) });
-        let both = trade(Some(sale(LATER, &[0])), Some(old), Tender::Card);
-        let new = theater.ring(Operation::Trade(both)).unwrap().1.unwrap();
+        let both = till_transaction(Some(sale(LATER, &[0])), Some(old), Tender::Card);
+        let new = theater.ring(Operation::Transact(both)).unwrap().1.unwrap();
         if is_refunded {
             // The till still refunds 15.00, but the untaxed donation is now a larger part of it.
             theater.report(old, 400, GatewayRefundState::Refunded);
@@ -359,7 +363,7 @@ fn card_exchange_is_voided_if_only_the_tax_of_its_credit_has_changed() {
         };
         theater.apply(refund("first")).unwrap();
         theater.apply(refund("second")).unwrap();
-        let mut exchange = trade(Some(sale(LATER, &[0])), Some(order), Tender::Card);
+        let mut exchange = till_transaction(Some(sale(LATER, &[0])), Some(order), Tender::Card);
         exchange.back.as_mut().unwrap().tickets = Some(vec![order.ticket(0)]);
         theater.ring(Operation::Exchange(exchange)).unwrap();
         // Two reductions of 0.07 without tax give way to one of 0.14, which has 0.01.
@@ -404,7 +408,7 @@ fn a_till_shares_the_stock_with_the_web() {
     theater.buy(&[0]);
     let with_parking = |seats: &[u32]| {
         let sale = Sale { options: stock::parking(2).boxed(), ..sale(PERFORMANCE, seats) };
-        Operation::Trade(trade(Some(sale), None, CASH))
+        Operation::Transact(till_transaction(Some(sale), None, CASH))
     };
     let (amount, order) = theater.ring(with_parking(&[1, 2])).unwrap();
     assert_eq!((amount, theater.counts()), (1_600, [(0, 2), (0, 1), (0, 2)]));
@@ -429,7 +433,7 @@ fn order_fee_keeps_its_own_tax_rate_beside_a_ticket_fee_of_the_same_name() {
 
 /// Returns a restored theater and the orders to adopt. Its drawer took 20.00 before the backup. The discarded history
 /// refunded that and sold for 40.00, in the same session or in a later one.
-fn restore_without_cash_trades(level: Level, is_session_lost: bool) -> (Theater, [OrderId; 2]) {
+fn restore_without_cash_sales(level: Level, is_session_lost: bool) -> (Theater, [OrderId; 2]) {
     let [(mut lost, known), (mut restored, _known)] = [(); 2].map(|()| {
         let mut theater = Theater::with_till(0);
         theater.0.level = level;
@@ -462,7 +466,7 @@ fn cash_accounts(theater: &Theater) -> [i64; 3] {
 fn adopted_cash_is_counted_once_whether_the_till_closes_before_or_after() {
     for (level, expected) in [(levels::ADOPTED_CASH, [0, 4_000, 0]), (Level(18), [2_000, 4_000, -2_000])] {
         for closes_first in [false, true] {
-            let (mut theater, orders) = restore_without_cash_trades(level, false);
+            let (mut theater, orders) = restore_without_cash_sales(level, false);
             if closes_first {
                 theater.ring(Operation::Close(4_000)).unwrap();
             }
@@ -479,7 +483,7 @@ fn adopted_cash_is_counted_once_whether_the_till_closes_before_or_after() {
 
 #[test]
 fn adopted_cash_of_a_lost_session_goes_to_the_safe() {
-    let (mut theater, [refunded, sold]) = restore_without_cash_trades(levels::ADOPTED_CASH, true);
+    let (mut theater, [refunded, sold]) = restore_without_cash_sales(levels::ADOPTED_CASH, true);
     theater.adopt_change(sold).unwrap();
     assert_eq!(cash_accounts(&theater), [0, 6_000, 0]);
     // A session that opens after the restore does not expect the adopted cash either.
@@ -519,12 +523,12 @@ fn a_return_never_pays_out_the_credit_for_a_reopened_invoice() {
     let by = AccountId(5);
     let payment = DebtSettlement { order, action: DebtAction::InvoicePaid(None), reason: String::new(), by };
     theater.apply(Command::SettleDebt(payment)).unwrap();
-    let mut exchange = trade(Some(sale(PERFORMANCE, &[10])), Some(order), CASH);
+    let mut exchange = till_transaction(Some(sale(PERFORMANCE, &[10])), Some(order), CASH);
     exchange.back.as_mut().unwrap().tickets = Some(vec![order.ticket(0)]);
     let upgrade = theater.ring(Operation::Exchange(exchange)).unwrap().1;
     let reversal = PaymentReversal::new(order, None, String::new(), by);
     theater.0.submit(None, &Command::ReversePayment(Box::new(reversal))).unwrap();
-    let result = theater.ring(Operation::Trade(trade(None, upgrade, CASH)));
+    let result = theater.ring(Operation::Transact(till_transaction(None, upgrade, CASH)));
     assert!(matches!(result, Err(Refusal::Invalid(_))), "{result:?}");
 }
 

@@ -402,14 +402,14 @@ fn a_phone_order_paid_by_card_keeps_its_campaign_and_extension() {
         request.cards = vec![shop.credential(card)];
         request.campaign = Campaign::new(["newsletter", "", "", "", ""]).map(Box::new);
         if is_kept {
-            "Enjoy".clone_into(&mut request.extension.card_message);
+            "Enjoy".clone_into(&mut request.supplement.card_message);
         }
         let placed = shop.submit(&Command::OrderHolds(Box::new(request)));
         let Ok(Outcome::BasketOrdered(placed)) = placed else { panic!("{placed:?}") };
         let campaign = shop.0.read(|reader| reader.order_campaign(placed.first_order)).unwrap();
-        let extension = shop.0.read(|reader| reader.order_extension(placed.first_order)).unwrap();
-        assert_eq!((campaign.is_some(), extension.card_message == "Enjoy"), (is_kept, is_kept));
-        assert_eq!(extension.taken_by.as_deref(), Some("Kim"));
+        let supplement = shop.0.read(|reader| reader.order_supplement(placed.first_order)).unwrap();
+        assert_eq!((campaign.is_some(), supplement.card_message == "Enjoy"), (is_kept, is_kept));
+        assert_eq!(supplement.taken_by.as_deref(), Some("Kim"));
     }
 }
 

@@ -103,7 +103,7 @@ fn a_sold_pass_keeps_its_held_price_and_is_no_admission() {
     assert_eq!(total.amount, 18_000);
     ledger.apply_command(fixture::capture_command(order, total.amount)).unwrap();
     ledger.read(|reader| {
-        assert_eq!(reader.order_extension(order).unwrap().card_message, "Enjoy");
+        assert_eq!(reader.order_supplement(order).unwrap().card_message, "Enjoy");
         let totals = reader.sales_totals(PRODUCT).unwrap().unwrap();
         assert_eq!((totals.booked, totals.waiting, totals.sales.len()), (0, 0, 0));
         let order = reader.order(order).unwrap().unwrap();

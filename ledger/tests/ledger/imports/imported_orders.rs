@@ -146,7 +146,7 @@ fn an_old_barcode_admits_once_per_performance_until_its_ticket_is_transferred() 
     ledger.apply_command(transfer).unwrap();
     assert_eq!(
         ["a", "a", "b"].map(|barcode| scan(&mut ledger, barcode)),
-        [None, Some(Denial::Used), Some(Denial::GivenAway)]
+        [None, Some(Denial::Used), Some(Denial::Transferred)]
     );
     assert_eq!(ledger.read(|reader| reader.old_barcodes(performance)).unwrap().len(), 2);
 }
@@ -275,7 +275,7 @@ fn going_live_changes_no_barcode_and_the_import_can_be_repeated_and_undone() {
     assert_eq!(ledger.read(|reader| reader.visitors(PERFORMANCE)).unwrap().admitted, 2);
     assert_eq!(
         ["a", "c", "d", "e", "f"].map(|barcode| scan(&mut ledger, barcode).unwrap()),
-        [Denial::Used, Denial::Cancelled, Denial::Cancelled, Denial::GivenAway, Denial::Used]
+        [Denial::Used, Denial::Cancelled, Denial::Cancelled, Denial::Transferred, Denial::Used]
     );
     assert_eq!(scan(&mut ledger, "g"), None);
     let lost = ledger.read(|reader| reader.lost_counters(PERFORMANCE)).unwrap();
@@ -333,7 +333,7 @@ fn open() -> TestLedger {
     ] {
         ledger.apply_command(command).unwrap();
     }
-    TestLedger { tells_programs: true, ..ledger }
+    TestLedger { emits_webhook_events: true, ..ledger }
 }
 
 fn row(place: SeatOrArea, barcode: &str) -> ImportedTicket {

@@ -81,13 +81,16 @@ impl World {
         if let OfficeCommand::Branch(BranchCommand::Resell(sale)) = command {
             self.quote_sale(None, &selection(sale), SaleKind::Counter, sale.options.as_deref());
         } else if let OfficeCommand::Till(_number, TillCommand::Ring { operation, .. }) = command
-            && let Operation::Trade(trade) | Operation::Exchange(trade) = operation
-            && let Some(sale) = &trade.sale
+            && let Operation::Transact(till_transaction) | Operation::Exchange(till_transaction) = operation
+            && let Some(sale) = &till_transaction.sale
             && matches!(sale.places, RequestedSeats::Free(_))
         {
-            let kind =
-                if matches!(trade.tender, Tender::Free { .. }) { SaleKind::Comp } else { SaleKind::Counter };
-            if let (Operation::Exchange(_), Some(back)) = (operation, &trade.back) {
+            let kind = if matches!(till_transaction.tender, Tender::Free { .. }) {
+                SaleKind::Comp
+            } else {
+                SaleKind::Counter
+            };
+            if let (Operation::Exchange(_), Some(back)) = (operation, &till_transaction.back) {
                 self.quote_exchange(
                     sale.performance,
                     &selection(sale),

@@ -119,7 +119,7 @@ impl World {
 
     /// A branch sells and voids whole orders, so its receipt has the tax of the lines that it reports to the venue.
     pub(super) fn check_branch_receipt(&mut self, till: TillId, receipt: &Receipt) {
-        let ReceiptEvent::Traded { sold, returned, .. } = &receipt.event else {
+        let ReceiptEvent::Transacted { sold, returned, .. } = &receipt.event else {
             panic!("the receipt is not a trade")
         };
         let (order, sign) =

@@ -29,7 +29,7 @@ impl World {
         let order = receipt.ticket_order_id()?;
         let is_approved = self.chance(70);
         self.require(!self.books.orders.contains_key(&order), Invariant::ExchangeWaitsForPayment, &order);
-        if let ReceiptEvent::Traded { returned: Some(old), .. } = &receipt.event
+        if let ReceiptEvent::Transacted { returned: Some(old), .. } = &receipt.event
             && self.chance(35)
         {
             let tickets = Vec::new();
@@ -45,7 +45,7 @@ impl World {
             let known = self.purchases.iter().position(|purchase| purchase.id == order);
             let index = known.unwrap_or_else(|| self.add_purchase(order, method, seats));
             let mut due = self.purchases[index].due();
-            if let ReceiptEvent::Traded { returned: Some(old), .. } = &receipt.event
+            if let ReceiptEvent::Transacted { returned: Some(old), .. } = &receipt.event
                 && self.purchases[index].replaces.is_none()
             {
                 self.record_till_refund(till, self.index_of(old.order), old.amount);
@@ -56,11 +56,13 @@ impl World {
             self.reached.insert("CardExchangeConfirmed");
             return Some(());
         }
-        let ReceiptEvent::Traded { tender, .. } = receipt.event else { panic!("the receipt is not a trade") };
+        let ReceiptEvent::Transacted { tender, .. } = receipt.event else {
+            panic!("the receipt is not a trade")
+        };
         let back = Some(Return { order, tickets: None, reason: String::new(), frees_used_seats: false });
         let void = TillTransaction { sale: None, back, tender, expected: Some(-receipt.amount) };
         let before = self.all_orders();
-        let void = self.operate(till, Operation::Trade(Box::new(void))).unwrap();
+        let void = self.operate(till, Operation::Transact(Box::new(void))).unwrap();
         self.counters.tills[till].drawer += void.payment_totals().cash + void.payment_totals().rounding;
         if is_approved {
             self.charge_card(till, &void);

@@ -62,7 +62,7 @@ struct ModelState {
     sold: u8,
     receivers: [Receiver; RECEIVERS as usize],
     sent: BTreeSet<Message>,
-    told: u8,
+    confirmed: u8,
     sold_twice: bool,
 }
 
@@ -112,7 +112,7 @@ impl Model for AllotmentModel {
             sold: 0,
             receivers: [nothing; RECEIVERS as usize],
             sent: BTreeSet::new(),
-            told: 0,
+            confirmed: 0,
             sold_twice: false,
         }]
     }
@@ -206,7 +206,7 @@ impl Model for AllotmentModel {
             }),
             Property::always("no seat is sold twice", |_, world: &ModelState| !world.sold_twice),
             Property::always("the selling group knows every sale", |_, world: &ModelState| {
-                let knows = |sold: u8| sold & world.told == world.told;
+                let knows = |sold: u8| sold & world.confirmed == world.confirmed;
                 let there =
                     world.receivers.iter().filter(|receiver| receiver.held == AcceptanceState::Accepted);
                 (world.allotted_to.is_some() || knows(world.sold))
@@ -227,7 +227,7 @@ impl Model for AllotmentModel {
                     .receivers
                     .iter()
                     .any(|receiver| receiver.held == AcceptanceState::Relinquished && receiver.sold == 0);
-                never && world.epoch == 1 && world.allotted_to.is_none() && world.told == 1
+                never && world.epoch == 1 && world.allotted_to.is_none() && world.confirmed == 1
             }),
         ]
     }
@@ -235,8 +235,8 @@ impl Model for AllotmentModel {
 
 impl ModelState {
     fn confirm_sale(&mut self, seat: u8) {
-        self.sold_twice |= self.told & seat != 0;
-        self.told |= seat;
+        self.sold_twice |= self.confirmed & seat != 0;
+        self.confirmed |= seat;
     }
 
     fn relinquish(&mut self, by: u8, epoch: u8) -> Option<()> {

@@ -94,7 +94,7 @@ struct ModelState {
     moving_to: Option<u8>,
     answered: BTreeSet<SentResponse>,
     /// Seats whose sale was confirmed to a customer.
-    told: u8,
+    confirmed: u8,
     sold_twice: bool,
 }
 
@@ -190,7 +190,7 @@ impl Model for MigrationModel {
             epoch: 0,
             moving_to: None,
             answered: BTreeSet::new(),
-            told: 0,
+            confirmed: 0,
             sold_twice: false,
         }]
     }
@@ -218,7 +218,7 @@ impl Model for MigrationModel {
                 SentResponse::Prepared { epoch, attempt } => {
                     actions.push(Action::Await { epoch, attempt });
                     actions.push(Action::Depart { epoch, attempt });
-                    let parts = (0..1 << SEATS).filter(|sold| sold & world.told == *sold);
+                    let parts = (0..1 << SEATS).filter(|sold| sold & world.confirmed == *sold);
                     actions.extend(parts.map(|sold| Action::Arrive { epoch, attempt, sold }));
                     // A coordinator may abort at any time.
                     actions.push(Action::Discard { epoch });
@@ -281,10 +281,10 @@ impl Model for MigrationModel {
             Property::always("no seat is sold twice", |_, world: &ModelState| !world.sold_twice),
             Property::always("the selling group knows every sale", |_, world: &ModelState| {
                 let mut selling = world.ledgers.iter().filter(|ledger| ledger.sells());
-                selling.all(|ledger| ledger.sold & world.told == world.told)
+                selling.all(|ledger| ledger.sold & world.confirmed == world.confirmed)
             }),
             Property::always("somebody knows every sale", |_, world: &ModelState| {
-                world.ledgers.iter().any(|ledger| ledger.sold & world.told == world.told)
+                world.ledgers.iter().any(|ledger| ledger.sold & world.confirmed == world.confirmed)
             }),
         ];
         // A model that makes no progress is trivially safe, so also check reachability.
@@ -293,7 +293,10 @@ impl Model for MigrationModel {
                 "a venue migrates twice and sells",
                 |_, world: &ModelState| {
                     let at_home = world.ledgers[2].sells() && world.owner == 2 && world.moving_to.is_none();
-                    at_home && world.epoch == 2 && world.told == 3 && world.ledgers[0].stage == Stage::Gone
+                    at_home
+                        && world.epoch == 2
+                        && world.confirmed == 3
+                        && world.ledgers[0].stage == Stage::Gone
                 },
             ));
             properties.push(Property::sometimes(
@@ -329,8 +332,8 @@ impl ModelState {
             return None;
         }
         self.ledger(group).sold |= seat;
-        self.sold_twice |= self.told & seat != 0;
-        self.told |= seat;
+        self.sold_twice |= self.confirmed & seat != 0;
+        self.confirmed |= seat;
         Some(())
     }
 

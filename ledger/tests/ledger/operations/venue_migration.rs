@@ -287,12 +287,17 @@ fn cutover_emits_change_events() {
     let mut mover = TestCoordinator::start_attempt(&mut from, 1, 9);
     mover.send_missing_rows(&from, &mut to).unwrap();
     mover.finish_migration(&mut from, &mut to);
-    let told = &to.changes;
-    assert!(told.iter().any(|change| matches!(change, Change::Performance(id) if *id == PERFORMANCE)));
-    assert!(told.iter().any(|change| matches!(change, Change::Task { is_begun: true, .. })), "{told:?}");
-    assert!(told.iter().any(|change| matches!(change, Change::NextExpiry(at_ms) if *at_ms != u64::MAX)));
+    let reported = &to.changes;
+    assert!(reported.iter().any(|change| matches!(change, Change::Performance(id) if *id == PERFORMANCE)));
     assert!(
-        told.iter().any(|change| matches!(change, Change::Venue { standing, .. } if standing.is_selling()))
+        reported.iter().any(|change| matches!(change, Change::Task { is_begun: true, .. })),
+        "{reported:?}"
+    );
+    assert!(reported.iter().any(|change| matches!(change, Change::NextExpiry(at_ms) if *at_ms != u64::MAX)));
+    assert!(
+        reported
+            .iter()
+            .any(|change| matches!(change, Change::Venue { standing, .. } if standing.is_selling()))
     );
     assert_eq!(
         from.ledger.migration_state(VENUE).ownership_epoch(),

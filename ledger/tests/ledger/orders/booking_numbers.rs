@@ -22,7 +22,7 @@ fn orders_are_found_by_number_across_performances() {
         match seat {
             10 => stage.now_ms += 3_600_000,
             20 => stage.now_ms -= 3_600_000,
-            _usual => stage.now_ms += u64::from(seat % 3),
+            _default => stage.now_ms += u64::from(seat % 3),
         }
         let mut hold = fixture::hold_seats(&format!("buyer {seat}"), &[seat]);
         hold.performance = if seat % 4 == 0 { other } else { PERFORMANCE };

@@ -21,7 +21,7 @@ fn with_creator(command: MemberCommand) -> Command {
 fn enroll_clerk() -> Command {
     with_creator(MemberCommand::Enrol {
         name: "Ann".to_owned(),
-        duty: OfficeRole::Clerk { account: None, password: None },
+        role: OfficeRole::Clerk { account: None, password: None },
         invitation: None,
         permissions: ClerkPermissions::default(),
     })

@@ -20,7 +20,7 @@ pub(crate) const ADDED_SHARE: i64 = 714;
 impl Shop {
     /// Saves the first season with or without the added date.
     pub(crate) fn set_added_date(&mut self, is_added: bool) -> Result<Outcome, Refusal> {
-        self.save_package(SERIES, definition(PackageKind::Series, 0..ADDED + usize::from(is_added), 5_000))
+        self.save_package(SERIES, definition(PackageKind::Fixed, 0..ADDED + usize::from(is_added), 5_000))
     }
 
     pub(crate) fn take_added_date(
@@ -59,7 +59,7 @@ fn an_impossible_date_changes_nothing() {
     for (dates, refusal) in [(0..4, PackageRefusal::DateNotUpcoming), (4..6, PackageRefusal::SeatMapsDiffer)]
     {
         assert_eq!(
-            shop.save_package(SERIES, definition(PackageKind::Series, dates, 5_000)),
+            shop.save_package(SERIES, definition(PackageKind::Fixed, dates, 5_000)),
             Err(refusal.into())
         );
     }
@@ -78,9 +78,9 @@ fn a_gift_has_the_seats_that_were_free_and_its_own_barcode() {
     let Ok(Outcome::Ordered { order, .. }) = shop.take_added_date(first, true) else { panic!("not given") };
     let order = shop.order(order);
     assert_eq!((order.total, order.package_name(), order.buyer.name.as_str()), (0, Some("Season"), "ann"));
-    assert_eq!(shop.0.read(|reader| reader.series_barcode(&order, 0)).unwrap(), None);
+    assert_eq!(shop.0.read(|reader| reader.subscription_barcode(&order, 0)).unwrap(), None);
     assert_eq!(shop.seat_letters(ADDED), "bh...");
-    assert_eq!(shop.take_added_date(first, true), Err(PackageRefusal::NoKeptSeats.into()));
+    assert_eq!(shop.take_added_date(first, true), Err(PackageRefusal::NoReservedSeats.into()));
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn going_live_frees_the_kept_seats() {
 #[test]
 fn an_open_renewal_keeps_the_added_date_and_hands_it_to_a_checkout_that_began_earlier() {
     let (mut shop, _first) = with_subscriber();
-    let mut next = definition(PackageKind::Series, 4..6, 5_000);
+    let mut next = definition(PackageKind::Fixed, 4..6, 5_000);
     next.renewal = Some(RenewalTerms::new(Some(SERIES), DEADLINE_MS));
     shop.save_package(NEXT, next).unwrap();
     let renewal = shop.renewals().remove(0);

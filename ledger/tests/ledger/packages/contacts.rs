@@ -27,7 +27,7 @@ fn correct(shop: &mut Shop, record: CustomerRecord, email: &str, phone: &str) ->
 }
 
 fn phones(shop: &Shop, orders: &[OrderId]) -> Vec<String> {
-    let phone = |id: &OrderId| shop.0.read(|reader| reader.order_extension(*id)).unwrap().contact.phone.text;
+    let phone = |id: &OrderId| shop.0.read(|reader| reader.order_supplement(*id)).unwrap().contact.phone.text;
     orders.iter().map(phone).collect()
 }
 

@@ -83,7 +83,7 @@ impl Shop {
                 .unwrap();
         }
         let mut shop = Self(ledger);
-        shop.save_package(SERIES, definition(PackageKind::Series, 0..3, 5_000)).unwrap();
+        shop.save_package(SERIES, definition(PackageKind::Fixed, 0..3, 5_000)).unwrap();
         shop.save_package(CHOICE, definition(PackageKind::Choice { min_events: 2 }, 0..7, 2_501)).unwrap();
         shop
     }
@@ -108,7 +108,7 @@ impl Shop {
 
     /// Saves the second season, which takes the first step of its renewal.
     pub(crate) fn renew_until(&mut self, until_ms: u64) {
-        let mut next = definition(PackageKind::Series, 3..6, 5_000);
+        let mut next = definition(PackageKind::Fixed, 3..6, 5_000);
         next.renewal = Some(RenewalTerms::new(Some(SERIES), until_ms));
         self.save_package(NEXT, next).unwrap();
     }

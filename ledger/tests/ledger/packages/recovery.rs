@@ -124,7 +124,7 @@ fn a_contact_correction_is_adopted_unless_the_buyer_was_erased() {
             }
             fork.recover(&mut lost.0, &mut current.0).unwrap();
             let phone =
-                |id: &OrderId| current.0.read(|reader| reader.order_extension(*id)).unwrap().contact.phone;
+                |id: &OrderId| current.0.read(|reader| reader.order_supplement(*id)).unwrap().contact.phone;
             assert!(orders.iter().all(|id| phone(id).text == expected), "{path:?} {is_erased}");
         }
     }

@@ -27,7 +27,7 @@ pub(crate) fn remaining(order: OrderId) -> RefundCommand {
 pub(super) fn subscription() -> (Shop, Vec<OrderId>) {
     let mut shop = Shop::with_seasons();
     shop.0.level = levels::WHOLE_PURCHASES;
-    shop.0.tells_programs = true;
+    shop.0.emits_webhook_events = true;
     shop.0.writes_to_all = true;
     let orders = shop.buy_set(SERIES, request(&[0], &[0, 1])).orders;
     (shop, orders)
@@ -68,7 +68,7 @@ pub(super) fn admit(shop: &mut Shop, order: OrderId) {
 
 /// Returns the notices of the latest command that become e-mails.
 fn emails(shop: &Shop, first: OrderId) -> Vec<(OrderId, OrderNotice)> {
-    let record = shop.0.read(|reader| reader.order_extension(first)).unwrap().cancellation.unwrap();
+    let record = shop.0.read(|reader| reader.order_supplement(first)).unwrap().cancellation.unwrap();
     let mut emails = Vec::new();
     for (_number, task) in shop.0.read(|reader| reader.tasks(0, 1_000)).unwrap() {
         if let OutboxTask::Notify { order, notice, index } = task
@@ -114,7 +114,7 @@ fn a_used_ticket_stays_valid_and_the_buyer_and_a_holder_get_one_email_each() {
     assert_eq!(shop.seat_letters(0), "b....");
 
     let emails = emails(&shop, orders[0]);
-    let record = shop.0.read(|reader| reader.order_extension(orders[0])).unwrap().cancellation.unwrap();
+    let record = shop.0.read(|reader| reader.order_supplement(orders[0])).unwrap().cancellation.unwrap();
     assert_eq!((emails.len(), record.tickets.len(), record.refunds.len()), (2, 5, 3), "{emails:?}");
     assert!(record.is_announced_by(emails[0].0, emails[0].1) && record.ends_subscription);
     assert_eq!(emails[1], (orders[2], OrderNotice::Ticket { ticket: 1, what: TicketNotice::Cancelled }));
@@ -124,7 +124,7 @@ fn a_used_ticket_stays_valid_and_the_buyer_and_a_holder_get_one_email_each() {
 fn an_exchanged_date_with_another_buyer_gets_its_own_email() {
     let mut shop = Shop::with_seasons();
     shop.0.level = levels::WHOLE_PURCHASES;
-    shop.0.tells_programs = true;
+    shop.0.emits_webhook_events = true;
     let orders = shop.buy_set(SERIES, request(&[0], &[0])).orders;
     let order = shop.exchange(orders[0], seat_request(6, 2));
     let buyer = fixture::guest_buyer("bob");

@@ -25,7 +25,7 @@ fn standing(quantity: u16) -> Selection {
 fn shares_survive_price_changes_and_a_late_joiner_pays_for_the_rest() {
     let mut shop = Shop::with_seasons();
     shop.replace_terms(0, Terms { prices: terms(2).prices, on_sale_from_ms: START_MS + DAY_MS, ..terms(0) });
-    shop.save_package(SERIES, definition(PackageKind::Series, 0..3, 5_000)).unwrap();
+    shop.save_package(SERIES, definition(PackageKind::Fixed, 0..3, 5_000)).unwrap();
     assert!(matches!(shop.hold(seat_request(0, 0)), Err(Refusal::NotOnSaleYet { .. })));
     let placed = shop.buy_set(SERIES, request(&[0], &[0]));
     assert_eq!(placed.orders.iter().map(|id| shop.order(*id).total).collect::<Vec<_>>(), SHARES);
@@ -63,7 +63,7 @@ fn the_discount_is_measured_against_the_early_bird_price() {
 fn invalid_definitions_and_edits_are_refused() {
     let mut shop = Shop::with_seasons();
     let mut refusal = |change: fn(&mut PackageDefinition)| {
-        let mut series = definition(PackageKind::Series, 3..6, 5_000);
+        let mut series = definition(PackageKind::Fixed, 3..6, 5_000);
         change(&mut series);
         let result = shop.save_package(NEXT, series);
         let Err(Refusal::Package(refusal)) = result else { panic!("{result:?}") };
@@ -84,7 +84,7 @@ fn invalid_definitions_and_edits_are_refused() {
 
     shop.buy_set(SERIES, request(&[0], &[0]));
     let in_use = Err(Refusal::Package(PackageRefusal::InUse));
-    assert_eq!(shop.save_package(SERIES, definition(PackageKind::Series, 0..4, 5_000)), in_use);
+    assert_eq!(shop.save_package(SERIES, definition(PackageKind::Fixed, 0..4, 5_000)), in_use);
     assert_eq!(shop.change_package(SERIES, PackageAction::Delete), in_use);
     shop.change_package(CHOICE, PackageAction::Delete).unwrap();
 }
@@ -218,12 +218,14 @@ fn a_barcode_stands_for_the_tickets_that_the_subscriber_still_has() {
     let mut shop = Shop::with_seasons();
     let orders = shop.buy_set(SERIES, request(&[0], &[0, 1])).orders;
     let barcode_of = |shop: &Shop, seat: u8| {
-        shop.0.read(|reader| reader.series_barcode(&shop.order(orders[2]), seat)).unwrap().unwrap()
+        shop.0.read(|reader| reader.subscription_barcode(&shop.order(orders[2]), seat)).unwrap().unwrap()
     };
     let denials = |shop: &Shop, barcode: &str| {
         [0, 1, 2].map(|index| {
-            let found =
-                shop.0.read(|reader| reader.ticket_by_series_barcode(performance(index), barcode)).unwrap();
+            let found = shop
+                .0
+                .read(|reader| reader.ticket_by_subscription_barcode(performance(index), barcode))
+                .unwrap();
             let Some(found) = found else { return Some(Denial::Forged) };
             assert_eq!(found.ticket, orders[index].ticket(1));
             shop.order(orders[index]).denial_reason(1, found.serial)
@@ -238,12 +240,12 @@ fn a_barcode_stands_for_the_tickets_that_the_subscriber_still_has() {
     let bob = fixture::guest_buyer("bob");
     shop.exchange(orders[0], fixture::hold_seats("ann", &[4, 5]));
     shop.apply(Command::TransferTicket { ticket, to: bob.clone() }).unwrap();
-    assert_eq!(denials(&shop, &barcode), [Some(Denial::Cancelled), Some(Denial::GivenAway), None]);
+    assert_eq!(denials(&shop, &barcode), [Some(Denial::Cancelled), Some(Denial::Transferred), None]);
     shop.apply(Command::CallBackTicket { ticket }).unwrap();
     assert_eq!(denials(&shop, &barcode)[1], None);
     shop.apply(Command::TransferTicket { ticket, to: bob.clone() }).unwrap();
     shop.apply(Command::AcceptTicket { ticket, serial: 3, holder: bob.clone(), secret: Secret(7) }).unwrap();
-    assert_eq!(denials(&shop, &barcode)[1], Some(Denial::GivenAway));
+    assert_eq!(denials(&shop, &barcode)[1], Some(Denial::Transferred));
 
     let change = BuyerChange {
         order: orders[2],

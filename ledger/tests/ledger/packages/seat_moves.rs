@@ -66,14 +66,16 @@ fn renewal_seats(shop: &Shop) -> Vec<SeatOrArea> {
 #[test]
 fn dearer_seats_keep_the_price_and_the_link_but_not_the_series_barcode() {
     let (mut shop, orders) = subscription();
-    let barcode = shop.0.read(|reader| reader.series_barcode(&shop.order(orders[0]), 0)).unwrap().unwrap();
+    let barcode =
+        shop.0.read(|reader| reader.subscription_barcode(&shop.order(orders[0]), 0)).unwrap().unwrap();
     shop.move_subscriber(orders[1], &[11, 10]).unwrap();
     for (index, old) in orders.iter().enumerate() {
         let new = shop.order(shop.successor(*old));
         assert_eq!((new.total, new.amount_due()), (2 * SHARES[index], 0));
         assert_eq!(new.secret, shop.order(*old).secret);
-        assert_eq!(shop.0.read(|reader| reader.series_barcode(&new, 0)).unwrap(), None);
-        let scanned = shop.0.read(|reader| reader.ticket_by_series_barcode(performance(index), &barcode));
+        assert_eq!(shop.0.read(|reader| reader.subscription_barcode(&new, 0)).unwrap(), None);
+        let scanned =
+            shop.0.read(|reader| reader.ticket_by_subscription_barcode(performance(index), &barcode));
         let serial = scanned.unwrap().unwrap().serial;
         assert_eq!(shop.order(*old).denial_reason(0, serial), Some(Denial::Cancelled));
     }

@@ -157,7 +157,7 @@ const fn utc(day: u64, hour: u64) -> u64 {
 fn current_ledger() -> TestLedger {
     let mut ledger = open_ledger();
     ledger.level = levels::TRANSACTIONS;
-    ledger.tells_programs = true;
+    ledger.emits_webhook_events = true;
     ledger
 }
 

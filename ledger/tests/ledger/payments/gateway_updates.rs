@@ -118,8 +118,9 @@ fn event_for_a_different_payment_is_rejected() {
     let (mut stage, order) = ledger_with_order(true);
     let intent = "another".to_owned();
     let name = "dp_1".to_owned();
-    let told = Command::NoteAtGateway { order, intent, name, amount: 500, act: GatewayRefundState::Disputed };
-    assert_eq!(stage.apply_command(told), Err(Refusal::AmountMismatch));
+    let reported =
+        Command::NoteAtGateway { order, intent, name, amount: 500, act: GatewayRefundState::Disputed };
+    assert_eq!(stage.apply_command(reported), Err(Refusal::AmountMismatch));
 }
 
 #[test]

@@ -223,10 +223,11 @@ fn an_invoice_is_erased_once_it_is_paid_and_its_legal_period_has_ended() {
         options: None,
     };
     let tender = Tender::Invoice { to: "ulla".to_owned() };
-    let trade = TillTransaction { sale: Some(sale), back: None, tender, expected: None };
-    for operation in
-        [Operation::Open(fixture::default_terms().currency, 0), Operation::Trade(Box::new(trade))]
-    {
+    let till_transaction = TillTransaction { sale: Some(sale), back: None, tender, expected: None };
+    for operation in [
+        Operation::Open(fixture::default_terms().currency, 0),
+        Operation::Transact(Box::new(till_transaction)),
+    ] {
         let job = DeviceJob::default();
         let permissions = ClerkPermissions::default();
         let ring = TillCommand::Ring { clerk: "Cy".to_owned(), operation, job, permissions };

@@ -53,9 +53,9 @@ fn order_progress_matches_the_fully_decoded_order() {
 
 #[test]
 fn paid_order_gets_its_seats_if_they_are_free() {
-    let mut parted = ledger_on_sale();
+    let mut diverged = ledger_on_sale();
     let mut right = ledger_on_sale();
-    let ann = buy(&mut parted, "ann", &[3, 4], true);
+    let ann = buy(&mut diverged, "ann", &[3, 4], true);
     let restored = restore_order(&mut right, &ann).unwrap();
     assert_eq!((restored.id, restored.status), (ann.id, OrderStatus::Booked));
     assert_eq!(restored.tickets, ann.tickets, "the ticket codes remain valid");
@@ -64,9 +64,9 @@ fn paid_order_gets_its_seats_if_they_are_free() {
 
 #[test]
 fn order_with_a_changed_buyer_is_not_restored_twice() {
-    let mut parted = ledger_on_sale();
+    let mut diverged = ledger_on_sale();
     let mut right = ledger_on_sale();
-    let ann = buy(&mut parted, "ann", &[3], true);
+    let ann = buy(&mut diverged, "ann", &[3], true);
     buy(&mut right, "ann", &[3], true);
     for who in ["bob", "cid"] {
         let change = BuyerChange {
@@ -87,9 +87,9 @@ fn order_with_a_changed_buyer_is_not_restored_twice() {
 
 #[test]
 fn paid_order_is_refunded_if_its_seats_are_taken() {
-    let mut parted = ledger_on_sale();
+    let mut diverged = ledger_on_sale();
     let mut right = ledger_on_sale();
-    let ann = buy(&mut parted, "ann", &[3, 4], true);
+    let ann = buy(&mut diverged, "ann", &[3, 4], true);
     // Another buyer has the same order id and one of the same seats.
     let bob = buy(&mut right, "bob", &[4], true);
     assert_eq!(ann.id, bob.id);
@@ -102,11 +102,11 @@ fn paid_order_is_refunded_if_its_seats_are_taken() {
 
 #[test]
 fn unpaid_order_is_not_charged_but_accepts_a_late_payment() {
-    let mut parted = ledger_on_sale();
+    let mut diverged = ledger_on_sale();
     let mut right = ledger_on_sale();
-    let ann = buy(&mut parted, "ann", &[0], false);
+    let ann = buy(&mut diverged, "ann", &[0], false);
     let restored = restore_order(&mut right, &ann).unwrap();
-    assert_eq!((restored.status, restored.charge_task), (OrderStatus::Lapsed, None));
+    assert_eq!((restored.status, restored.charge_task), (OrderStatus::Expired, None));
     right.apply_command(fixture::capture_command(restored.id, 1_000)).unwrap();
     assert_eq!(read_order(&right, restored.id).status, OrderStatus::Booked);
     right.audit();
@@ -117,9 +117,9 @@ fn restored_order_counts_on_the_day_it_was_paid() {
     let _level = FirstLevel::enter();
     const DAY_MS: u64 = 24 * 3_600_000;
     for (keeps_day, sold_on) in [(true, 0), (false, 2)] {
-        let mut parted = ledger_on_sale();
+        let mut diverged = ledger_on_sale();
         let mut right = ledger_on_sale();
-        let ann = buy(&mut parted, "ann", &[3, 4], true);
+        let ann = buy(&mut diverged, "ann", &[3, 4], true);
         let first = (right.now_ms / DAY_MS) as u32;
         let clock = UtcOffsets::default();
         right.apply_command(Command::CountTurnover { performance: PERFORMANCE, clock, limit: 10 }).unwrap();

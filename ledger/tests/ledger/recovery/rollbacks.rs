@@ -14,7 +14,7 @@ use crate::operations::migration_coordinator::{TestCoordinator, cutover_command,
 fn empty_ledger() -> TestLedger {
     let mut stage = TestLedger::new();
     stage.level = levels::AFTER_SALES;
-    stage.tells_programs = true;
+    stage.emits_webhook_events = true;
     stage
 }
 

@@ -323,7 +323,7 @@ fn pending_payments_are_completed_at_the_source() {
     let base = take_over(&from, &mut to);
     let paid = place_order(&mut from, "ann", &[0]);
     let given_up = place_order(&mut from, "bob", &[1]);
-    let lapsing = place_order(&mut from, "cid", &[2]);
+    let expiring = place_order(&mut from, "cid", &[2]);
     apply_step(&mut from, MigrationAction::Yield { base }).unwrap();
     assert!(
         matches!(record_verdict(&mut from, paid, ConflictVerdict::Keep), Err(Refusal::Invalid(_))),
@@ -338,7 +338,7 @@ fn pending_payments_are_completed_at_the_source() {
     assert_eq!(read_order(&to, paid).status, OrderStatus::Booked);
 
     record_verdict(&mut from, given_up, ConflictVerdict::Refund).unwrap();
-    assert_eq!(read_order(&from, given_up).status, OrderStatus::Lapsed);
+    assert_eq!(read_order(&from, given_up).status, OrderStatus::Expired);
     assert_eq!(
         close_conflict(&mut from, given_up, ConflictOutcome::Refunded),
         Err(Refusal::StaleStep),
@@ -352,12 +352,12 @@ fn pending_payments_are_completed_at_the_source() {
     from.reopen();
     from.now_ms += 3_600_000;
     assert_eq!(from.apply_command(Command::ExpireHolds { limit: 9 }), Ok(Outcome::Treated { count: 1 }));
-    assert_eq!(read_order(&from, lapsing).status, OrderStatus::Lapsed);
+    assert_eq!(read_order(&from, expiring).status, OrderStatus::Expired);
     let declined = PaymentResult::Declined { code: "late".to_owned(), message: String::new() };
-    apply_step(&mut from, MigrationAction::Late { order: lapsing, news: GatewayResult::Payment(declined) })
+    apply_step(&mut from, MigrationAction::Late { order: expiring, news: GatewayResult::Payment(declined) })
         .unwrap();
-    close_conflict(&mut from, lapsing, ConflictOutcome::Void).unwrap();
-    to.apply_command(adopt_command(&from, lapsing)).unwrap();
+    close_conflict(&mut from, expiring, ConflictOutcome::Void).unwrap();
+    to.apply_command(adopt_command(&from, expiring)).unwrap();
     to.audit();
 }
 

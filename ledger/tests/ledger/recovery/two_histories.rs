@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::box_office::till::{RequestedSeats, Sale};
-use marquee_ledger::box_office::till_basket::{BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::box_office::till_basket::{BasketSale, BasketTransaction, TillBasket};
 use marquee_ledger::command::Secret;
 use marquee_ledger::operations::migration::{
     ConflictOutcome, ConflictVerdict, HandoverPoint, MergeStep, MigrationAction, OrderImport, SeatClaim,
@@ -213,10 +213,10 @@ fn a_till_accepts_cards_while_online_sales_are_paused() {
             seller: String::new(),
             options: None,
         };
-        let exchange = BasketTrade::Exchange(Box::new(sale), whole(earlier), vec![code("GIFT")]);
-        for trade in [BasketTrade::Sale(basket), exchange] {
-            let request = TillBasket::new(till_id(), trade, CASH, Secret(7), "Kim".to_owned());
-            let refusal = submit(&mut till.0.0, &Command::TradeAtTill(Box::new(request))).err();
+        let exchange = BasketTransaction::Exchange(Box::new(sale), whole(earlier), vec![code("GIFT")]);
+        for till_transaction in [BasketTransaction::Sale(basket), exchange] {
+            let request = TillBasket::new(till_id(), till_transaction, CASH, Secret(7), "Kim".to_owned());
+            let refusal = submit(&mut till.0.0, &Command::TransactAtTill(Box::new(request))).err();
             assert_eq!(refusal, (level == levels::CARDS).then_some(Refusal::SalesPaused));
         }
     }

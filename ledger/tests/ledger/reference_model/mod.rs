@@ -517,13 +517,13 @@ impl ReferenceModel {
     fn place_hold(&mut self, who: u8, places: Vec<(ModelSeat, i64)>) -> ExpectedResponse {
         let until_ms = self.now_ms + HOLD_MS;
         let total = places.iter().map(|place| place.1).sum();
-        let told = places.iter().map(|place| place.0).collect();
+        let reported = places.iter().map(|place| place.0).collect();
         let extended = false;
         let ordered_by = None;
         let open = true;
         let counted = true;
         self.holds.push(ModelHold { who, places, until_ms, extended, ordered_by, open, counted });
-        ExpectedResponse::Held { places: told, total, until_ms }
+        ExpectedResponse::Held { places: reported, total, until_ms }
     }
 
     fn place_order(&mut self, number: usize, buyer: u8) -> ExpectedResponse {
@@ -556,7 +556,7 @@ impl ReferenceModel {
     fn expire_hold(&mut self, number: usize) {
         self.holds[number].open = false;
         if let Some(order) = self.holds[number].ordered_by {
-            self.orders[order].status = OrderStatus::Lapsed;
+            self.orders[order].status = OrderStatus::Expired;
         }
     }
 
@@ -567,7 +567,7 @@ impl ReferenceModel {
             OrderStatus::Booked | OrderStatus::Unfulfilled | OrderStatus::Cancelled => {
                 return Ok(ExpectedResponse::Settled(order.status));
             }
-            OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Declined => {}
+            OrderStatus::AwaitingPayment | OrderStatus::Expired | OrderStatus::Declined => {}
         }
         refuse_if(66, amount <= 0)?;
         let hold = &self.holds[order.hold];
@@ -662,7 +662,7 @@ impl ReferenceModel {
         orders
             .map(|order| match order.status {
                 OrderStatus::AwaitingPayment => order.tickets.len(),
-                OrderStatus::Lapsed
+                OrderStatus::Expired
                 | OrderStatus::Booked
                 | OrderStatus::Declined
                 | OrderStatus::Unfulfilled

@@ -32,10 +32,10 @@ fn hold_past_limits(options: Options) -> TestLedger {
 
 #[test]
 fn local_options_do_not_affect_the_ledger_once_limits_are_set() {
-    let usual = hold_past_limits(Options::default()).ledger.chain_head();
+    let default = hold_past_limits(Options::default()).ledger.chain_head();
     for (keys_max, places_per_hold_max, holds_per_holder_max) in [(2, 1, 1), (1 << 20, 100, 0), (6, 5, 2)] {
         let options = Options { keys_max, places_per_hold_max, holds_per_holder_max, seats_cached_max: 1 };
-        assert_eq!(hold_past_limits(options).ledger.chain_head(), usual, "{options:?}");
+        assert_eq!(hold_past_limits(options).ledger.chain_head(), default, "{options:?}");
     }
 }
 

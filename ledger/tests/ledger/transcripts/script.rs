@@ -262,7 +262,7 @@ impl TranscriptRunner {
                 return String::new();
             }
             "programs" => {
-                self.stage.tells_programs = true;
+                self.stage.emits_webhook_events = true;
                 return String::new();
             }
             "to-all" => {
@@ -376,16 +376,16 @@ impl TranscriptRunner {
         if !refunds.is_empty() {
             write!(text, "; refunds {}", refunds.join(", ")).unwrap();
         }
-        for (_at_ms, AuditRemark { deed, reason, by, .. }) in order.remarks() {
-            let deed = if let OrderAction::Cancelled { tickets } = deed {
+        for (_at_ms, AuditRemark { action, reason, by, .. }) in order.remarks() {
+            let action = if let OrderAction::Cancelled { tickets } = action {
                 format!("{tickets} cancelled")
-            } else if let OrderAction::BuyerChanged { .. } = deed {
+            } else if let OrderAction::BuyerChanged { .. } = action {
                 "another buyer".to_owned()
             } else {
-                format!("{deed:?}")
+                format!("{action:?}")
             };
             let by = by.map_or(String::new(), |by| format!(" by {}", by.0));
-            write!(text, "; {deed}{by}: {reason}").unwrap();
+            write!(text, "; {action}{by}: {reason}").unwrap();
         }
         text
     }
@@ -395,7 +395,8 @@ impl TranscriptRunner {
         let order = self.stage.read(|reader| reader.order(id)).unwrap().expect("the order exists");
         let named = |who: &Buyer| if who.name.is_empty() { "nobody".to_owned() } else { who.name.clone() };
         let tickets = order.tickets.iter().map(|ticket| {
-            let from = ticket.gift.as_ref().map(|gift| format!(" from {}", named(&gift.from)));
+            let from =
+                ticket.transferred.as_ref().map(|transferred| format!(" from {}", named(&transferred.from)));
             let to = ticket.offered.as_ref().map(|to| format!(" to {}", named(to)));
             format!("{}{}{}", named(order.holder(ticket)), from.unwrap_or_default(), to.unwrap_or_default())
         });
@@ -432,7 +433,7 @@ impl TranscriptRunner {
 
     fn format_tasks(&self) -> String {
         let tasks = self.stage.read(|reader| reader.tasks(0, 100)).unwrap();
-        let told = tasks.into_iter().map(|(number, task)| match task {
+        let reported = tasks.into_iter().map(|(number, task)| match task {
             OutboxTask::Charge { order, total, email, .. } => {
                 format!("{number} charge {} {} of {email:?}", self.order_name(order), total.amount)
             }
@@ -468,7 +469,7 @@ impl TranscriptRunner {
                 SellerEvent::CalledOff(_) => format!("{number} tell programs: called off"),
             },
         });
-        told.collect::<Vec<_>>().join("\n")
+        reported.collect::<Vec<_>>().join("\n")
     }
 
     fn parse_hold_id(&self, name: &str) -> HoldId {

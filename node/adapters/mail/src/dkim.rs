@@ -105,10 +105,10 @@ impl Signer {
 
     /// Returns the unchanged e-mail with a `DKIM-Signature` header prepended. `now_s` is the Unix time in
     /// seconds.
-    pub(super) fn sign(&self, letter: &[u8], now_s: u64) -> Result<Vec<u8>, String> {
-        let end = letter.windows(4).position(|bytes| bytes == b"\r\n\r\n").ok_or("the e-mail has no body")?;
-        let head = String::from_utf8_lossy(&letter[..end + 2]);
-        let body = &letter[end + 4..];
+    pub(super) fn sign(&self, email: &[u8], now_s: u64) -> Result<Vec<u8>, String> {
+        let end = email.windows(4).position(|bytes| bytes == b"\r\n\r\n").ok_or("the e-mail has no body")?;
+        let head = String::from_utf8_lossy(&email[..end + 2]);
+        let body = &email[end + 4..];
         let fields = parse_headers(&head);
         let is_there = |name: &&str| fields.iter().any(|(known, _value)| known == name);
         let names: Vec<&str> =
@@ -145,7 +145,7 @@ impl Signer {
             .map(|at| &signed[at..signed.len().min(at + FOLD_WIDTH)])
             .collect();
         signature.push_str(&lines.join("\r\n\t "));
-        Ok([b"DKIM-Signature: ", signature.as_bytes(), b"\r\n", letter].concat())
+        Ok([b"DKIM-Signature: ", signature.as_bytes(), b"\r\n", email].concat())
     }
 }
 
@@ -242,10 +242,10 @@ pub(super) mod tests {
     use super::*;
 
     /// Verifies a signature as a receiver would, using only the received bytes and the DNS record.
-    pub(crate) fn is_signature_valid(letter: &[u8], record: &str) -> bool {
-        let text = String::from_utf8_lossy(letter);
+    pub(crate) fn is_signature_valid(email: &[u8], record: &str) -> bool {
+        let text = String::from_utf8_lossy(email);
         let (head, _body) = text.split_once("\r\n\r\n").unwrap();
-        let body = &letter[head.len() + 4..];
+        let body = &email[head.len() + 4..];
         let all = parse_headers(&format!("{head}\r\n"));
         let signature = &all.iter().find(|(name, _value)| name == "dkim-signature").unwrap().1;
         let tag = |name: &str| {

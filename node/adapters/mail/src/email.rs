@@ -57,8 +57,8 @@ pub struct Attachment {
 impl Email {
     /// Builds the MIME message. No field value can inject additional headers.
     pub(super) fn to_mime(&self, from: &Mailbox) -> Result<Message, SendError> {
-        let unfit = |error: &dyn std::error::Error| SendError::Never { because: error.to_string() };
-        let to = self.to.parse().map_err(|error: lettre::address::AddressError| unfit(&error))?;
+        let invalid = |error: &dyn std::error::Error| SendError::Never { because: error.to_string() };
+        let to = self.to.parse().map_err(|error: lettre::address::AddressError| invalid(&error))?;
         let mut message = Message::builder();
         // A mistyped reply address must not keep buyers from getting their tickets.
         if let Some(reply_to) = self.reply_to.as_ref().and_then(|email| email.parse::<lettre::Address>().ok())
@@ -80,8 +80,8 @@ impl Email {
             .message_id(Some(format!("<{}@{}>", self.id, from.email.domain())))
             .date(SystemTime::now())
             .raw_header(HeaderValue::new(AUTO_SUBMITTED, "auto-generated".to_owned()))
-            .multipart(self.body().map_err(|error| unfit(&error))?)
-            .map_err(|error| unfit(&error))
+            .multipart(self.body().map_err(|error| invalid(&error))?)
+            .map_err(|error| invalid(&error))
     }
 
     fn body(&self) -> Result<MultiPart, ContentTypeErr> {

@@ -195,8 +195,8 @@ impl Mailer {
     ///
     /// # Errors
     /// The variant indicates whether a retry may succeed.
-    pub async fn send(&self, letter: &Email) -> Result<(), SendError> {
-        self.send_as(letter, None).await
+    pub async fn send(&self, email: &Email) -> Result<(), SendError> {
+        self.send_as(email, None).await
     }
 
     /// Like [`send`](Self::send), but `sender_name` replaces the display name in `From`. The sender's e-mail address
@@ -204,8 +204,8 @@ impl Mailer {
     ///
     /// # Errors
     /// The variant indicates whether a retry may succeed.
-    pub async fn send_as(&self, letter: &Email, sender_name: Option<&str>) -> Result<(), SendError> {
-        self.deliver(letter, sender_name, Some(&self.rejections)).await
+    pub async fn send_as(&self, email: &Email, sender_name: Option<&str>) -> Result<(), SendError> {
+        self.deliver(email, sender_name, Some(&self.rejections)).await
     }
 
     /// Like [`send`](Self::send), but leaves [`persistent_rejection`](Self::persistent_rejection) unchanged. A server
@@ -213,24 +213,24 @@ impl Mailer {
     ///
     /// # Errors
     /// The variant indicates whether a retry may succeed.
-    pub async fn send_alert(&self, letter: &Email) -> Result<(), SendError> {
-        self.deliver(letter, None, None).await
+    pub async fn send_alert(&self, email: &Email) -> Result<(), SendError> {
+        self.deliver(email, None, None).await
     }
 
     async fn deliver(
         &self,
-        letter: &Email,
+        email: &Email,
         sender_name: Option<&str>,
         rejections: Option<&Mutex<Rejections>>,
     ) -> Result<(), SendError> {
         // `lettre` panics on a line break in a name.
         let name =
             sender_name.map(|name| name.replace(char::is_control, " ")).or_else(|| self.from.name.clone());
-        let message = letter.to_mime(&Mailbox::new(name, self.from.email.clone()))?;
+        let message = email.to_mime(&Mailbox::new(name, self.from.email.clone()))?;
         let never = |because: String| SendError::Never { because };
         let to: Address =
-            letter.to.parse().map_err(|error: lettre::address::AddressError| never(error.to_string()))?;
-        let sender = match &letter.returns_to {
+            email.to.parse().map_err(|error: lettre::address::AddressError| never(error.to_string()))?;
+        let sender = match &email.returns_to {
             Some(returns) => {
                 returns.parse().map_err(|error: lettre::address::AddressError| never(error.to_string()))?
             }
@@ -254,16 +254,16 @@ impl Mailer {
         }
         self.record_domain_outcome(domain, &sent);
         if let Some(rejections) = rejections {
-            rejections.lock().record(&letter.to, &sent);
+            rejections.lock().record(&email.to, &sent);
         }
         sent.map_err(|refusal| match refusal {
             SmtpFailure::NoMailbox(because) => SendError::NoMailbox { because },
-            SmtpFailure::Letter(because) | SmtpFailure::Server(because) => SendError::Now { because },
+            SmtpFailure::Email(because) | SmtpFailure::Server(because) => SendError::Now { because },
         })
     }
 
     /// Tries each server at most once. Waits while all healthy servers are at their rate limit.
-    async fn send_with_failover(&self, envelope: &Envelope, letter: &[u8]) -> Result<(), SmtpFailure> {
+    async fn send_with_failover(&self, envelope: &Envelope, email: &[u8]) -> Result<(), SmtpFailure> {
         let mut left: Vec<&SmtpServer> = self.servers.iter().collect();
         let mut refusal = SmtpFailure::Server("no SMTP server is available".to_owned());
         loop {
@@ -280,19 +280,19 @@ impl Mailer {
             match (free, next) {
                 (Some(free), _) => {
                     let server = left.remove(free);
-                    let because = match server.send(envelope, letter).await {
+                    let because = match server.send(envelope, email).await {
                         Ok(()) => return Ok(()),
                         Err(SmtpFailure::NoMailbox(because)) => {
                             return Err(SmtpFailure::NoMailbox(format!("{}: {because}", server.name)));
                         }
-                        Err(SmtpFailure::Letter(because)) => {
-                            refusal = SmtpFailure::Letter(format!("{}: {because}", server.name));
+                        Err(SmtpFailure::Email(because)) => {
+                            refusal = SmtpFailure::Email(format!("{}: {because}", server.name));
                             because
                         }
                         Err(SmtpFailure::Server(because)) => {
                             // If an earlier server rejected this e-mail, report that error: it is more
                             // informative than an outage.
-                            if !matches!(refusal, SmtpFailure::Letter(_)) {
+                            if !matches!(refusal, SmtpFailure::Email(_)) {
                                 refusal = SmtpFailure::Server(format!("{}: {because}", server.name));
                             }
                             because
@@ -360,7 +360,7 @@ impl Mailer {
         match sent {
             Ok(()) => _ = domains.remove(&domain),
             Err(SmtpFailure::Server(_because)) => {}
-            Err(SmtpFailure::Letter(_) | SmtpFailure::NoMailbox(_)) => {
+            Err(SmtpFailure::Email(_) | SmtpFailure::NoMailbox(_)) => {
                 if domains.len() < FAILING_DOMAINS_MAX || domains.contains_key(&domain) {
                     let breaker = domains.entry(domain).or_insert(Breaker::new(DOMAIN_BREAKER_POLICY));
                     breaker.record(CallOutcome::Failed, Instant::now());
@@ -388,7 +388,7 @@ impl Rejections {
         match sent {
             Ok(()) => self.recipients.clear(),
             Err(SmtpFailure::Server(_because)) => {}
-            Err(SmtpFailure::Letter(reply) | SmtpFailure::NoMailbox(reply)) => {
+            Err(SmtpFailure::Email(reply) | SmtpFailure::NoMailbox(reply)) => {
                 if self.recipients.len() < REJECTED_RECIPIENTS_MIN {
                     self.recipients.insert(to.to_owned());
                 }
@@ -540,8 +540,8 @@ mod tests {
     }
 
     /// Sends `letters` e-mails concurrently and returns the errors.
-    async fn send_all(post: &Mailer, letters: usize) -> Vec<SendError> {
-        let sent = (0..letters).map(|nth| async move {
+    async fn send_all(post: &Mailer, emails: usize) -> Vec<SendError> {
+        let sent = (0..emails).map(|nth| async move {
             let id = format!("msg_{nth}");
             post.send(&Email { id, ..sample_email("zoe@example.org") }).await.err()
         });
@@ -554,9 +554,9 @@ mod tests {
         let second = MockSmtpServer::start(1_000).await;
         let post = Mailer::new(&mailer_options(&[first.url.clone(), second.url.clone()])).unwrap();
         assert_eq!(send_all(&post, 40).await, []);
-        let id = |(_sender, letter): &(String, Vec<u8>)| {
-            let letter = String::from_utf8_lossy(letter).into_owned();
-            letter.lines().find_map(|line| line.strip_prefix("Message-ID: ")).unwrap().to_owned()
+        let id = |(_sender, email): &(String, Vec<u8>)| {
+            let email = String::from_utf8_lossy(email).into_owned();
+            email.lines().find_map(|line| line.strip_prefix("Message-ID: ")).unwrap().to_owned()
         };
         let taken = [&first, &second].map(|server| server.taken.lock().iter().map(id).collect::<Vec<_>>());
         assert_eq!(taken[0].len(), 17);

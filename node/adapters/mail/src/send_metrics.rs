@@ -47,7 +47,7 @@ impl SendMetrics {
         self.duration.record(duration);
         let outcome = match failure {
             None => &self.sent,
-            Some(SmtpFailure::NoMailbox(_) | SmtpFailure::Letter(_)) => &self.rejected,
+            Some(SmtpFailure::NoMailbox(_) | SmtpFailure::Email(_)) => &self.rejected,
             Some(SmtpFailure::Server(_)) => &self.failed,
         };
         outcome.increment(1);

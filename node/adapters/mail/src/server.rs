@@ -55,7 +55,7 @@ pub(super) enum SmtpFailure {
     /// The recipient's mailbox does not exist.
     NoMailbox(String),
     /// The server rejected this e-mail, temporarily or permanently.
-    Letter(String),
+    Email(String),
     /// The server rejects all e-mails or is unreachable.
     Server(String),
 }
@@ -82,7 +82,7 @@ impl SmtpServer {
         match breaker.retry_after(now) {
             Some(wait) => Err(now + wait),
             None if breaker.state() != BreakerState::Closed => Ok(1),
-            None => Ok(self.per_second.map_or(usize::MAX, |letters| letters as usize)),
+            None => Ok(self.per_second.map_or(usize::MAX, |emails| emails as usize)),
         }
     }
 
@@ -110,7 +110,7 @@ impl SmtpServer {
     }
 
     /// Sends an e-mail and records the outcome in the circuit breaker.
-    pub(super) async fn send(&self, envelope: &Envelope, letter: &[u8]) -> Result<(), SmtpFailure> {
+    pub(super) async fn send(&self, envelope: &Envelope, email: &[u8]) -> Result<(), SmtpFailure> {
         // The semaphore is never closed.
         let _place = self.places.acquire().await;
         // The breaker may have opened while this send waited for a connection.
@@ -118,7 +118,7 @@ impl SmtpServer {
             return Err(SmtpFailure::Server("temporarily skipped after a recent failure".to_owned()));
         }
         // `lettre`'s own timeout covers only connecting.
-        let sent = tokio::time::timeout(self.timeout, self.transport.send_raw(envelope, letter)).await;
+        let sent = tokio::time::timeout(self.timeout, self.transport.send_raw(envelope, email)).await;
         let sent = match sent {
             Ok(Ok(_taken)) => Ok(()),
             Ok(Err(error)) => Err(classify_error(&error)),
@@ -126,7 +126,7 @@ impl SmtpServer {
         };
         let outcome = match &sent {
             Err(SmtpFailure::Server(_because)) => CallOutcome::Failed,
-            Ok(()) | Err(SmtpFailure::Letter(_) | SmtpFailure::NoMailbox(_)) => CallOutcome::Answered,
+            Ok(()) | Err(SmtpFailure::Email(_) | SmtpFailure::NoMailbox(_)) => CallOutcome::Answered,
         };
         self.turns.lock().breaker.record(outcome, Instant::now());
         sent
@@ -148,11 +148,11 @@ fn classify_error(error: &Error) -> SmtpFailure {
     let Some(code) = error.status() else {
         // A client error means that `lettre` did not send the e-mail because the server lacks a required
         // extension. Any other error is a connection failure.
-        return if error.is_client() { SmtpFailure::Letter(because) } else { SmtpFailure::Server(because) };
+        return if error.is_client() { SmtpFailure::Email(because) } else { SmtpFailure::Server(because) };
     };
     match RejectionCause::classify(code.to_string().parse().ok(), &because) {
         RejectionCause::NoMailbox => SmtpFailure::NoMailbox(because),
         RejectionCause::Server => SmtpFailure::Server(because),
-        RejectionCause::Other => SmtpFailure::Letter(because),
+        RejectionCause::Other => SmtpFailure::Email(because),
     }
 }

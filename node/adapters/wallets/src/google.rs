@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::SetupError::{self, Unfit};
+use crate::SetupError::{self, Invalid};
 use crate::WalletError;
 use crate::client::{Client, ProviderResponse};
 use crate::key::RsaSigningKey;
@@ -57,12 +57,14 @@ impl GoogleWalletClient {
     pub(crate) fn new(settings: &GoogleWallet) -> Result<Self, SetupError> {
         // Discard the parser's error, which could quote the key.
         let account: ServiceAccount = serde_json::from_str(settings.service_account.read()?.expose())
-            .map_err(|_quoting| Unfit("google.service_account must be the JSON key of a service account"))?;
+            .map_err(|_quoting| {
+                Invalid("google.service_account must be the JSON key of a service account")
+            })?;
         Ok(Self {
             issuer: settings.issuer.clone(),
             url: settings.url.as_ref().map_or(API_URL, PublicUrl::as_str).to_owned(),
             key: RsaSigningKey::from_pem(&account.private_key)
-                .ok_or(Unfit("google.service_account has no RSA key"))?,
+                .ok_or(Invalid("google.service_account has no RSA key"))?,
             email: account.client_email,
             token_url: account.token_uri,
             client: Client::new(trust::client_config_builder().with_no_client_auth()),

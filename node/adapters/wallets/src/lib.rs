@@ -53,7 +53,7 @@ pub enum SetupError {
     Unreadable(#[from] marquee_config::SecretError),
     /// A setting has invalid content. The message names the setting.
     #[error("{0}")]
-    Unfit(&'static str),
+    Invalid(&'static str),
     /// A certificate was rejected by the TLS library.
     #[error("a certificate cannot be used for TLS")]
     Tls(#[from] rustls::Error),

@@ -32,7 +32,7 @@ pub enum DownloadError {
     NoUrl,
     /// The URL or a redirect target is not allowed and was not requested.
     #[error("the URL {0}")]
-    Unfit(ForbiddenUrl),
+    Invalid(ForbiddenUrl),
     /// The download timed out. A retry may succeed.
     #[error("the download did not finish within {0:?}")]
     Late(Duration),
@@ -108,9 +108,9 @@ fn checked_uri(mut url: Url, reach: DestinationPolicy) -> Result<Uri, DownloadEr
     if reach == DestinationPolicy::Public && url.scheme() == "http" {
         url.set_scheme("https").map_err(|()| DownloadError::NoUrl)?;
     }
-    check_url(url.as_str(), reach).map_err(|unfit| match unfit {
+    check_url(url.as_str(), reach).map_err(|invalid| match invalid {
         ForbiddenUrl::NoUrl | ForbiddenUrl::Plain => DownloadError::NoUrl,
-        ForbiddenUrl::Credentials | ForbiddenUrl::Private => DownloadError::Unfit(unfit),
+        ForbiddenUrl::Credentials | ForbiddenUrl::Private => DownloadError::Invalid(invalid),
     })
 }
 
@@ -130,7 +130,7 @@ mod tests {
         for inside in
             ["//10.0.0.1/", "http://LOCALHOST/", "//0x7f.1/", "//2130706433/", "//[::ffff:10.0.0.1]/"]
         {
-            assert_eq!(hop(inside), Err(DownloadError::Unfit(ForbiddenUrl::Private)), "{inside}");
+            assert_eq!(hop(inside), Err(DownloadError::Invalid(ForbiddenUrl::Private)), "{inside}");
         }
     }
 }

@@ -58,7 +58,7 @@ impl SmsPushRelay {
     pub fn new(url: &str, secret: &Secret, deadline: Duration) -> Result<Self, RelayConfigError> {
         Ok(Self {
             uri: check_url(url, DestinationPolicy::Any).map_err(RelayConfigError::Url)?,
-            key: StandardWebhook::new(secret).map_err(|_unfit| RelayConfigError::Secret)?,
+            key: StandardWebhook::new(secret).map_err(|_invalid| RelayConfigError::Secret)?,
             sender: WebhookClient::new(DestinationPolicy::Any, deadline),
         })
     }

@@ -53,7 +53,7 @@ pub struct ReceiverResponse {
 pub enum NoResponseError {
     /// Nothing was sent because the URL is not an allowed destination.
     #[error("nothing is sent: the address {0}")]
-    Unfit(#[from] ForbiddenUrl),
+    Invalid(#[from] ForbiddenUrl),
     /// The request timed out.
     #[error("no answer within {0:?}")]
     Late(Duration),
@@ -222,7 +222,7 @@ mod tests {
         let sender = WebhookClient::new(DestinationPolicy::Public, Duration::from_secs(10));
         let receiver = WebhookTarget { url, secrets: vec![[7; 32]] };
         let refused = sender.send(&receiver, &sample_payload(), NOW).await;
-        assert!(matches!(refused, Err(NoResponseError::Unfit(ForbiddenUrl::Private))), "{refused:?}");
+        assert!(matches!(refused, Err(NoResponseError::Invalid(ForbiddenUrl::Private))), "{refused:?}");
         let nobody = listener.accept().map(drop).map_err(|error| error.kind());
         assert_eq!(nobody, Err(std::io::ErrorKind::WouldBlock), "no connection should be made");
     }

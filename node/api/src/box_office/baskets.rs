@@ -1,7 +1,7 @@
 //! The `basket` of a till's trade or quote: several performances, packages, gift cards and passes.
 
 use marquee_ledger::box_office::till::RequestedSeats;
-use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTransaction};
 use marquee_ledger::checkout::basket::MAX_HOLDS;
 use marquee_ledger::{PackageId, PerformanceId, RenewalId};
 use marquee_services::box_office::tills::baskets::{paying_cards, preprinted_card};
@@ -105,20 +105,20 @@ pub(super) struct TillBasketVoidForm {
 }
 
 impl TillBasketForm {
-    pub(super) fn into_trade(self, at: &TillContext) -> Result<BasketTrade, Problem> {
+    pub(super) fn into_transaction(self, at: &TillContext) -> Result<BasketTransaction, Problem> {
         Ok(match self {
-            Self::Sale(sale) => BasketTrade::Sale(sale.to_sale(at)?),
-            Self::Void(void) => BasketTrade::Void {
+            Self::Sale(sale) => BasketTransaction::Sale(sale.to_sale(at)?),
+            Self::Void(void) => BasketTransaction::Void {
                 receipt: void.receipt,
                 reason: validate_required_line(&void.reason, "/basket/void/reason", TEXT_CHARS_MAX)?,
                 frees_used_seats: void.free_used_seats,
             },
-            Self::Credit(back) => BasketTrade::Credit(back.into_return()?),
+            Self::Credit(back) => BasketTransaction::Credit(back.into_return()?),
             Self::Exchange(form) => {
                 let sale = form.sale.to_sale(&at.app, &at.key, at.texts)?;
                 let cards = paying_cards(&at.clerk, &form.gift_cards)?;
                 let back = form.back.into_return()?;
-                BasketTrade::Exchange(Box::new(sale), back, cards)
+                BasketTransaction::Exchange(Box::new(sale), back, cards)
             }
         })
     }

@@ -390,7 +390,7 @@ impl OfficeBooking {
         let details = PurchaseDetails::load(app, texts, order, RemoteRecords::none(), &|_other| true)?;
         Ok(Self {
             purchase: Some(details.money(app, texts)?),
-            purchase_details: Some(OfficePurchase::new(app, texts, details, counter.movable_series)?),
+            purchase_details: Some(OfficePurchase::new(app, texts, details, counter.movable_subscription)?),
             invoice_recipient: counter.invoice_recipient,
             due_at_till: Some(counter.due_at_till),
             owed_at_till: Some(counter.owed_at_till),

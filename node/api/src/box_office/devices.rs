@@ -161,7 +161,7 @@ impl TillWorker<'_> {
             && matches!(
                 receipt.event,
                 ReceiptEvent::Moved { .. }
-                    | ReceiptEvent::Traded { tender: Tender::Cash { .. } | Tender::Split { .. }, .. }
+                    | ReceiptEvent::Transacted { tender: Tender::Cash { .. } | Tender::Split { .. }, .. }
             )
             && self.app.replica.now_ms() < receipt.at_ms + DRAWER_OPEN_WINDOW_MS;
         let printout = Printout::load(&self.app.replica, self.till, number, &receipt.clerk)?;

@@ -52,7 +52,8 @@ enum MemberRole {
 struct MemberForm {
     /// Name printed on receipts. A clerk signs in with it.
     name: String,
-    duty: MemberRole,
+    #[serde(rename = "duty")]
+    role: MemberRole,
     /// A clerk's password for this box office. It is stored locally, so it also works offline.
     password: Option<String>,
     /// E-mail address of a clerk's account with the `box_office` role. The clerk then needs no password.
@@ -83,7 +84,8 @@ struct MemberBody {
     number: u64,
     name: String,
     /// `clerk`, `scanner` or `reseller`.
-    duty: &'static str,
+    #[serde(rename = "duty")]
+    role: &'static str,
     /// A scanner's assigned gate.
     gate: Option<String>,
     /// Whether the member may search attendees by name.
@@ -142,8 +144,8 @@ struct MemberKeyBody {
 }
 
 /// Returns the API name of a member's role, the member's gate, and whether the member may search by name.
-pub(super) fn describe_role(duty: OfficeRole) -> (&'static str, Option<String>, bool) {
-    match duty {
+pub(super) fn describe_role(role: OfficeRole) -> (&'static str, Option<String>, bool) {
+    match role {
         OfficeRole::Clerk { .. } => ("clerk", None, true),
         OfficeRole::Scanner { gate, may_search } => ("scanner", Some(gate), may_search),
         OfficeRole::Reseller => ("reseller", None, false),
@@ -152,10 +154,10 @@ pub(super) fn describe_role(duty: OfficeRole) -> (&'static str, Option<String>, 
 
 /// Returns the API names of the permissions that apply to a role. `None` stands for the venue's manager.
 pub(super) fn permission_names(
-    duty: Option<&OfficeRole>,
+    role: Option<&OfficeRole>,
     permissions: ClerkPermissions,
 ) -> Vec<&'static str> {
-    match duty {
+    match role {
         Some(OfficeRole::Clerk { .. }) | None => permissions.iter().map(ClerkPermission::name).collect(),
         Some(OfficeRole::Scanner { .. } | OfficeRole::Reseller) => Vec::new(),
     }
@@ -165,7 +167,7 @@ impl MemberForm {
     fn into_member(self, key: &IdempotencyKey) -> Result<NewMember, Problem> {
         let name = validate_required_line(&self.name, "/name", NAME_CHARS_MAX)?;
         let gate = validate_required_line(self.gate.as_ref().unwrap_or(&name), "/gate", NAME_CHARS_MAX)?;
-        let permissions = match (&self.permissions, &self.duty) {
+        let permissions = match (&self.permissions, &self.role) {
             (None, _) => ClerkPermissions::default(),
             (Some(names), MemberRole::Clerk) => parse_permissions(names)?,
             (Some(_), MemberRole::Scanner | MemberRole::Reseller) => {
@@ -173,7 +175,7 @@ impl MemberForm {
             }
         };
         let device = |role| NewRole::Device(role, guest_tokens::new_secret(key));
-        let role = match self.duty {
+        let role = match self.role {
             MemberRole::Clerk => NewRole::Clerk {
                 email: self.email,
                 password: self.password.as_deref().map(Password::new),
@@ -210,12 +212,12 @@ async fn list_members(
     let ids = members.iter().filter_map(|(_member, creator)| *creator).collect();
     let creators = Creators::load(context.replica(), ids).await;
     let items = members.into_iter().map(|(member, creator)| {
-        let permissions = permission_names(Some(&member.duty), member.permissions);
-        let (duty, gate, may_search) = describe_role(member.duty);
+        let permissions = permission_names(Some(&member.role), member.permissions);
+        let (role, gate, may_search) = describe_role(member.role);
         MemberBody {
             number: member.number,
             name: member.name,
-            duty,
+            role,
             gate,
             may_search,
             permissions,
@@ -239,7 +241,6 @@ async fn add_member(
     State(app): State<App>,
     Id(OfficePathId(office)): Id<OfficePathId>,
     context: RequestContext,
-
     key: IdempotencyKey,
     Json(form): Json<MemberForm>,
 ) -> Result<(StatusCode, axum::Json<MemberBody>), Problem> {
@@ -247,13 +248,13 @@ async fn add_member(
         members::enroll(&context, key.key(), office, form.into_member(&key)).await?;
     let setup = invitation.map(|invitation| build_setup_code(&app, invitation)).transpose()?;
     let permissions = permission_names(Some(&role), permissions);
-    let (duty, gate, may_search) = describe_role(role);
+    let (role, gate, may_search) = describe_role(role);
     Ok((
         StatusCode::CREATED,
         axum::Json(MemberBody {
             number,
             name,
-            duty,
+            role,
             gate,
             may_search,
             permissions,

@@ -48,7 +48,8 @@ struct OfficeBody {
     /// The caller's name.
     you: String,
     /// `manager`, `clerk`, `scanner` or `reseller`.
-    duty: &'static str,
+    #[serde(rename = "duty")]
+    role: &'static str,
     /// A scanner's gate.
     gate: Option<String>,
     /// Whether the caller may search attendees by name.
@@ -183,13 +184,13 @@ async fn read_office(
         receipts: till.receipts,
     };
     let permissions = super::members::permission_names(staff.role.as_ref(), staff.permissions);
-    let (duty, gate, may_search) = staff.role.map_or(("manager", None, true), super::members::describe_role);
+    let (role, gate, may_search) = staff.role.map_or(("manager", None, true), super::members::describe_role);
     Ok(axum::Json(OfficeBody {
         id,
         venue: VenueReference::new(&venue),
         branch,
         you: staff.name,
-        duty,
+        role,
         gate,
         may_search,
         permissions,

@@ -4,7 +4,7 @@ use marquee_formats::timestamps::format_timestamp;
 use marquee_http::App;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::money::{OwedRefund, owed_refunds};
-use marquee_ledger::packages::MovableSeries;
+use marquee_ledger::packages::MovableSubscription;
 use marquee_ledger::{BookingNumber, OrderId, PerformanceId};
 use marquee_services::problem::Problem;
 use marquee_texts::Texts;
@@ -79,7 +79,7 @@ impl OfficePurchase {
         app: &App,
         texts: Texts,
         mut purchase: PurchaseDetails,
-        series: Option<MovableSeries>,
+        series: Option<MovableSubscription>,
     ) -> Result<Self, Problem> {
         let orders = purchase.orders();
         let linked = app.selling.subscription_orders(&orders)?;
@@ -100,10 +100,10 @@ impl OfficePurchase {
 }
 
 impl OfficeSeatMove {
-    fn new(app: &App, series: &MovableSeries) -> Result<Option<Self>, Problem> {
+    fn new(app: &App, series: &MovableSubscription) -> Result<Option<Self>, Problem> {
         let performance_ids: Vec<PerformanceId> = series.dates.iter().map(|date| date.performance).collect();
         let map = SeatResolver::for_published_or_draft(app, performance_ids[0])?.map;
-        let mut renewal_performance_ids = series.kept_dates.clone();
+        let mut renewal_performance_ids = series.reserved_dates.clone();
         renewal_performance_ids.retain(|id| app.selling.performance(*id).is_some());
         let seats = series.seats.iter().map(|(place, _ticket_type)| match place {
             SeatOrArea::Seat(seat) => Some(map.id_prefix().seat_id(*seat).to_string()),

@@ -25,7 +25,7 @@ use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::tills::{TenderType, TillContext};
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::TILL_QUOTES, routes!(quote_trade))
+    Routes::new(app).api_route(&routes::TILL_QUOTES, routes!(quote_transaction))
 }
 
 /// A sale, a return, or both, to price.
@@ -193,7 +193,7 @@ pub(super) fn sale_options(
     params(("id" = String, Path, description = "The till's id")),
     responses((status = 200, description = "The amounts and order lines", body = TillQuote)),
 )]
-async fn quote_trade(
+async fn quote_transaction(
     at: TillContext,
     Json(form): Json<TillQuoteForm>,
 ) -> Result<axum::Json<TillQuote>, Problem> {

@@ -22,7 +22,7 @@ use marquee_views::tickets::pdf;
 use super::bookings::OfficeSeat;
 use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::receipts::{ReceiptLinesBody, TillBasketBody, TillReceiptBody};
-use super::vouchers::{card_payment_lines, card_voucher, move_series_tickets};
+use super::vouchers::{card_payment_lines, card_voucher, move_subscription_tickets};
 
 /// Returns a receipt's valid tickets and its slip. A ticket handout prints only the tickets, unless the slip has
 /// to explain that some have new codes. A basket prints with its vouchers.
@@ -55,7 +55,7 @@ pub(super) fn build_printout(
         let ids: Vec<String> = indices.map(|index| order.id.ticket(index).to_string()).collect();
         has_new_codes |= sheet.tickets.iter().any(|ticket| !ids.contains(&ticket.id));
         sheet.tickets.retain(|ticket| ids.contains(&ticket.id));
-        move_series_tickets(order, barcodes, &mut sheet, &mut slips);
+        move_subscription_tickets(order, barcodes, &mut sheet, &mut slips);
         sheets.extend(Some(sheet).filter(|sheet| !sheet.tickets.is_empty()));
     }
     if !sheets.is_empty() && !has_new_codes && is_handout {
@@ -69,8 +69,8 @@ pub(super) fn build_printout(
 
 /// Returns the text key and the amount of the line that explains why the amount at the till
 /// differs from the tickets' price, if it does.
-fn difference_line(order: Option<&Order>, traded: &ReceiptLinesBody) -> Option<(&'static str, i64)> {
-    let difference = traded.price - traded.amount - traded.by_cards;
+fn difference_line(order: Option<&Order>, transacted: &ReceiptLinesBody) -> Option<(&'static str, i64)> {
+    let difference = transacted.price - transacted.amount - transacted.by_cards;
     let key = match order {
         None => "slip-exchange-voided",
         Some(_) if difference < 0 => "slip-owed",
@@ -90,10 +90,10 @@ fn donation_note_lines(app: &App, order: Option<&Order>, sold: &ReceiptLinesBody
 /// Names the seller of a receipt's tickets. A return and a sale on one receipt can have two.
 fn seller_names(app: &App, printout: &Printout) -> String {
     let mut names = Vec::new();
-    if let ReceiptEvent::Traded { sold, returned, .. } = &printout.receipt.receipt.event {
-        for traded in returned.iter().chain(sold) {
-            let order = printout.orders.get(&traded.order);
-            if let Some(details) = app.selling.performance_details_or_draft(traded.performance) {
+    if let ReceiptEvent::Transacted { sold, returned, .. } = &printout.receipt.receipt.event {
+        for transacted in returned.iter().chain(sold) {
+            let order = printout.orders.get(&transacted.order);
+            if let Some(details) = app.selling.performance_details_or_draft(transacted.performance) {
                 names.push(app.selling.legal_seller(&details, order).name);
             }
         }
@@ -133,9 +133,9 @@ fn layout_receipt(app: &App, printout: &Printout, texts: Texts) -> Result<Receip
             .chain(body.sold.iter().map(|part| (1, part)))
             .collect(),
     };
-    let is_comp = matches!(receipt.event, ReceiptEvent::Traded { tender: Tender::Free { .. }, .. });
-    for (sign, traded) in parts {
-        if let Some(showing) = app.selling.performance_details_or_draft(traded.performance_id)
+    let is_comp = matches!(receipt.event, ReceiptEvent::Transacted { tender: Tender::Free { .. }, .. });
+    for (sign, transacted) in parts {
+        if let Some(showing) = app.selling.performance_details_or_draft(transacted.performance_id)
             && !showing.is_undated()
         {
             lines.push(PrintoutLine::Text(showing.event.facts.title.clone()));
@@ -143,15 +143,15 @@ fn layout_receipt(app: &App, printout: &Printout, texts: Texts) -> Result<Receip
                 format_start(texts, showing.performance.schedule.starts_at_ms, &zone, 0).text,
             ));
         }
-        lines.push(pair("printed-booking", traded.booking_number.clone()));
-        lines.extend(item_lines(traded, sign, is_comp, receipt.currency, texts));
-        let order = printout.orders.get(&traded.booking_id);
+        lines.push(pair("printed-booking", transacted.booking_number.clone()));
+        lines.extend(item_lines(transacted, sign, is_comp, receipt.currency, texts));
+        let order = printout.orders.get(&transacted.booking_id);
         if sign > 0 {
-            lines.extend(donation_note_lines(app, order, traded));
+            lines.extend(donation_note_lines(app, order, transacted));
         }
-        lines.extend(difference_line(order, traded).map(|(key, amount)| pair(key, money(amount))));
-        lines.extend((traded.used > 0).then(|| pair("slip-used", traded.used.to_string())));
-        lines.extend(tax_lines(&traded.tax, sign, receipt.currency, texts));
+        lines.extend(difference_line(order, transacted).map(|(key, amount)| pair(key, money(amount))));
+        lines.extend((transacted.used > 0).then(|| pair("slip-used", transacted.used.to_string())));
+        lines.extend(tax_lines(&transacted.tax, sign, receipt.currency, texts));
         lines.push(PrintoutLine::Rule);
     }
     if let ReceiptEvent::Closed { session } = &receipt.event {
@@ -227,7 +227,7 @@ fn payment_lines(
 
 /// Lists the order lines with their discounts, or only the tickets if the order has no lines. `sign` is -1 for a return.
 fn item_lines(
-    traded: &ReceiptLinesBody,
+    transacted: &ReceiptLinesBody,
     sign: i64,
     is_comp: bool,
     currency: Currency,
@@ -237,12 +237,13 @@ fn item_lines(
     let seat_label = |seat: &OfficeSeat| {
         if seat.kind.is_empty() { seat.place.clone() } else { format!("{} ({})", seat.place, seat.kind) }
     };
-    if traded.items.is_empty() {
-        return traded.places.iter().map(|seat| pair(seat_label(seat), seat.price)).collect();
+    if transacted.items.is_empty() {
+        return transacted.places.iter().map(|seat| pair(seat_label(seat), seat.price)).collect();
     }
     let mut lines = Vec::new();
-    for item in &traded.items {
-        let seat = item.ticket.filter(|_index| item.is_ticket()).and_then(|index| traded.places.get(index));
+    for item in &transacted.items {
+        let seat =
+            item.ticket.filter(|_index| item.is_ticket()).and_then(|index| transacted.places.get(index));
         let label = match seat {
             Some(seat) => seat_label(seat),
             None if item.is_donation() => texts.with("summary-donation", "name", &item.name),

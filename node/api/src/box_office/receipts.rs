@@ -336,7 +336,7 @@ impl TillReceiptBody {
                 Self { kind: "handout", note: BookingNumber::from(*order).to_string(), ..body }
             }
             ReceiptEvent::Closed { session: sums } => body.into_closing(*sums, &stored.closing),
-            ReceiptEvent::Traded { sold, returned, reason, tender } => {
+            ReceiptEvent::Transacted { sold, returned, reason, tender } => {
                 let (change, note) = match tender {
                     Tender::Cash { given } | Tender::Split { given, .. } => {
                         (given.map(|given| given - cash - rounding), "")

@@ -39,7 +39,7 @@ pub(super) fn router(app: &App) -> Routes {
         .api_route(&routes::TILL, routes!(read_till))
         .api_route(&routes::TILL_OPENING, routes!(open_till))
         .api_route(&routes::TILL_MOVEMENTS, routes!(move_cash))
-        .api_route(&routes::TILL_TRADES, routes!(record_transaction))
+        .api_route(&routes::TILL_TRANSACTIONS, routes!(record_transaction))
         .api_route(&routes::TILL_SETTLEMENTS, routes!(settle_at_till))
         .api_route(&routes::TILL_HANDOUTS, routes!(hand_out_tickets))
         .api_route(&routes::TILL_CLOSING, routes!(close_till))
@@ -319,13 +319,13 @@ impl TillContext {
         &self,
         form: TillBasketForm,
         tender: Tender,
-        has_other_trade: bool,
+        has_other_transaction: bool,
     ) -> Result<BasketRequest, Problem> {
-        if has_other_trade {
+        if has_other_transaction {
             return Err(Problem::invalid("/basket", "cannot be combined with \"sale\" or \"return\""));
         }
         Ok(BasketRequest {
-            transaction: form.into_trade(self)?,
+            transaction: form.into_transaction(self)?,
             tender,
             secret: guest_tokens::new_secret(&self.key),
         })
@@ -422,7 +422,7 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
 ///
 /// For the event of a guest organization, comps and returns of orders that were not paid at a till need its consent.
 #[utoipa::path(
-    post, operation_id = "trade", path = routes::TILL_TRADES.path, tag = "box office", request_body = TransactionForm,
+    post, operation_id = "trade", path = routes::TILL_TRANSACTIONS.path, tag = "box office", request_body = TransactionForm,
     params(("id" = String, Path, description = "The till's id")),
     responses((status = 201, description = "The receipt, with the booking and its codes", body = TillReceiptBody)),
 )]

@@ -11,7 +11,7 @@ use marquee_services::problem::Problem;
 use marquee_texts::Texts;
 
 /// Replaces the sheet's tickets that have a series barcode with one line each on that barcode's voucher.
-pub(super) fn move_series_tickets(
+pub(super) fn move_subscription_tickets(
     order: &Order,
     barcodes: &[(TicketId, String)],
     sheet: &mut PrintableBooking,

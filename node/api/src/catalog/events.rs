@@ -73,7 +73,7 @@ pub(crate) struct EventBody {
     id: String,
     /// The event's editable fields.
     #[serde(flatten)]
-    told: EventForm,
+    fields: EventForm,
     /// Plain text for confirmations, tickets and reminders. Omitted if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     visitor_note: Option<String>,
@@ -93,7 +93,8 @@ pub(crate) struct EventBody {
     rating: Option<RatingBody>,
     /// Images in gallery order. Omitted if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pictures: Vec<ImageBody>,
+    #[serde(rename = "pictures")]
+    images: Vec<ImageBody>,
 }
 
 /// The next performance of an event.
@@ -170,7 +171,7 @@ impl EventBody {
     fn new(app: &App, index: &CatalogIndex, event: &Event, next: Option<&Performance>, now_ms: u64) -> Self {
         Self {
             id: event.id.to_string(),
-            told: EventForm::from_event(event),
+            fields: EventForm::from_event(event),
             visitor_note: index.visitor_note(event.id).map(str::to_owned),
             ticket_policy: Some(index.ticket_policy(event.id))
                 .filter(|policy| !policy.is_default())
@@ -180,7 +181,7 @@ impl EventBody {
             draft: DraftBody::from_event(event),
             next_performance: next.and_then(|next| NextPerformance::new(app, index, next, now_ms)),
             rating: Some(RatingBody::for_event(index, event.id)).filter(|rating| rating.count > 0),
-            pictures: ImageBody::from_images(&event.showcase.pictures),
+            images: ImageBody::from_images(&event.showcase.images),
         }
     }
 
@@ -550,10 +551,10 @@ async fn update_event(
     let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let kind = app.replica.catalog_cache().read().event_or_draft(id).map(|event| event.facts.kind);
     let known = EventBody::load(&app, id, None)?;
-    form.trailer = form.trailer.or(known.told.trailer);
-    form.waitlist_offers = form.waitlist_offers.or(known.told.waitlist_offers);
+    form.trailer = form.trailer.or(known.fields.trailer);
+    form.waitlist_offers = form.waitlist_offers.or(known.fields.waitlist_offers);
     let facts = validate_form(|faults| {
-        check_key_unchanged(form.key.as_deref(), known.told.key.as_deref(), faults);
+        check_key_unchanged(form.key.as_deref(), known.fields.key.as_deref(), faults);
         form.validate(kind, faults)
     })?;
     let action = Action::UpdateEvent { event: id, version: if_match.version(), facts };

@@ -32,7 +32,7 @@ use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, Performanc
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::terms::{
-    ListChoice, PartialTerms, RecordExtension, Resolver, TermsPrice, TermsRequest,
+    ListChoice, PartialTerms, RecordSupplement, Resolver, TermsPrice, TermsRequest,
 };
 use marquee_state::catalog::validation::{CONCESSIONS_MAX, FieldFaults};
 use marquee_state::organizations::{Permission, Resource};
@@ -377,7 +377,7 @@ impl PerformanceBody {
             }),
             effective_tax: sale.rules().tax.map(TaxForm::from),
             rules: PartialTermsForm::rules_of(performance, index.quantity_limits(performance.id)),
-            donation_note: index.performance_extension(performance.id).donation_note.clone(),
+            donation_note: index.performance_supplement(performance.id).donation_note.clone(),
             price_categories: categories
                 .iter()
                 .map(|category| CategoryForm {
@@ -499,7 +499,7 @@ impl PerformanceForm {
         let mut form = self.to_partial_form();
         if form.donation_note.is_none() && matches!(form.donation, Some(Some(_))) {
             form.donation_note =
-                known.map(|known| catalog.performance_extension(known.id).donation_note.clone());
+                known.map(|known| catalog.performance_supplement(known.id).donation_note.clone());
         }
         if !self.inherits() {
             let mut stated = form.to_rules(self.currency.as_deref().unwrap_or_default(), &zone, faults);
@@ -547,7 +547,7 @@ enum OfferTerms {
     /// The request states all terms, with these quantities and this note.
     Stated(Box<PartialTerms>),
     /// The terms are inherited.
-    Resolved(Box<RecordExtension>),
+    Resolved(Box<RecordSupplement>),
 }
 
 impl OfferTerms {
@@ -559,7 +559,7 @@ impl OfferTerms {
     ) -> Result<Outcome, Problem> {
         Ok(match self {
             Self::Stated(stated) => writer.write_with_rules(key, action, &stated).await?,
-            Self::Resolved(extension) => writer.write_with_terms(key, action, *extension).await?,
+            Self::Resolved(supplement) => writer.write_with_terms(key, action, *supplement).await?,
         })
     }
 }

@@ -1,8 +1,8 @@
 //! The route that repeats a performance on many days and at many times.
 
 use axum::extract::State;
-use marquee_formats::forms::SeriesForm;
-use marquee_formats::forms::series::{SeriesStart, WEEKDAYS, interval_times};
+use marquee_formats::forms::RecurrenceForm;
+use marquee_formats::forms::recurrence::{RecurrenceStart, WEEKDAYS, interval_times};
 use marquee_http::extract::{Access, Caller, Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;
@@ -134,14 +134,14 @@ impl RepetitionForm {
         app: &App,
         model: &Performance,
         faults: &mut FieldFaults,
-    ) -> Option<Vec<SeriesStart>> {
+    ) -> Option<Vec<RecurrenceStart>> {
         let all_days = WEEKDAYS.map(|(word, _day)| word.to_owned());
         for (nth, word) in self.weekdays.iter().enumerate() {
             if !all_days.contains(word) {
                 faults.add(format!("/weekdays/{nth}"), format!("must be one of {}", all_days.join(", ")));
             }
         }
-        let form = SeriesForm {
+        let form = RecurrenceForm {
             from: self.from.clone(),
             until: self.until.clone(),
             weekdays: if self.weekdays.is_empty() { all_days.to_vec() } else { self.weekdays.clone() },

@@ -211,11 +211,11 @@ async fn parse_plan(body: Bytes) -> Result<ImportedSeatingPlan, Problem> {
         let document: pretix::PlanDocument = parse_json(&body)?;
         document.read().map_err(|faults| {
             let text = String::from_utf8_lossy(&body);
-            let tell = |problem: Problem, fault: FieldFault| {
+            let notify = |problem: Problem, fault: FieldFault| {
                 let (line, _column) = pointer_line_column(&text, &fault.pointer);
                 problem.with_field_error_at(line, fault.pointer, fault.detail)
             };
-            faults.into_iter().fold(Problem::new(kinds::INVALID), tell)
+            faults.into_iter().fold(Problem::new(kinds::INVALID), notify)
         })
     })
     .await

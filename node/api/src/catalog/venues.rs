@@ -68,14 +68,15 @@ pub(crate) struct VenueBody {
     id: String,
     /// The venue's editable fields.
     #[serde(flatten)]
-    told: VenueForm,
+    fields: VenueForm,
     /// Distance from the requested postal code, in kilometers.
     distance_km: Option<f64>,
     /// The venue's halls.
     halls: Vec<VenueHall>,
     /// Images in gallery order. Omitted if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pictures: Vec<ImageBody>,
+    #[serde(rename = "pictures")]
+    images: Vec<ImageBody>,
     /// Up to ten upcoming movies; only in lists filtered by postal code.
     /// `GET /v1/theaters/{id}/movies` lists all of them.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -169,11 +170,11 @@ impl VenueBody {
         });
         Self {
             id: venue.id.to_string(),
-            told: VenueForm::from_venue(venue),
+            fields: VenueForm::from_venue(venue),
             // Round to 100 meters, because the center of a postal code is only approximate.
             distance_km: distance_km.map(|distance| (distance * 10.0).round() / 10.0),
             halls: halls.collect(),
-            pictures: ImageBody::from_images(&venue.pictures),
+            images: ImageBody::from_images(&venue.images),
             movies: None,
             version: venue.stamp.version,
             warnings: None,
@@ -381,7 +382,7 @@ async fn update_venue(
     let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let known = VenueBody::load(&app, id)?;
     let facts = validate_form(|faults| {
-        check_key_unchanged(form.key.as_deref(), known.told.key.as_deref(), faults);
+        check_key_unchanged(form.key.as_deref(), known.fields.key.as_deref(), faults);
         form.validate(faults)
     })?;
     let warnings = WarningBody::for_terms(&PartialTerms::from_tax(facts.tax()), None, app.now_ms());

@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn missing_field_is_an_error() {
-        let told = add_openapi_constraints(&mut json!({"components": {"schemas": {}}})).unwrap_err();
-        assert!(told.starts_with("the OpenAPI document has no field "), "{told}");
+        let reported = add_openapi_constraints(&mut json!({"components": {"schemas": {}}})).unwrap_err();
+        assert!(reported.starts_with("the OpenAPI document has no field "), "{reported}");
     }
 }

@@ -1,6 +1,6 @@
 //! Constraints on request bodies, by schema and field.
 
-use marquee_formats::forms::series::{INTERVAL_MINUTES, WEEKDAYS};
+use marquee_formats::forms::recurrence::{INTERVAL_MINUTES, WEEKDAYS};
 use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
 use marquee_ledger::catalog::capacity::CAPACITY_MAX;
 use marquee_ledger::checkout::basket::MAX_HOLDS;
@@ -278,11 +278,14 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
                 "name": non_blank_line(packages::MAX_NAME_CHARS),
                 "description": length_range(0..=packages::MAX_DESCRIPTION_CHARS),
                 "performance_ids": array_of(2..=packages::MAX_CHOICE_DATES, prefixed_id(PerformanceId::PREFIX)),
-                "min_events": number_range(2..=packages::MAX_SERIES_DATES),
+                "min_events": number_range(2..=packages::MAX_FIXED_PACKAGE_DATES),
                 "prices": array_of(1..=packages::MAX_PRICES, json!({})),
             }),
         ),
-        ("PackageHoldForm", json!({"performances": array_of(1..=packages::MAX_SERIES_DATES, json!({}))})),
+        (
+            "PackageHoldForm",
+            json!({"performances": array_of(1..=packages::MAX_FIXED_PACKAGE_DATES, json!({}))}),
+        ),
         ("PackageSeats", json!({"performance_id": prefixed_id(PerformanceId::PREFIX)})),
         ("BestWish", json!({"quantity": places(), "concessions": some(json!({}))})),
         ("AreaPlaces", json!({"quantity": places()})),

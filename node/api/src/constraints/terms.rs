@@ -1,6 +1,6 @@
 //! Constraints on price lists, card products and inherited terms.
 
-use marquee_formats::forms::series::WEEKDAYS;
+use marquee_formats::forms::recurrence::WEEKDAYS;
 use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
 use marquee_http::routes;
 use marquee_ledger::gift_cards::products::{

@@ -112,7 +112,8 @@ struct ErasedRenewal {
     /// The series.
     package_id: String,
     /// The number of kept seats that go on sale.
-    kept_seats: usize,
+    #[serde(rename = "kept_seats")]
+    reserved_seats: usize,
 }
 
 /// Merge two customers
@@ -186,7 +187,7 @@ async fn review_erasure(
     let renewals = customer.records.renewals.iter().map(|(_name, renewal)| ErasedRenewal {
         id: renewal.id.to_string(),
         package_id: renewal.package.to_string(),
-        kept_seats: ErasureReview::kept_seats(renewal),
+        reserved_seats: ErasureReview::reserved_seats(renewal),
     });
     Ok(axum::Json(CustomerErasureReview {
         version,

@@ -67,7 +67,8 @@ pub(super) struct DoorLists {
     old_barcodes: Option<DoorBarcodes>,
     /// Omitted if no fixed series was sold for the performance.
     #[serde(skip_serializing_if = "Option::is_none")]
-    series_barcodes: Option<DoorBarcodes>,
+    #[serde(rename = "series_barcodes")]
+    subscription_barcodes: Option<DoorBarcodes>,
 }
 
 /// A rule that denies entry when a value is within a range.
@@ -171,7 +172,7 @@ async fn read_door_manifest(
         let door = snapshot.door(id, texts)?;
         let known = KnownVersions {
             old_barcodes: query.barcodes_version.as_deref(),
-            series_barcodes: query.series_version.as_deref(),
+            subscription_barcodes: query.series_version.as_deref(),
         };
         Ok(axum::Json(DoorManifest {
             now_ms: snapshot.now_ms,
@@ -203,13 +204,13 @@ impl DoorLists {
             keys: lists.keys,
             day_starts_ms: lists.day_starts_ms,
             old_barcodes: lists.old_barcodes.map(|list| DoorBarcodes::new(door, list)),
-            series_barcodes: lists.series_barcodes.map(|list| DoorBarcodes::new(door, list)),
+            subscription_barcodes: lists.subscription_barcodes.map(|list| DoorBarcodes::new(door, list)),
         }
     }
 
     /// Returns the number of entries in the lists that grow with the tickets sold.
     pub(super) fn entry_count(&self) -> usize {
-        let barcodes = self.old_barcodes.iter().chain(&self.series_barcodes);
+        let barcodes = self.old_barcodes.iter().chain(&self.subscription_barcodes);
         self.revoked.len() + barcodes.map(DoorBarcodes::entry_count).sum::<usize>()
     }
 }

@@ -120,7 +120,7 @@ struct SyncToken<'t> {
     rollback_epoch: u64,
     lists: &'t str,
     old_barcodes: &'t str,
-    series_barcodes: &'t str,
+    subscription_barcodes: &'t str,
 }
 
 impl<'t> SyncToken<'t> {
@@ -131,13 +131,13 @@ impl<'t> SyncToken<'t> {
             rollback_epoch: parts.next()?.parse().ok()?,
             lists: parts.next()?,
             old_barcodes: parts.next()?,
-            series_barcodes: parts.next()?,
+            subscription_barcodes: parts.next()?,
         })
     }
 
     fn encode(&self) -> String {
-        let Self { now_ms, rollback_epoch, lists, old_barcodes, series_barcodes } = self;
-        format!("{now_ms}.{rollback_epoch}.{lists}.{old_barcodes}.{series_barcodes}")
+        let Self { now_ms, rollback_epoch, lists, old_barcodes, subscription_barcodes } = self;
+        format!("{now_ms}.{rollback_epoch}.{lists}.{old_barcodes}.{subscription_barcodes}")
     }
 }
 
@@ -206,17 +206,17 @@ fn manifest_update(
 ) -> Result<DoorManifestUpdate, Problem> {
     let barcodes = KnownVersions {
         old_barcodes: Some(known.old_barcodes),
-        series_barcodes: Some(known.series_barcodes),
+        subscription_barcodes: Some(known.subscription_barcodes),
     };
     let current = ValidationLists::read(door, barcodes)?;
-    let [lists, old_barcodes, series_barcodes] = &current.versions();
+    let [lists, old_barcodes, subscription_barcodes] = &current.versions();
     let rollback_epoch = door.rollback_epoch;
     // A box office that was replaced by a takeover knows nothing of its successor's scans.
     let is_same_history = known.rollback_epoch == rollback_epoch;
     let since_ms = if is_same_history { known.now_ms.saturating_sub(SCAN_OVERLAP_MS) } else { 0 };
     Ok(DoorManifestUpdate {
         performance_id: door.seating.performance.id,
-        sync_token: SyncToken { now_ms, rollback_epoch, lists, old_barcodes, series_barcodes }.encode(),
+        sync_token: SyncToken { now_ms, rollback_epoch, lists, old_barcodes, subscription_barcodes }.encode(),
         now_ms,
         names_version: names_version(door)?,
         lists: (known.lists != lists.as_str()).then(|| DoorLists::new(door, current)),

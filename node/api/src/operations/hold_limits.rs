@@ -69,13 +69,13 @@ pub(super) async fn set_hold_limits(
     if !query.plan {
         tracing::info!(account = %by.account, ?change, "operator changed the cluster's hold limits");
     }
-    let told = |(group, result): (GroupId, Result<_, LimitsChangeError>)| {
+    let reported = |(group, result): (GroupId, Result<_, LimitsChangeError>)| {
         let (limits, why) = match result {
             Ok(limits) => (Some(limits), None),
             Err(unchanged) => (None, Some(unchanged.to_string())),
         };
         GroupLimitsBody { group: group.to_string(), limits: limits.map(Into::into), unchanged_because: why }
     };
-    let groups = changed.into_iter().map(told).collect();
+    let groups = changed.into_iter().map(reported).collect();
     Ok(axum::Json(LimitsChangeBody { decided: !query.plan, groups }))
 }

@@ -211,8 +211,8 @@ async fn issue_join_token(
 ) -> Result<axum::Json<JoinTokenBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
     require_confirmed_restore(app.replica.context())?;
-    let usual = app.settings().cluster.trust.token_lifetime;
-    let lifetime = form.lifetime_seconds.map_or(usual, Duration::from_secs);
+    let default = app.settings().cluster.trust.token_lifetime;
+    let lifetime = form.lifetime_seconds.map_or(default, Duration::from_secs);
     if lifetime.is_zero() || lifetime > Duration::from_secs(*TOKEN_LIFETIME_SECONDS.end()) {
         let days = TOKEN_LIFETIME_SECONDS.end() / 86_400;
         return Err(Problem::invalid(
@@ -424,9 +424,9 @@ impl<'a> OperatorContext<'a> {
         what: &str,
     ) -> Result<axum::Json<ChangePlanBody>, Problem> {
         if !is_plan {
-            let told = format!("{command:?}");
+            let reported = format!("{command:?}");
             self.app.replica.submit_directory(key.key(), command).await??;
-            tracing::info!(account = %self.by.account, command = told, "{what}");
+            tracing::info!(account = %self.by.account, command = reported, "{what}");
         }
         Ok(axum::Json(ChangePlanBody::new(plan, self, !is_plan)))
     }

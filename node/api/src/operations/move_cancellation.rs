@@ -136,7 +136,7 @@ impl OperatorContext<'_> {
         let positions = self.query_copy_positions(destination).await;
         for (node, position) in positions {
             let has_venue = has_cutover(replica, node, destination, venue, epoch).await;
-            if has_venue.ok_or(PlanError::UnfitSuccessor { group: destination, node })? {
+            if has_venue.ok_or(PlanError::InvalidSuccessor { group: destination, node })? {
                 replica
                     .submit_directory(None, Command::FinishMove { venue, epoch, to: destination })
                     .await??;

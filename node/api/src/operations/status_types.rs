@@ -231,17 +231,17 @@ impl PlanStepBody {
 
 impl VenueMoveBody {
     pub(crate) fn new(placement: Placement, progress: Option<MoveProgress>) -> Self {
-        let told = progress.clone().unwrap_or_default();
+        let reported = progress.clone().unwrap_or_default();
         Self {
             venue: placement.venue,
             group: placement.group.to_string(),
             epoch: placement.epoch,
             moving_to: placement.moving_to.map(|to| to.to_string()),
             phase: progress.map(|progress| progress.phase.name().to_owned()),
-            attempt: told.attempt,
-            rows_sent: told.sent,
-            frozen_ms: told.frozen_ms,
-            halted: told.halted,
+            attempt: reported.attempt,
+            rows_sent: reported.sent,
+            frozen_ms: reported.frozen_ms,
+            halted: reported.halted,
         }
     }
 }

@@ -97,7 +97,7 @@ impl From<PackageForm> for PackageDefinition {
     fn from(form: PackageForm) -> Self {
         let to_ms = |at: Timestamp| u64::try_from(at.as_millisecond()).unwrap_or(0);
         let kind =
-            form.min_events.map_or(PackageKind::Series, |min_events| PackageKind::Choice { min_events });
+            form.min_events.map_or(PackageKind::Fixed, |min_events| PackageKind::Choice { min_events });
         let prices = form
             .prices
             .into_iter()

@@ -371,7 +371,7 @@ fn render_open_balance(context: &RequestContext, purchase: &PurchaseView<'_>) ->
 fn render_used_return(order: &Order) -> UsedReturnBody {
     let returns = order
         .remarks()
-        .filter(|(_at_ms, remark)| matches!(remark.deed, OrderAction::UsedTicketsReturned { .. }));
+        .filter(|(_at_ms, remark)| matches!(remark.action, OrderAction::UsedTicketsReturned { .. }));
     UsedReturnBody {
         booking_id: order.id,
         number: BookingNumber::from(order.id).to_string(),

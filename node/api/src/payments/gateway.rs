@@ -379,7 +379,7 @@ async fn reconcile_payments(
     let differences = compared.differences.into_iter().map(|difference| DiscrepancyBody {
         order_id: difference.order,
         intent: difference.intent.to_string(),
-        what: match difference.told {
+        what: match difference.kind {
             DiscrepancyKind::Paid => "paid",
             DiscrepancyKind::Refunded => "refunded",
             DiscrepancyKind::RefundFailed => "refund_failed",

@@ -4,7 +4,7 @@ use axum::extract::State;
 use marquee_http::extract::{Caller, IdempotencyKey, Json};
 use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
-use marquee_ledger::recovery::lost_payments::Purchase;
+use marquee_ledger::recovery::lost_payments::LostPurchase;
 use marquee_payments::IntentId;
 use marquee_services::operations::require_confirmed_restore;
 use marquee_services::problem::Problem;
@@ -49,15 +49,17 @@ impl LostPaymentBody {
             amount: MoneyBody::new(lost.paid.amount, lost.paid.currency),
             refunded: MoneyBody::new(lost.refunded, lost.paid.currency),
             buyer: purchase
-                .filter(|Purchase { buyer, .. }| !buyer.name.is_empty() || !buyer.email.is_empty())
-                .map(|Purchase { buyer, .. }| format!("{} <{}>", buyer.name, buyer.email).trim().to_owned()),
+                .filter(|LostPurchase { buyer, .. }| !buyer.name.is_empty() || !buyer.email.is_empty())
+                .map(|LostPurchase { buyer, .. }| {
+                    format!("{} <{}>", buyer.name, buyer.email).trim().to_owned()
+                }),
             performance_id: purchase.map(|purchase| purchase.performance.to_string()),
             seats: purchase.and_then(|purchase| format_seats(app, purchase)).unwrap_or_default(),
         }
     }
 }
 
-fn format_seats(app: &App, purchase: &Purchase) -> Option<Vec<String>> {
+fn format_seats(app: &App, purchase: &LostPurchase) -> Option<Vec<String>> {
     let performance =
         app.replica.catalog_cache().read().performance_or_draft(purchase.performance).cloned()?;
     if performance.seat_map_version != purchase.layout_version {

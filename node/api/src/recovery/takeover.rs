@@ -163,14 +163,14 @@ impl OperatorContext<'_> {
                 tracing::warn!(venue, %node, "accepting a replica that may have missed moves of the venue");
                 return Ok(());
             }
-            return Err(Problem::new(kinds::UNFIT_SUCCESSOR).detail(format!(
+            return Err(Problem::new(kinds::INVALID_SUCCESSOR).detail(format!(
                 "The replica of {group} on {node} has missed moves of venue {venue}, so no takeover was started. \
                  Reconnect the box office, or use a node with a newer replica. To use this replica anyway, remove \
                  the box office and promote with `--to`. Unless the moves were canceled, that loses all sales \
                  since the venue left."
             )));
         }
-        Err(Problem::new(kinds::UNFIT_SUCCESSOR).detail(format!(
+        Err(Problem::new(kinds::INVALID_SUCCESSOR).detail(format!(
             "The replica of {group} on {node} ends before venue {venue} arrived at the box office, so no takeover \
              was started. Reconnect the box office, or use a node with a newer replica. Otherwise, restore a \
              backup, or promote the other venues one by one and give this one up with \

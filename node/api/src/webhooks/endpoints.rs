@@ -129,7 +129,7 @@ impl From<Delivery> for DeliveryBody {
         Self {
             id: delivery.id.to_string(),
             r#type: delivery.event_type().as_str(),
-            at: format_timestamp(delivery.told_ms),
+            at: format_timestamp(delivery.queued_ms),
             status,
             next_at,
             attempts: delivery.attempts.into_iter().map(attempt).collect(),

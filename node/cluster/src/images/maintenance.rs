@@ -107,9 +107,9 @@ impl ImageStore {
 
     /// Returns the inputs that determine which files this node needs and whether it can fetch them.
     fn sync_inputs(&self, peers: Vec<NodeId>) -> (u64, u64, BTreeSet<GroupId>, Vec<NodeId>) {
-        let pictures = self.context.copy.read().images().generation();
+        let images = self.context.copy.read().images().generation();
         let directory = *self.context.views.subscribe().borrow();
-        (pictures, directory, self.local_groups(), peers)
+        (images, directory, self.local_groups(), peers)
     }
 
     fn local_groups(&self) -> BTreeSet<GroupId> {

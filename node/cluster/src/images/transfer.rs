@@ -46,7 +46,7 @@ impl ImageStore {
         let Some(net) = &self.net else { return };
         let store = Arc::downgrade(self);
         let [full, confined] = [MAX_CONCURRENT_REQUESTS; 2].map(|places| Arc::new(Semaphore::new(places)));
-        net.switch.on_stream(TrafficKind::Pictures, move |from, stream| {
+        net.switch.on_stream(TrafficKind::Images, move |from, stream| {
             let Some(store) = store.upgrade() else { return };
             let Some(net) = store.net.clone() else { return };
             let is_confined = net.transport.is_confined(from);
@@ -140,7 +140,7 @@ pub(crate) async fn request_assets(net: &ClusterNetwork, peer: NodeId, hash: &st
 
 async fn request_from_peer(net: &ClusterNetwork, peer: NodeId, request: &ImageRequest) -> Option<ImageReply> {
     let reply =
-        call(&*net.transport, peer, TrafficKind::Pictures, rpc::encode_message(request), TRANSFER_TIMEOUT)
+        call(&*net.transport, peer, TrafficKind::Images, rpc::encode_message(request), TRANSFER_TIMEOUT)
             .await;
     rpc::decode_message(
         &reply.inspect_err(|error| tracing::debug!(%peer, %error, "image request to a peer failed")).ok()?,

@@ -147,7 +147,7 @@ impl Pacer {
 }
 
 fn catalog_cost(action: &Action) -> Option<usize> {
-    if let Action::CreateEvents { events } | Action::Programme(PublicationAction::Draft { events, .. }) =
+    if let Action::CreateEvents { events } | Action::Publication(PublicationAction::Draft { events, .. }) =
         action
     {
         return Some(COMMAND_COST + events.len());

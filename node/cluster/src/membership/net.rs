@@ -410,10 +410,10 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
         self.spawn(advance_start_numbers(Arc::clone(&self.belonging), self.gossip.clone()));
         let secret = gossip_secret(&belonging);
         let quic = Arc::clone(&self.quic);
-        let mut told = self.gossip.watch_values();
+        let mut gossiped = self.gossip.watch_values();
         self.spawn(async move {
             loop {
-                for (node, said) in told.borrow_and_update().iter() {
+                for (node, said) in gossiped.borrow_and_update().iter() {
                     let Some((start, secret)) = said.get(START_GOSSIP_KEY).zip(secret.as_ref()) else {
                         continue;
                     };
@@ -426,7 +426,7 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
                         quic.peer_starts().record(*node, start.parse().ok());
                     }
                 }
-                if told.changed().await.is_err() {
+                if gossiped.changed().await.is_err() {
                     return;
                 }
             }
@@ -445,12 +445,12 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
     fn spawn_load_reporter(&self) {
         let gossip = self.gossip.clone();
         self.spawn(async move {
-            let mut told = None;
+            let mut gossiped = None;
             loop {
                 let load = load_permille();
-                if let Some(load) = load.filter(|_load| load != told) {
+                if let Some(load) = load.filter(|_load| load != gossiped) {
                     gossip.set("load", load.to_string());
-                    told = Some(load);
+                    gossiped = Some(load);
                 }
                 tokio::time::sleep(LOAD_REPORT_INTERVAL).await;
             }
@@ -465,7 +465,7 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
         let membership = self.membership.clone();
         self.spawn(async move {
             let mut changes = views.subscribe();
-            let mut told: BTreeMap<NodeId, SocketAddr> = BTreeMap::new();
+            let mut gossiped: BTreeMap<NodeId, SocketAddr> = BTreeMap::new();
             loop {
                 let view = views.current();
                 let own = belonging.node();
@@ -473,7 +473,7 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
                 let peers: Vec<_> = members.map(|node| (node.id, node.facts.quic)).collect();
                 let mut has_news = false;
                 for (peer, address) in &peers {
-                    let is_news = told.insert(*peer, *address).is_none_or(|before| before != *address);
+                    let is_news = gossiped.insert(*peer, *address).is_none_or(|before| before != *address);
                     if is_news && transport.address(*peer) != Some(*address) {
                         transport.set_address(*peer, *address);
                     }
@@ -481,7 +481,7 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
                 }
                 let removed = view.nodes().values().filter(|node| node.status == NodeStatus::Removed);
                 for gone in removed.filter(|node| node.id != own) {
-                    has_news |= told.remove(&gone.id).is_some() || transport.address(gone.id).is_some();
+                    has_news |= gossiped.remove(&gone.id).is_some() || transport.address(gone.id).is_some();
                     // Drop it even if its address is unknown, because it may connect to this node.
                     transport.forget(gone.id);
                 }

@@ -22,7 +22,7 @@ pub struct RoutablePeers {
     views: Arc<SharedDirectoryView>,
     own: Arc<CandidateNode>,
     /// The cached list and when it was built. It is read on every request, and may be slightly stale.
-    told: Mutex<(Instant, NodeList)>,
+    cached: Mutex<(Instant, NodeList)>,
 }
 
 impl RoutablePeers {
@@ -30,8 +30,8 @@ impl RoutablePeers {
     #[must_use]
     pub fn new(net: Arc<ClusterNetwork>, views: Arc<SharedDirectoryView>, own: CandidateNode) -> Self {
         let own = Arc::new(own);
-        let told = Mutex::new((Instant::now(), Arc::from([Arc::clone(&own)])));
-        Self { net, views, own, told }
+        let cached = Mutex::new((Instant::now(), Arc::from([Arc::clone(&own)])));
+        Self { net, views, own, cached }
     }
 }
 
@@ -42,26 +42,26 @@ impl CandidateSource for RoutablePeers {
 
     /// Returns the same `Arc` as long as nothing has changed.
     fn all(&self) -> NodeList {
-        let mut told = self.told.lock();
-        if told.0.elapsed() >= CACHE_TTL || told.1.len() == 1 {
+        let mut cached = self.cached.lock();
+        if cached.0.elapsed() >= CACHE_TTL || cached.1.len() == 1 {
             let now = self.build_node_list();
-            if told.1 != now {
-                told.1 = now;
+            if cached.1 != now {
+                cached.1 = now;
             }
-            told.0 = Instant::now();
+            cached.0 = Instant::now();
         }
-        Arc::clone(&told.1)
+        Arc::clone(&cached.1)
     }
 }
 
 impl RoutablePeers {
     fn build_node_list(&self) -> NodeList {
         let view = self.views.current();
-        let told = self.net.gossip.watch_values();
-        let told = told.borrow().clone();
+        let cached = self.net.gossip.watch_values();
+        let cached = cached.borrow().clone();
         let others = view.members().filter(|node| node.id != self.own.node && !view.is_box_office(node.id));
         let others = others.map(|node| {
-            let said = told.get(&node.id);
+            let said = cached.get(&node.id);
             let addresses = said.and_then(|said| {
                 said.get("addresses").filter(|addresses| {
                     view.offices().is_empty()

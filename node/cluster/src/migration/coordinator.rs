@@ -443,8 +443,8 @@ impl<'h> MoveCoordinator<'h> {
         loop {
             let finish = directory::Command::FinishMove { venue, epoch, to };
             match self.replica.submit_directory(None, finish).await {
-                Ok(told) => {
-                    told?;
+                Ok(reported) => {
+                    reported?;
                     return Ok(());
                 }
                 // Buyers are waiting for this, so retry for as long as this node is the leader.

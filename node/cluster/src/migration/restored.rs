@@ -13,7 +13,7 @@ use marquee_ledger::operations::migration::{
 };
 use marquee_replication::GroupId;
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, Placement};
-use marquee_state::machine::{Answer, RegisteredPart};
+use marquee_state::machine::{Answer, RegisteredComponent};
 
 use super::batch::Batch;
 use super::coordinator::{DELETE_BATCH_SIZE, encode_migration_step, extract_row_count, extract_venue_state};

@@ -14,12 +14,12 @@ use marquee_state::catalog::entity::VenueDetails;
 use marquee_state::catalog::example::small_map;
 use marquee_state::catalog::migration::{CatalogRecord, Manifest};
 use marquee_state::catalog::{self, Action, Actor, Change, CreatedEntity, Outcome, Refusal, VenueKind};
+use marquee_state::component::Component;
 use marquee_state::directory::{self, Directory, GroupKind, NodeDescription};
 use marquee_state::machine::{
-    Answer, ChangePublisher, Command, GroupStateMachine, PublicChange, PublicExtensions, PublicSnapshot,
-    RegisteredPart, Subscribers, parts_journal_name,
+    Answer, ChangePublisher, Command, GroupStateMachine, PublicChange, PublicSnapshot, PublicSupplements,
+    RegisteredComponent, Subscribers, parts_journal_name,
 };
-use marquee_state::part::Part;
 use parking_lot::Mutex;
 use redb::{Database, ReadTransaction, ReadableDatabase};
 
@@ -35,9 +35,9 @@ const ORGANIZER: Actor = Actor { account: AccountId(1), operator: false };
 struct ChangeCollector(Mutex<Vec<(u64, PublicChange)>>);
 
 impl ChangePublisher for ChangeCollector {
-    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicExtensions) {}
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicSupplements) {}
 
-    fn committed(&self, _group: GroupId, changes: Vec<(u64, PublicChange)>, _extensions: &PublicExtensions) {
+    fn committed(&self, _group: GroupId, changes: Vec<(u64, PublicChange)>, _extensions: &PublicSupplements) {
         self.0.lock().extend(changes);
     }
 }
@@ -174,14 +174,15 @@ impl TestGroup {
     }
 
     fn take_published_changes(&self) -> Vec<(u64, Change)> {
-        let told = std::mem::take(&mut *self.news.0.lock()).into_iter();
-        told.filter_map(|(stamp, change)| match change {
-            PublicChange::Catalog(change) => Some((stamp, change)),
-            PublicChange::Directory(_)
-            | PublicChange::SessionEnded { .. }
-            | PublicChange::SessionRoles(_) => None,
-        })
-        .collect()
+        let reported = std::mem::take(&mut *self.news.0.lock()).into_iter();
+        reported
+            .filter_map(|(stamp, change)| match change {
+                PublicChange::Catalog(change) => Some((stamp, change)),
+                PublicChange::Directory(_)
+                | PublicChange::SessionEnded { .. }
+                | PublicChange::SessionRoles(_) => None,
+            })
+            .collect()
     }
 }
 
@@ -279,11 +280,14 @@ fn catalog_moves_with_the_ledger() {
     let before = from.change_stamp();
     to.apply_step(settle, changed, Some(from.manifest())).unwrap();
 
-    let told = to.take_published_changes();
-    assert!(told.iter().all(|(stamp, _change)| *stamp > before), "stamps must be newer than the source's");
-    let told: Vec<_> = told.iter().map(|(_stamp, change)| change).collect();
-    assert!(matches!(told[..], [Change::Venue(_), Change::Hall(_), Change::SeatMap(..)]), "{told:?}");
-    let Change::Venue(known) = told[0] else { panic!() };
+    let reported = to.take_published_changes();
+    assert!(
+        reported.iter().all(|(stamp, _change)| *stamp > before),
+        "stamps must be newer than the source's"
+    );
+    let reported: Vec<_> = reported.iter().map(|(_stamp, change)| change).collect();
+    assert!(matches!(reported[..], [Change::Venue(_), Change::Hall(_), Change::SeatMap(..)]), "{reported:?}");
+    let Change::Venue(known) = reported[0] else { panic!() };
     assert_eq!(known.facts.name, "Fox Oakland");
     assert_eq!(to.manifest().items, from.manifest().items);
 
@@ -411,7 +415,7 @@ fn yielded_venue_rejects_writes_and_is_not_published() {
 #[test]
 fn frozen_venue_is_not_republished_with_newer_stamps() {
     let (mut from, mut to, venue, _main) = source_and_destination();
-    let told_anew = |from: &TestGroup| {
+    let notified_again = |from: &TestGroup| {
         let state = from.state.begin_write().unwrap();
         let mut all = Vec::new();
         catalog::Catalog::new(&from.group.table_prefix()).open(&state, &mut all).unwrap();
@@ -422,7 +426,7 @@ fn frozen_venue_is_not_republished_with_newer_stamps() {
         all.iter().filter(|change| matches!(change, Change::Venue(_) | Change::Hall(_))).count()
     };
     from.apply_step(MigrationAction::Prepare, Vec::new(), None).unwrap();
-    assert_eq!(told_anew(&from), 3);
+    assert_eq!(notified_again(&from), 3);
     from.apply_step(MigrationAction::Depart { attempt: 1 }, Vec::new(), None).unwrap();
     to.apply_step(MigrationAction::Await { attempt: 1 }, Vec::new(), None).unwrap();
     to.apply_step(from.handover_step(0, from.ledger_rows()), from.catalog_items(), Some(from.manifest()))
@@ -433,7 +437,7 @@ fn frozen_venue_is_not_republished_with_newer_stamps() {
         from.apply_action(None, Action::CreateEvents { events: Vec::new() }).ok();
     }
     assert!(to.take_published_changes().iter().any(|(stamp, _change)| *stamp < from.change_stamp()));
-    assert_eq!(told_anew(&from), 0);
+    assert_eq!(notified_again(&from), 0);
 
     // If the move is cancelled, the venue is published again.
     let (mut stays, _to, ..) = source_and_destination();
@@ -441,12 +445,12 @@ fn frozen_venue_is_not_republished_with_newer_stamps() {
     stays.apply_step(MigrationAction::Depart { attempt: 1 }, Vec::new(), None).unwrap();
     stays.take_published_changes();
     stays.apply_step(MigrationAction::Stay, Vec::new(), None).unwrap();
-    let told = stays.take_published_changes();
+    let reported = stays.take_published_changes();
     let is_venue =
         |change: &Change| matches!(change, Change::Venue(known) if known.id == venue.venue().unwrap());
     assert!(
-        told.iter().any(|(stamp, change)| *stamp == stays.change_stamp() && is_venue(change)),
-        "{told:?}"
+        reported.iter().any(|(stamp, change)| *stamp == stays.change_stamp() && is_venue(change)),
+        "{reported:?}"
     );
 }
 

@@ -31,8 +31,8 @@ use marquee_state::accounts::revocations::SessionRoles;
 use marquee_state::accounts::{Revocations, Roles, SessionId};
 use marquee_state::catalog::{self, CatalogCache, SeatMap};
 use marquee_state::directory::{self, SharedDirectoryView};
-use marquee_state::machine::{ChangePublisher, PublicChange, PublicExtensions, PublicSnapshot};
-use marquee_state::organizations::{self, Organization, OrganizationExtension};
+use marquee_state::machine::{ChangePublisher, PublicChange, PublicSnapshot, PublicSupplements};
+use marquee_state::organizations::{self, Organization, OrganizationSupplement};
 use marquee_state::reviews::RatingSummary;
 use parking_lot::{Mutex, RwLock};
 use serde::Serialize;
@@ -223,7 +223,7 @@ impl PublicCache {
         &self,
         group: GroupId,
         public: PublicState<'_>,
-        extensions: &PublicExtensions,
+        supplements: &PublicSupplements,
         read_map: impl Fn(HallId, u32) -> Result<Option<SeatMap>, E>,
     ) -> Result<(), E> {
         let Some(feed) = self.feed.get() else { return Ok(()) };
@@ -231,7 +231,7 @@ impl PublicCache {
         let head = feed_version(stamp);
         let object = |key, body| FeedObject { key, group, version: head, body: Some(body) };
         let objects = all.iter().filter_map(|change| {
-            Some(object(key_for_change(change)?, encode_with_extensions(change, extensions)?))
+            Some(object(key_for_change(change)?, encode_with_supplements(change, supplements)?))
         });
         let mut state = FeedState { head, objects: objects.collect(), kept: Vec::new() };
         // Keep the objects of venues that left this group. They were not deleted, and the new group's updates
@@ -352,7 +352,7 @@ impl PublicCache {
         &self,
         group: GroupId,
         changes: impl IntoIterator<Item = (FeedKey, FeedVersion, PublicChange)>,
-        extensions: &PublicExtensions,
+        supplements: &PublicSupplements,
         or_equal: bool,
     ) {
         let mut directory = Vec::new();
@@ -388,7 +388,7 @@ impl PublicCache {
             catalog.retain(|change| {
                 !matches!(change, catalog::Change::SeatMap(..) | catalog::Change::SeatMapGone(..))
             });
-            self.copy.publish_with_extensions(catalog, extensions);
+            self.copy.publish_with_supplements(catalog, supplements);
             self.views.apply_changes(&directory);
         }
         for change in &directory {
@@ -409,7 +409,7 @@ impl ChangePublisher for PublicCache {
         Some(OrganizationId::from_owner(self.copy.read().event_or_draft(event)?.stamp.owner))
     }
 
-    fn opened(&self, group: GroupId, opened: PublicSnapshot, extensions: &PublicExtensions) {
+    fn opened(&self, group: GroupId, opened: PublicSnapshot, supplements: &PublicSupplements) {
         let PublicSnapshot { index, stamp, all, away } = opened;
         let version = feed_version(stamp);
         let key_of =
@@ -429,7 +429,7 @@ impl ChangePublisher for PublicCache {
         let deleted =
             gone.into_iter().filter_map(|key| decode_change(&key, None).map(|change| (key, version, change)));
         // Deletions come first, because a new record may have the external key of a deleted one.
-        self.apply_newer(group, deleted.chain(stored), extensions, true);
+        self.apply_newer(group, deleted.chain(stored), supplements, true);
         if let Some(feed) = self.feed.get() {
             feed.mark_state_replaced(group);
         }
@@ -439,7 +439,7 @@ impl ChangePublisher for PublicCache {
         });
     }
 
-    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>, extensions: &PublicExtensions) {
+    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>, supplements: &PublicSupplements) {
         let head = feed_version(changes.last().map_or(0, |(index, _)| *index));
         for (index, change) in &changes {
             // A box office's group has no accounts, and must not be able to grant roles.
@@ -481,8 +481,8 @@ impl ChangePublisher for PublicCache {
         if changes.is_empty() {
             return;
         }
-        self.publish(group, head, &changes, extensions);
-        self.apply_newer(group, changes, extensions, false);
+        self.publish(group, head, &changes, supplements);
+        self.apply_newer(group, changes, supplements, false);
     }
 }
 
@@ -492,14 +492,14 @@ impl PublicCache {
         group: GroupId,
         head: FeedVersion,
         changes: &[(FeedKey, FeedVersion, PublicChange)],
-        extensions: &PublicExtensions,
+        supplements: &PublicSupplements,
     ) {
         let Some(feed) = self.feed.get() else { return };
         let object = |(key, version, change): &(FeedKey, FeedVersion, PublicChange)| FeedObject {
             key: key.clone(),
             group,
             version: *version,
-            body: encode_with_extensions(change, extensions),
+            body: encode_with_supplements(change, supplements),
         };
         feed.publish(group, head, changes.iter().map(object).collect(), self.is_leader(group));
     }
@@ -508,9 +508,9 @@ impl PublicCache {
 impl FeedSink for PublicCache {
     fn take(&self, objects: &[FeedObject]) {
         let mut by_group: BTreeMap<GroupId, Vec<_>> = BTreeMap::new();
-        let mut extensions = PublicExtensions::default();
+        let mut supplements = PublicSupplements::default();
         for object in objects {
-            match decode_with_extensions(object, &mut extensions) {
+            match decode_with_supplements(object, &mut supplements) {
                 Some(change) => {
                     let changes = by_group.entry(object.group).or_default();
                     changes.push((object.key.clone(), object.version, change));
@@ -519,7 +519,7 @@ impl FeedSink for PublicCache {
             }
         }
         for (group, changes) in by_group {
-            self.apply_newer(group, changes, &extensions, false);
+            self.apply_newer(group, changes, &supplements, false);
         }
     }
 
@@ -640,12 +640,12 @@ pub(crate) fn erases_personal_data(old: &FeedObject, new: &FeedObject) -> bool {
     organizations::erases_data((&old.0, &old.1), (&new.0, &new.1))
 }
 
-fn decode_organization(object: &FeedObject) -> Option<(Organization, OrganizationExtension)> {
+fn decode_organization(object: &FeedObject) -> Option<(Organization, OrganizationSupplement)> {
     let mut rest = object.body.as_deref()?;
     rmp_serde::from_read::<_, IgnoredAny>(&mut rest).ok()?;
-    let extension =
-        if rest.is_empty() { OrganizationExtension::default() } else { rmp_serde::from_slice(rest).ok()? };
-    Some((decode(object.body.as_ref()?)?, extension))
+    let supplement =
+        if rest.is_empty() { OrganizationSupplement::default() } else { rmp_serde::from_slice(rest).ok()? };
+    Some((decode(object.body.as_ref()?)?, supplement))
 }
 
 fn feed_key(kind: u8, id: u128) -> FeedKey {
@@ -724,23 +724,23 @@ fn is_deletion(change: &PublicChange) -> bool {
 
 /// Encodes a record, followed by its extension. They form one feed object, so they arrive together. Older versions
 /// decode the record and ignore the rest, but store and relay all of it.
-fn encode_with_extensions(change: &PublicChange, extensions: &PublicExtensions) -> Option<Bytes> {
+fn encode_with_supplements(change: &PublicChange, supplements: &PublicSupplements) -> Option<Bytes> {
     let record = encode_change(change)?;
     if let PublicChange::Catalog(change) = change
-        && let Some(extension) = extensions.organization(change)
+        && let Some(supplement) = supplements.organization(change)
     {
-        return Some([record, encode(&**extension)].concat().into());
+        return Some([record, encode(&**supplement)].concat().into());
     }
     if let PublicChange::Catalog(change) = change
-        && let Some(extension) = extensions.record(change)
+        && let Some(supplement) = supplements.record(change)
     {
-        return Some([record, encode(&**extension)].concat().into());
+        return Some([record, encode(&**supplement)].concat().into());
     }
     Some(record)
 }
 
 /// Decodes a feed object, and adds its extension to `extensions`.
-fn decode_with_extensions(object: &FeedObject, extensions: &mut PublicExtensions) -> Option<PublicChange> {
+fn decode_with_supplements(object: &FeedObject, supplements: &mut PublicSupplements) -> Option<PublicChange> {
     let change = decode_change(&object.key, object.body.as_ref())?;
     if let PublicChange::Catalog(change) = &change
         && (matches!(change, catalog::Change::Organization(_)) || change.extensible_record().is_some())
@@ -749,9 +749,9 @@ fn decode_with_extensions(object: &FeedObject, extensions: &mut PublicExtensions
         rmp_serde::from_read::<_, IgnoredAny>(&mut rest).ok()?;
         if !rest.is_empty() {
             if let catalog::Change::Organization(record) = change {
-                extensions.set_organization(record, rmp_serde::from_slice(rest).ok()?);
+                supplements.set_organization(record, rmp_serde::from_slice(rest).ok()?);
             } else {
-                extensions.set_record(change, rmp_serde::from_slice(rest).ok()?);
+                supplements.set_record(change, rmp_serde::from_slice(rest).ok()?);
             }
         }
     }

@@ -21,12 +21,12 @@ fn last_change_in_an_entry_wins() {
     spread.committed(
         DIRECTORY_GROUP,
         vec![(7, group_change(&[3])), (7, group_change(&[3, 1])), (7, group_change(&[4, 3]))],
-        &PublicExtensions::default(),
+        &PublicSupplements::default(),
     );
     assert_eq!(replicas(), [NodeId(4), NodeId(3)]);
 
     // A lagging replica does not undo newer data.
-    spread.committed(DIRECTORY_GROUP, vec![(6, group_change(&[3]))], &PublicExtensions::default());
+    spread.committed(DIRECTORY_GROUP, vec![(6, group_change(&[3]))], &PublicSupplements::default());
     assert_eq!(replicas(), [NodeId(4), NodeId(3)]);
 }
 
@@ -48,7 +48,7 @@ fn venue_change(id: VenueId, name: &str) -> PublicChange {
         id,
         stamp,
         facts,
-        pictures: Vec::new(),
+        images: Vec::new(),
         relocated_ms: None,
     })))
 }
@@ -59,13 +59,13 @@ fn venues_of_a_written_off_group_leave_the_catalog() {
     let spread = PublicCache::new(Arc::clone(&copy), Arc::default(), Arc::default(), Arc::new(|| 0));
     let id = VenueId::from_parts(1, 7, 1);
     let lost = GroupId(3);
-    spread.committed(lost, vec![(20, venue_change(id, "Fox"))], &PublicExtensions::default());
+    spread.committed(lost, vec![(20, venue_change(id, "Fox"))], &PublicSupplements::default());
     assert!(copy.read().venue(id).is_some());
     let record =
         GroupRecord { id: lost, kind: GroupKind::Shared, preferred: NodeId(3), replicas: Vec::new() };
     let write_off = PublicChange::Directory(directory::Change::Group(Arc::new(record)));
-    spread.committed(DIRECTORY_GROUP, vec![(5, write_off)], &PublicExtensions::default());
-    spread.committed(lost, vec![(21, venue_change(id, "Fox"))], &PublicExtensions::default());
+    spread.committed(DIRECTORY_GROUP, vec![(5, write_off)], &PublicSupplements::default());
+    spread.committed(lost, vec![(21, venue_change(id, "Fox"))], &PublicSupplements::default());
     assert!(copy.read().venue(id).is_none());
 }
 
@@ -76,21 +76,21 @@ fn moved_venue_is_not_treated_as_deleted() {
     let id = VenueId::from_parts(1, 7, 1);
     let before = GroupId(2);
     let after = GroupId(3);
-    spread.committed(before, vec![(20, venue_change(id, "Fox"))], &PublicExtensions::default());
+    spread.committed(before, vec![(20, venue_change(id, "Fox"))], &PublicSupplements::default());
 
     // This node was down while the venue moved. It first gets a much later snapshot of the old group. The new
     // group's update, which has a lower stamp, arrives afterwards.
     let moved = PublicSnapshot { index: 90, stamp: 90, all: Vec::new(), away: BTreeSet::from([7]) };
-    spread.opened(before, moved, &PublicExtensions::default());
+    spread.opened(before, moved, &PublicSupplements::default());
     assert!(copy.read().venue(id).is_some(), "the venue should still be listed");
-    spread.committed(after, vec![(31, venue_change(id, "Fox Theater"))], &PublicExtensions::default());
+    spread.committed(after, vec![(31, venue_change(id, "Fox Theater"))], &PublicSupplements::default());
     assert_eq!(copy.read().venue(id).unwrap().facts.name, "Fox Theater");
 
     // A venue that really was deleted is removed.
     spread.opened(
         after,
         PublicSnapshot { index: 95, stamp: 95, ..PublicSnapshot::default() },
-        &PublicExtensions::default(),
+        &PublicSupplements::default(),
     );
     assert!(copy.read().venue(id).is_none());
 }
@@ -141,12 +141,12 @@ fn snapshot_deletes_only_the_compressed_performances_that_it_omits() {
         cache.opened(
             GroupId(2),
             PublicSnapshot { index: stamp, stamp, all, away: BTreeSet::new() },
-            &PublicExtensions::default(),
+            &PublicSupplements::default(),
         );
         copy.compact(u64::MAX);
     }
     // A lagging replica does not undo the deletion.
-    cache.committed(GroupId(2), vec![(15, past_performance(0, 0))], &PublicExtensions::default());
+    cache.committed(GroupId(2), vec![(15, past_performance(0, 0))], &PublicSupplements::default());
     let index = copy.read();
     assert!(index.schedule(0..u64::MAX).map(|performance| performance.id.0).eq(1..129));
     assert_eq!(index.id_by_external_key(AccountId(1), catalog::EntityKind::Performance, "0"), Some(128));
@@ -172,15 +172,15 @@ fn earlier_versions_cannot_decode_a_draft() {
 
 #[test]
 fn organization_travels_with_its_extension_and_earlier_versions_still_decode_it() {
-    use marquee_state::organizations::{Organization, OrganizationExtension};
+    use marquee_state::organizations::{Organization, OrganizationSupplement};
 
     let record = Organization::implicit(OrganizationId(7), "Fox".to_owned());
-    let mut extension = OrganizationExtension::default();
-    let mut extensions = PublicExtensions::default();
-    extension.api_key_creators.insert(AccountId(8), AccountId(9));
-    extensions.set_organization(&record, extension.clone());
+    let mut supplement = OrganizationSupplement::default();
+    let mut supplements = PublicSupplements::default();
+    supplement.api_key_creators.insert(AccountId(8), AccountId(9));
+    supplements.set_organization(&record, supplement.clone());
     let change = PublicChange::Catalog(catalog::Change::Organization(Arc::new(record.clone())));
-    let body = encode_with_extensions(&change, &extensions).unwrap();
+    let body = encode_with_supplements(&change, &supplements).unwrap();
     assert_eq!(decode::<Organization>(&body), Some(record));
 
     let copy = Arc::<CatalogCache>::default();
@@ -188,11 +188,11 @@ fn organization_travels_with_its_extension_and_earlier_versions_still_decode_it(
     let receive = |index, body| {
         let key = feed_key(kind::ORGANIZATION, 7);
         cache.take(&[FeedObject { key, group: DIRECTORY_GROUP, version: feed_version(index), body }]);
-        copy.read().organizations().extension(OrganizationId(7)).clone()
+        copy.read().organizations().supplement(OrganizationId(7)).clone()
     };
-    assert_eq!(receive(5, Some(body)), extension);
-    assert_eq!(receive(4, encode_change(&change)), extension, "an older object changes nothing");
-    assert_eq!(receive(6, None), OrganizationExtension::default());
+    assert_eq!(receive(5, Some(body)), supplement);
+    assert_eq!(receive(4, encode_change(&change)), supplement, "an older object changes nothing");
+    assert_eq!(receive(6, None), OrganizationSupplement::default());
 }
 
 fn ephemeral_object(kind: u8, id: u128, body: Bytes) -> EphemeralObject {
@@ -233,7 +233,7 @@ fn availability_of_an_unknown_performance_expires_only_if_it_was_deleted() {
     let availability = ephemeral_object(kind::AVAILABILITY, 7, Bytes::new());
     assert!(!spread.is_expired(&availability));
     let deleted = PublicChange::Catalog(catalog::Change::PerformanceGone(PerformanceId(7)));
-    spread.committed(GroupId(2), vec![(20, deleted)], &PublicExtensions::default());
+    spread.committed(GroupId(2), vec![(20, deleted)], &PublicSupplements::default());
     assert!(spread.is_expired(&availability));
 }
 
@@ -247,14 +247,14 @@ fn box_office_group_cannot_grant_roles() {
     let office =
         directory::ConfinedOffice { node: NodeId(3), keys, venues: BTreeSet::new(), stolen_ms: None };
     let confine = PublicChange::Directory(directory::Change::Office(Arc::new(office)));
-    cache.committed(DIRECTORY_GROUP, vec![(5, confine)], &PublicExtensions::default());
+    cache.committed(DIRECTORY_GROUP, vec![(5, confine)], &PublicSupplements::default());
 
     let session = SessionId(1);
     let roles = Roles::default().with(Role::Operator);
     let claims = Claims { account: AccountId(1), session, roles: Roles::default(), expires_ms: 10 };
     let grant = || vec![(7, PublicChange::SessionRoles(SessionRoles { session, roles, until_ms: 10 }))];
-    cache.committed(GroupId(3), grant(), &PublicExtensions::default());
+    cache.committed(GroupId(3), grant(), &PublicSupplements::default());
     assert_eq!(revocations.current_roles(&claims), Some(Roles::default()));
-    cache.committed(GroupId(2), grant(), &PublicExtensions::default());
+    cache.committed(GroupId(2), grant(), &PublicSupplements::default());
     assert_eq!(revocations.current_roles(&claims), Some(roles));
 }

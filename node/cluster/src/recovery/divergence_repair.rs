@@ -46,15 +46,15 @@ pub async fn run_repair_worker(replica: Replica, gossip: Gossip) {
 }
 
 async fn report_and_repair(worker: &Worker, replica: &Replica, gossip: &Gossip) {
-    let parted = diverged_gossip_key(replica.id());
+    let diverged = diverged_gossip_key(replica.id());
     let split = no_majority_gossip_key(replica.id());
     let mut seen = BTreeSet::new();
     loop {
         match replica.group().metrics().standing {
-            DivergenceStatus::Parted { since } => gossip.set(&parted, since.to_string()),
+            DivergenceStatus::Diverged { since } => gossip.set(&diverged, since.to_string()),
             DivergenceStatus::NoMajority { since } => gossip.set(&split, since.to_string()),
             DivergenceStatus::Agrees { .. } => {
-                gossip.remove(&parted);
+                gossip.remove(&diverged);
                 gossip.remove(&split);
                 worker.run_round(repair_all(replica, &mut seen)).await;
             }
@@ -101,7 +101,7 @@ async fn repair_orders(replica: &Replica, leftover: &DivergedState) -> Result<bo
         return Ok(true);
     }
     tracing::trace!(target: "probe", diverged_replica_had_answered = true);
-    restart_document_series(replica, leftover).await?;
+    restart_number_sequence(replica, leftover).await?;
     let mut is_all = has_no_office_activity(replica, leftover)?;
     let repairs = plan_repairs(replica, leftover)?;
     let lost = repairs.iter().filter(|(order, action)| is_sale_lost(order, action));
@@ -197,7 +197,7 @@ fn diverged_at_ms(aside: &Reader<'_>, leftover: &DivergedState) -> Result<u64, F
 
 /// Starts new invoice series at the venues that have documents in the saved diverged state. The epoch comes from that
 /// state, so a retry starts no further series.
-async fn restart_document_series(replica: &Replica, leftover: &DivergedState) -> Result<(), Failure> {
+async fn restart_number_sequence(replica: &Replica, leftover: &DivergedState) -> Result<(), Failure> {
     let (venues, epoch) = {
         let snapshot = replica.snapshot()?;
         let aside = snapshot
@@ -209,7 +209,7 @@ async fn restart_document_series(replica: &Replica, leftover: &DivergedState) ->
         if !replica.sells_venue(venue)? {
             continue;
         }
-        let command = Command::Document(DocumentCommand::RestartSeries { venue, epoch });
+        let command = Command::Document(DocumentCommand::RestartSequence { venue, epoch });
         if let Err(refusal) = replica.submit_ledger(Request { key: None, command }).await?.result {
             tracing::warn!(venue, %refusal, "failed to start new invoice series after a divergence; the old ones continue");
         }
@@ -263,7 +263,7 @@ fn action_for_known_order(here: &Order, now: &Order) -> RepairAction {
         return RepairAction::Judgement;
     }
     let is_unpaid =
-        matches!(now.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Declined);
+        matches!(now.status, OrderStatus::AwaitingPayment | OrderStatus::Expired | OrderStatus::Declined);
     match (&here.payment, &here.intent) {
         (PaymentStatus::Captured { .. }, Some(intent)) if is_unpaid => {
             RepairAction::Payment { intent: intent.clone() }
@@ -364,7 +364,7 @@ mod tests {
             "placed" => (OrderStatus::AwaitingPayment, false, TicketStatus::Pending),
             "paid" => (OrderStatus::Booked, true, TicketStatus::Valid),
             "back" => (OrderStatus::Cancelled, true, TicketStatus::Cancelled),
-            "lapsed" => (OrderStatus::Lapsed, false, TicketStatus::Pending),
+            "lapsed" => (OrderStatus::Expired, false, TicketStatus::Pending),
             "declined" => (OrderStatus::Declined, false, TicketStatus::Pending),
             other => panic!("{other}"),
         };

@@ -31,11 +31,11 @@ use marquee_replication::{
     Group, GroupError, GroupId, GroupNetwork, GroupOptions, LeaderView, Level, NodeId, Store,
 };
 use marquee_state::catalog::{self, Catalog, CatalogCache, CatalogSource, SeatMap};
+use marquee_state::component::{CommandResult, Part};
 use marquee_state::directory::{self, GroupKind, Placement};
 use marquee_state::machine::{
-    Answer, Command, CommitListener, GroupStateMachine, RegisteredCommand, RegisteredPart, Subscribers,
+    Answer, Command, CommitListener, GroupStateMachine, RegisteredCommand, RegisteredComponent, Subscribers,
 };
-use marquee_state::part::{CommandResult, Part};
 use marquee_state::partition::Partition;
 use marquee_state::shards::{self, Shards};
 use marquee_state::{accounts, levels, messages, reviews, support, webhooks};
@@ -491,9 +491,9 @@ impl Replica {
     /// # Errors
     /// If the leader does not respond.
     pub async fn fetch_group_status(&self, group: GroupId) -> Result<GroupStatus, Failure> {
-        let told = self.0.context.group_status(group, LEADER_STATUS_TIMEOUT).await;
-        let told = told.filter(|(_status, is_homes)| *is_homes);
-        told.map(|(status, _is_homes)| status).ok_or(Failure::NotHome { group, home: None })
+        let reported = self.0.context.group_status(group, LEADER_STATUS_TIMEOUT).await;
+        let reported = reported.filter(|(_status, is_homes)| *is_homes);
+        reported.map(|(status, _is_homes)| status).ok_or(Failure::NotHome { group, home: None })
     }
 
     /// Returns the group's current sales limits, such as the maximum seats per hold.
@@ -650,15 +650,15 @@ impl Replica {
         let read_map = |hall, version| catalog.seat_map(hall, version);
         let spread = &self.0.context.spread;
         let stamp = snapshot.index()? + catalog.change_stamp_offset()?;
-        let told = PublicState {
+        let reported = PublicState {
             stamp,
             all: &all,
             seat_maps: catalog.seat_maps()?,
             away: catalog.venues_elsewhere()?,
         };
-        let mut extensions = snapshot.organizations().extensions()?;
-        catalog.collect_extensions(&all, &mut extensions)?;
-        Ok(spread.publish_all(self.0.id, told, &extensions, read_map)?)
+        let mut supplements = snapshot.organizations().extensions()?;
+        catalog.collect_supplements(&all, &mut supplements)?;
+        Ok(spread.publish_all(self.0.id, reported, &supplements, read_map)?)
     }
 
     /// Returns the time that a command proposed now would be evaluated at, in Unix milliseconds.

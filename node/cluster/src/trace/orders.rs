@@ -105,8 +105,8 @@ impl OrderTraces {
         let entry = |order: OrderId| Some((order, str::to_owned(&self.get(order)?.0)));
         if let Command::Messages(messages::Command::Write { messages, .. }) = command {
             messages.iter().filter_map(|draft| entry(draft.about.order()?)).collect()
-        } else if let Command::Webhooks(webhooks::Command::Tell { told, .. }) = command {
-            told.iter().filter_map(|(_id, event)| entry(event.order?)).collect()
+        } else if let Command::Webhooks(webhooks::Command::Notify { deliveries, .. }) = command {
+            deliveries.iter().filter_map(|(_id, event)| entry(event.order?)).collect()
         } else {
             Vec::new()
         }

@@ -395,9 +395,12 @@ mod tests {
             usize::MAX,
         )
         .unwrap();
-        let told: Vec<_> =
+        let reported: Vec<_> =
             lines.iter().map(|line| (line.number, line.name.as_str(), line.value.as_str())).collect();
-        assert_eq!(told, [(1, "BEGIN", "VCALENDAR"), (2, "DTSTART", "20261205"), (5, "END", "vcalendar")]);
+        assert_eq!(
+            reported,
+            [(1, "BEGIN", "VCALENDAR"), (2, "DTSTART", "20261205"), (5, "END", "vcalendar")]
+        );
         assert_eq!(lines[1].parameters[0], ("TZID".to_owned(), "America/New:York".to_owned()));
     }
 

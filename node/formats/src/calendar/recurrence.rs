@@ -230,12 +230,12 @@ impl RecurrenceRule {
                     && (matches!(self.pace, Frequency::Daily | Frequency::Weekly) || of_month.contains(nth))
             });
         let is_said = !self.days.is_empty() || !self.month_days.is_empty();
-        let is_usual = match self.pace {
+        let is_default = match self.pace {
             Frequency::Daily => true,
             Frequency::Weekly => is_said || day.weekday() == start.weekday(),
             Frequency::Monthly | Frequency::Yearly => is_said || day.day() == start.day(),
         };
-        since % self.interval == 0 && is_month && is_day_of_month && is_weekday && is_usual
+        since % self.interval == 0 && is_month && is_day_of_month && is_weekday && is_default
     }
 
     fn week_start(&self, day: Date) -> Date {

@@ -135,7 +135,7 @@ pub(crate) fn read_into(
         units,
         hand: ConventionDetector::default(),
         only: [None, None],
-        told: BTreeSet::new(),
+        reported: BTreeSet::new(),
         statuses: BTreeSet::new(),
     };
     table.prescan_rows(reader.rows().map(|(_line, record)| trimmed(record)));
@@ -173,7 +173,7 @@ struct CsvParser<'t> {
     /// The event name and the hall name, each set only if all rows agree on it.
     only: [Option<String>; 2],
     /// Topics already reported, so that they are not repeated for every row.
-    told: BTreeSet<&'static str>,
+    reported: BTreeSet<&'static str>,
     /// Normalized values of the status column that already have a note saying that their rows are imported.
     /// The limit on notes bounds the size of this set.
     statuses: BTreeSet<String>,
@@ -277,11 +277,11 @@ impl CsvParser<'_> {
         &mut self,
         record: &StringRecord,
         title: &str,
-        told_at: &FilePosition,
+        broadcast_at: &FilePosition,
         why: SkipReason,
         intake: &mut ImportBuilder<'_>,
     ) {
-        let at = told_at.line as u64;
+        let at = broadcast_at.line as u64;
         let event = self.resolve_event(title, at, intake).ok();
         let hall = self.resolve_hall(record, at, intake).ok();
         let named = ["id", "key"]
@@ -293,7 +293,7 @@ impl CsvParser<'_> {
             intake.performance_at(event?, hall?, &start)
         });
         let words = why.skip_message(event.map_or(title, |event| &intake.event_facts(event).title), on_sale);
-        intake.add_note(told_at, words);
+        intake.add_note(broadcast_at, words);
     }
 
     fn start_cells<'r>(&self, record: &'r StringRecord) -> StartTimeCells<'r> {
@@ -314,7 +314,7 @@ impl CsvParser<'_> {
         if let Some(words) = cells.validation_error(self.hand, intake.time_zone(hall)) {
             return Err(words);
         }
-        if cells.overrides_time_column() && self.told.insert("two times") {
+        if cells.overrides_time_column() && self.reported.insert("two times") {
             let start = QuotedText(cells.start);
             let time = QuotedText(self.field(record, TIME_COLUMN));
             intake.add_note(
@@ -399,7 +399,7 @@ impl CsvParser<'_> {
         words: impl FnOnce() -> String,
         intake: &mut ImportBuilder<'_>,
     ) {
-        if self.told.insert(what) {
+        if self.reported.insert(what) {
             intake.add_note(&file_position(at, what), words());
         }
     }
@@ -607,10 +607,10 @@ fn split_price(item: &str) -> Result<(&str, Option<&str>, &str), String> {
 
 /// Moves `adult` to the front, because the first concession is the default.
 pub(crate) fn move_default_first(concessions: &mut [String]) {
-    if let Some(usual) =
+    if let Some(default) =
         concessions.iter().position(|concession| concession.eq_ignore_ascii_case(DEFAULT_CONCESSION))
     {
-        concessions[..=usual].rotate_right(1);
+        concessions[..=default].rotate_right(1);
     }
 }
 
@@ -684,12 +684,12 @@ mod tests {
         let (concessions, read) =
             parse_prices("stalls=45.00; stalls/child=20; a/b/senior = 3.5", "USD").unwrap();
         assert_eq!(concessions, ["adult", "child", "senior"]);
-        let told: Vec<_> = read
+        let reported: Vec<_> = read
             .iter()
             .map(|price| (price.category.as_str(), price.concession.as_deref(), price.amount))
             .collect();
         assert_eq!(
-            told,
+            reported,
             [
                 ("stalls", Some("adult"), 4_500),
                 ("stalls", Some("child"), 2_000),

@@ -80,7 +80,7 @@ mod tests {
     #[test]
     fn cells_combine_into_one_start_or_are_rejected() {
         let york = TimeZone::get("America/New_York").unwrap();
-        for (start, date, time, other_line, told) in [
+        for (start, date, time, other_line, expected) in [
             ("20:00", "2027-05-07", Some("19:00"), "", "2027-05-07 20:00"),
             (
                 "05.03.2027",
@@ -111,7 +111,7 @@ mod tests {
             hand.add_sample(other_line);
             let found =
                 cells.validation_error(hand, &york).unwrap_or_else(|| format!("{}.", cells.combined_text()));
-            assert!(found.starts_with(told), "{cells:?}: {found}");
+            assert!(found.starts_with(expected), "{cells:?}: {found}");
         }
     }
 }

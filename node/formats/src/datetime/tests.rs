@@ -107,7 +107,7 @@ fn many_notations_parse_to_the_same_instant() {
 #[test]
 fn errors_explain_the_ambiguity() {
     let york = TimeZone::get("America/New_York").unwrap();
-    for (text, told) in [
+    for (text, expected) in [
         ("1/10/2027 19:30", "1/10/2027 may be 2027-10-01 or 2027-01-10"),
         ("2027-01-10 7:30", "7:30 may be 07:30 or 19:30"),
         ("Sat 10 Jan 2027 19:30", "Sat 10 Jan 2027 falls on another day of the week"),
@@ -127,7 +127,7 @@ fn errors_explain_the_ambiguity() {
         ("27-01-10 19:30", "must be a time such as"),
     ] {
         let said = parse_start_time_ms(text, &york).unwrap_err();
-        assert!(said.starts_with(told), "{text}: {said}");
+        assert!(said.starts_with(expected), "{text}: {said}");
     }
     // With the venue's own offset, both interpretations have the same start.
     assert_eq!(

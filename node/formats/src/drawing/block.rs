@@ -136,7 +136,7 @@ fn seats_per_row(form: &BlockForm, rows: usize, pointer: &str, faults: &mut Fiel
 
 /// Price categories of a block: the default, and overrides by row and by seat.
 struct BlockCategories {
-    usual: u8,
+    default: u8,
     by_row: BTreeMap<String, u8>,
     by_seat: BTreeMap<(String, String), u8>,
 }
@@ -146,7 +146,7 @@ impl BlockCategories {
         form: &BlockForm,
         pointer: &str,
         names: &[String],
-        usual: u8,
+        default: u8,
         palette: &PriceCategoryKeys,
         faults: &mut FieldFaults,
     ) -> Self {
@@ -154,14 +154,14 @@ impl BlockCategories {
         let mut by_seat = BTreeMap::new();
         for (nth, priced) in form.price_rows.iter().enumerate() {
             let at = format!("{pointer}/price_rows/{nth}");
-            let category = find_category(&at, &priced.price_category, usual, palette, faults);
+            let category = find_category(&at, &priced.price_category, default, palette, faults);
             for row in expand_row_labels(&at, &priced.rows, names, faults) {
                 by_row.insert(row, category);
             }
         }
         for (nth, priced) in form.price_seats.iter().enumerate() {
             let at = format!("{pointer}/price_seats/{nth}");
-            let category = find_category(&at, &priced.price_category, usual, palette, faults);
+            let category = find_category(&at, &priced.price_category, default, palette, faults);
             let rows = expand_row_labels(&at, &priced.rows, names, faults);
             let seats =
                 faults.ok_or_record(&format!("{at}/seats"), expand_labels(&priced.seats)).unwrap_or_default();
@@ -173,11 +173,11 @@ impl BlockCategories {
                 by_seat.extend(seats.iter().map(|seat| ((row.clone(), seat.clone()), category)));
             }
         }
-        Self { usual, by_row, by_seat }
+        Self { default, by_row, by_seat }
     }
 
     fn row_category(&self, row: &str) -> u8 {
-        self.by_row.get(row).copied().unwrap_or(self.usual)
+        self.by_row.get(row).copied().unwrap_or(self.default)
     }
 
     fn seat_category(&self, row: &str, number: &str) -> Option<u8> {
@@ -191,12 +191,12 @@ impl BlockCategories {
 fn find_category(
     pointer: &str,
     key: &str,
-    usual: u8,
+    default: u8,
     palette: &PriceCategoryKeys,
     faults: &mut FieldFaults,
 ) -> u8 {
-    let found = palette.find_index(&format!("{pointer}/price_category"), Some(key), Some(usual), faults);
-    found.unwrap_or(usual)
+    let found = palette.find_index(&format!("{pointer}/price_category"), Some(key), Some(default), faults);
+    found.unwrap_or(default)
 }
 
 /// Expands a list of row labels and reports those that are not in the block.
@@ -225,7 +225,7 @@ fn lay_out_row(
         .collect();
     let width = f64::from(count - 1) * form.seat_gap + aisles.len() as f64 * form.aisle;
     let mut seats = Vec::with_capacity(count as usize);
-    let usual = prices.row_category(label);
+    let default = prices.row_category(label);
     let mut along = -width / 2.0;
     let mut gap_before = false;
     for place in 0..count {
@@ -247,7 +247,7 @@ fn lay_out_row(
             };
             // A gap before the first seat does not separate two seats.
             let apart = gap_before && !seats.is_empty();
-            let category = prices.seat_category(label, &number).unwrap_or(usual);
+            let category = prices.seat_category(label, &number).unwrap_or(default);
             seats.push(PlacedSeat { number, x, y, category, kind, is_restricted, apart });
             gap_before = false;
         }
@@ -257,7 +257,7 @@ fn lay_out_row(
 }
 
 fn seat_number(form: &BlockForm, place: u32, count: u32) -> u32 {
-    let (usual, step, nth) = match form.numbering {
+    let (default, step, nth) = match form.numbering {
         SeatNumbering::Left => (1, 1, place),
         SeatNumbering::Right => (1, 1, count - 1 - place),
         SeatNumbering::Odd => (1, 2, count - 1 - place),
@@ -269,7 +269,7 @@ fn seat_number(form: &BlockForm, place: u32, count: u32) -> u32 {
         }
     };
     let right_half = form.numbering == SeatNumbering::Center && place >= count.div_ceil(2);
-    form.first_number.unwrap_or(usual).saturating_add(step * nth + u32::from(right_half))
+    form.first_number.unwrap_or(default).saturating_add(step * nth + u32::from(right_half))
 }
 
 /// Returns the coordinates of the seat at distance `along` to the right of its row's center.

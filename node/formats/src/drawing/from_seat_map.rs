@@ -30,7 +30,7 @@ pub fn to_drawing(map: &SeatMap) -> Drawing {
         if section.price_category.is_none() {
             section.price_category = map.seats.categories.get(seats.start).and_then(|index| category(*index));
         }
-        let usual = section.price_category.clone();
+        let default = section.price_category.clone();
         let seats = seats.map(|seat| {
             let flags = map.seats.flags[seat];
             SeatForm {
@@ -38,7 +38,7 @@ pub fn to_drawing(map: &SeatMap) -> Drawing {
                 x: from_hundredths(map.seats.x[seat]),
                 y: from_hundredths(map.seats.y[seat]),
                 price_category: category(map.seats.categories[seat])
-                    .filter(|key| Some(key) != usual.as_ref()),
+                    .filter(|key| Some(key) != default.as_ref()),
                 accessible: flags.kind() == SeatKind::Accessible,
                 companion: flags.kind() == SeatKind::Companion,
                 restricted_view: flags.is_restricted(),

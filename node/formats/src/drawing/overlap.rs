@@ -25,7 +25,7 @@ pub(super) fn check(
     faults: &mut FieldFaults,
 ) {
     let mut grid: HashMap<(i64, i64), Vec<(usize, usize)>> = HashMap::new();
-    let mut told = 0;
+    let mut reported = 0;
     for (row, (section, placed)) in rows.iter().enumerate() {
         for (seat, own) in placed.seats.iter().enumerate() {
             let column = (own.x / SEAT_DISTANCE_MIN).floor() as i64;
@@ -37,9 +37,9 @@ pub(super) fn check(
                 (other.x - own.x).hypot(other.y - own.y) < SEAT_DISTANCE_MIN
             });
             if let Some((other_row, other_seat)) = other
-                && told < REPORTED_OVERLAPS_MAX
+                && reported < REPORTED_OVERLAPS_MAX
             {
-                told += 1;
+                reported += 1;
                 let detail = format!(
                     "{} overlaps {}: move one of them",
                     describe_seat(sections, rows, row, seat),

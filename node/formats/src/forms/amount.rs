@@ -189,10 +189,10 @@ fn split_decimal(text: &str) -> Option<(String, &str)> {
     };
     let is_number = |text: &str| text.bytes().all(|digit| digit.is_ascii_digit());
     let groups: Vec<&str> = whole.split(is_between).collect();
-    let is_parted = matches!(groups.as_slice(), [first, rest @ ..]
+    let is_diverged = matches!(groups.as_slice(), [first, rest @ ..]
         if !first.is_empty() && (rest.is_empty() || first.len() <= 3) && rest.iter().all(|group| group.len() == 3));
     let whole = groups.concat();
-    (is_parted && is_number(&whole) && is_number(part)).then_some((whole, part))
+    (is_diverged && is_number(&whole) && is_number(part)).then_some((whole, part))
 }
 
 /// Formats an amount for an input field: `45`, `45.50`.

@@ -80,11 +80,11 @@ impl EventForm {
     }
 
     /// Validates the form and converts it, adding errors to `faults`. `usual` is the default kind.
-    pub fn validate(&self, usual: Option<EventKind>, faults: &mut FieldFaults) -> Option<EventDetails> {
+    pub fn validate(&self, default: Option<EventKind>, faults: &mut FieldFaults) -> Option<EventDetails> {
         faults.check_external_key(self.key.as_deref());
-        let kind = match (&self.kind, usual) {
+        let kind = match (&self.kind, default) {
             (Some(word), _) => faults.ok_or_record("/kind", word.parse::<EventKind>()),
-            (None, Some(usual)) => Some(usual),
+            (None, Some(default)) => Some(default),
             (None, None) => {
                 faults.add("/kind", "is required, for example concert");
                 None

@@ -11,8 +11,8 @@ pub mod layer_start;
 pub mod limited_rules;
 mod macros;
 pub(crate) mod partial_terms;
+pub mod recurrence;
 pub mod rules;
-pub mod series;
 pub mod share_terms;
 pub mod terms;
 pub mod venue;
@@ -20,7 +20,7 @@ pub mod warnings;
 
 pub use event::EventForm;
 pub use partial_terms::PartialTermsForm;
+pub use recurrence::RecurrenceForm;
 pub use rules::RulesForm;
-pub use series::SeriesForm;
 pub use terms::{TermsForm, TimesForm};
 pub use venue::VenueForm;

@@ -340,8 +340,8 @@ impl TermsForm {
     }
 
     fn parse_timeouts(&self, selling: &SalesDefaults, faults: &mut FieldFaults) -> HoldTimeouts {
-        let mut of = |field: &str, minutes: Option<u32>, least: u32, usual: Duration| {
-            let Some(minutes) = minutes else { return millis(usual) };
+        let mut of = |field: &str, minutes: Option<u32>, least: u32, default: Duration| {
+            let Some(minutes) = minutes else { return millis(default) };
             if !(least..=TIMEOUT_MINUTES_MAX).contains(&minutes) {
                 faults.add(field, format!("must be between {least} and {TIMEOUT_MINUTES_MAX} minutes"));
             }

@@ -107,7 +107,7 @@ pub fn lost_charge_warnings(
         return Vec::new();
     }
     // Price lists differ on purpose, so a value that the last performance inherits does not count.
-    let own = match &catalog.performance_extension(last.id).inheritance {
+    let own = match &catalog.performance_supplement(last.id).inheritance {
         Some(inheritance) => &inheritance.overrides.fields() | &inheritance.copied.fields(),
         None => current.fields(),
     };

@@ -60,7 +60,7 @@ impl CheckedEvent {
     }
 
     pub fn changed_fields(&self, stored: &Event) -> Vec<ImportField> {
-        if !self.is_told {
+        if !self.is_from_file {
             return Vec::new();
         }
         let after = Event { facts: self.patch(stored), ..stored.clone() };

@@ -118,11 +118,11 @@ fn read_names(node: &JsonNode<'_>, before: &[String], faults: &mut FieldFaults) 
     if names == before {
         return names;
     }
-    let parted = match (node.value.as_str(), names.as_slice()) {
+    let diverged = match (node.value.as_str(), names.as_slice()) {
         (Some(_), [all]) => all.split(',').map(str::to_owned).collect(),
         _others => names,
     };
-    parted.iter().map(|name| decode_html_entities(name)).filter(|name| !name.is_empty()).collect()
+    diverged.iter().map(|name| decode_html_entities(name)).filter(|name| !name.is_empty()).collect()
 }
 
 /// Returns the duration in minutes, from `duration` or else from `startDate` and `endDate`.

@@ -100,7 +100,7 @@ fn sample_venue() -> Venue {
         time_zone: "America/Los_Angeles".to_owned(),
         tax: None,
     };
-    Venue { id: VenueId(3), stamp: sample_stamp(), facts, pictures: Vec::new(), relocated_ms: None }
+    Venue { id: VenueId(3), stamp: sample_stamp(), facts, images: Vec::new(), relocated_ms: None }
 }
 
 fn sample_event() -> Event {
@@ -167,7 +167,7 @@ fn export_conforms_to_schema_org() {
     let catalog = copy.read();
     let mut statuses = Vec::new();
     for kind in EventKind::ALL {
-        for told in [DetailLevel::Briefly, DetailLevel::Fully] {
+        for detail in [DetailLevel::Briefly, DetailLevel::Fully] {
             let mut event = event.clone();
             event.facts.kind = *kind;
             let change = |change: fn(&mut Performance)| {
@@ -180,13 +180,13 @@ fn export_conforms_to_schema_org() {
                 change(|moved| moved.moved_from_ms = Some(1_796_171_400_000)),
                 change(|off| off.status = PerformanceStatus::Cancelled),
             ];
-            let tell = |full| {
+            let notify = |full| {
                 let shown = performances.iter().map(|performance| (&event, performance));
-                build_graph(&catalog, shown, &full, 1_790_000_000_000, "https://tickets.example", told)
+                build_graph(&catalog, shown, &full, 1_790_000_000_000, "https://tickets.example", detail)
             };
-            let full = tell(BTreeSet::from([performance.id]));
+            let full = notify(BTreeSet::from([performance.id]));
             assert_eq!(full["@graph"][0]["offers"]["availability"], "https://schema.org/SoldOut");
-            let written = tell(BTreeSet::new());
+            let written = notify(BTreeSet::new());
             assert_eq!(written["@graph"][0]["offers"]["availability"], "https://schema.org/InStock");
             assert_eq!(written["@context"], "https://schema.org");
             let things = written["@graph"].as_array().unwrap();

@@ -42,13 +42,13 @@ pub fn build_graph<'p>(
     full: &BTreeSet<PerformanceId>,
     now_ms: u64,
     front: &str,
-    told: DetailLevel,
+    detail: DetailLevel,
 ) -> Value {
     let tickets_left = |performance: &Performance| TicketsLeft {
         is_sold_out: full.contains(&performance.id),
         ..TicketsLeft::default()
     };
-    build_graph_with_availability(catalog, performances, &tickets_left, now_ms, front, told)
+    build_graph_with_availability(catalog, performances, &tickets_left, now_ms, front, detail)
 }
 
 /// Like [`build_graph`], with the prices and categories of the tickets that are left.
@@ -59,14 +59,14 @@ pub fn build_graph_with_availability<'p>(
     tickets_left: &dyn Fn(&Performance) -> TicketsLeft,
     now_ms: u64,
     front: &str,
-    told: DetailLevel,
+    detail: DetailLevel,
 ) -> Value {
-    let told = performances.into_iter().filter_map(|(event, performance)| {
+    let detail = performances.into_iter().filter_map(|(event, performance)| {
         let venue = catalog.venue(performance.venue)?;
         let left = tickets_left(performance);
-        Some(PerformanceExport { catalog, event, performance, venue, left, now_ms, front, told }.to_json())
+        Some(PerformanceExport { catalog, event, performance, venue, left, now_ms, front, detail }.to_json())
     });
-    json!({"@context": "https://schema.org", "@graph": told.collect::<Vec<_>>()})
+    json!({"@context": "https://schema.org", "@graph": detail.collect::<Vec<_>>()})
 }
 
 /// A performance with the context needed to export it.
@@ -78,7 +78,7 @@ struct PerformanceExport<'s> {
     left: TicketsLeft,
     now_ms: u64,
     front: &'s str,
-    told: DetailLevel,
+    detail: DetailLevel,
 }
 
 impl PerformanceExport<'_> {
@@ -117,13 +117,13 @@ impl PerformanceExport<'_> {
         } else if !features.is_empty() {
             written["workPerformed"] = work;
         }
-        self.add_image_urls(&mut written, &self.event.showcase.pictures);
+        self.add_image_urls(&mut written, &self.event.showcase.images);
         let rating = self.catalog.rating(self.event.id);
         if let Some(mean) = rating.mean() {
             written["aggregateRating"] =
                 json!({"@type": "AggregateRating", "ratingValue": mean, "ratingCount": rating.count()});
         }
-        if self.told == DetailLevel::Fully {
+        if self.detail == DetailLevel::Fully {
             let key = self.event.stamp.key.clone();
             written["identifier"] = json!(key.unwrap_or_else(|| self.event.id.to_string()));
             written["@id"] = json!(format!("{}/performances/{}", self.front, self.performance.id));
@@ -136,12 +136,12 @@ impl PerformanceExport<'_> {
 
     /// Adds the URLs of the poster, the hero image and the first gallery image. The rest are omitted because
     /// a page repeats the list for every performance.
-    fn add_image_urls(&self, thing: &mut Value, pictures: &[CatalogImage]) {
+    fn add_image_urls(&self, thing: &mut Value, images: &[CatalogImage]) {
         let [.., widest] = IMAGE_WIDTHS;
         let roles = [ImageRole::Poster, ImageRole::Hero, ImageRole::Gallery];
-        let chosen = roles.iter().filter_map(|role| pictures.iter().find(|picture| picture.role == *role));
+        let chosen = roles.iter().filter_map(|role| images.iter().find(|image| image.role == *role));
         let urls: Vec<_> =
-            chosen.map(|picture| format!("{}/pictures/{}/{widest}.jpg", self.front, picture.hash)).collect();
+            chosen.map(|image| format!("{}/pictures/{}/{widest}.jpg", self.front, image.hash)).collect();
         if !urls.is_empty() {
             thing["image"] = json!(urls);
         }
@@ -176,12 +176,12 @@ impl PerformanceExport<'_> {
                 "addressCountry": facts.country,
             },
         });
-        self.add_image_urls(&mut place, &self.venue.pictures);
+        self.add_image_urls(&mut place, &self.venue.images);
         if let Some(point) = facts.point {
             place["geo"] =
                 json!({"@type": "GeoCoordinates", "latitude": point.lat(), "longitude": point.lon()});
         }
-        if self.told == DetailLevel::Fully {
+        if self.detail == DetailLevel::Fully {
             let hall = self.catalog.hall(self.performance.hall).and_then(|hall| hall.stamp.key.clone());
             place["identifier"] = json!(hall.unwrap_or_else(|| self.performance.hall.to_string()));
         }
@@ -191,7 +191,7 @@ impl PerformanceExport<'_> {
     fn offers(&self) -> Option<Value> {
         let Performance { sale, schedule, .. } = self.performance;
         let configured = sale.prices.iter().map(|price| price.amount);
-        let (low, high) = match self.told {
+        let (low, high) = match self.detail {
             DetailLevel::Briefly => {
                 let listed = || self.catalog.with_open_tiers(self.performance).price_range(self.now_ms);
                 self.left.price_range.or_else(listed)?
@@ -208,7 +208,7 @@ impl PerformanceExport<'_> {
             "validFrom": self.format_time(schedule.on_sale_from_ms),
             "availability": self.availability(self.left.is_sold_out),
         });
-        if self.told == DetailLevel::Fully {
+        if self.detail == DetailLevel::Fully {
             let hall = self.catalog.hall(self.performance.hall);
             let summary = hall.and_then(|hall| hall.map_summary(self.performance.seat_map_version));
             // Prices of the default concession come first.

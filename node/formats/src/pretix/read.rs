@@ -203,13 +203,13 @@ fn read_single_line(node: &JsonNode<'_>, chars_max: usize, faults: &mut FieldFau
 fn read_label_template<'v>(
     row: &JsonNode<'v>,
     name: &str,
-    usual: &[&str],
+    default: &[&str],
     faults: &mut FieldFaults,
 ) -> Option<(JsonNode<'v>, String)> {
     let node = row.get(name)?;
     let words = read_single_line(&node, NAME_CHARS_MAX, faults)?;
     let rest = words.replacen("%s", "", 1).trim().to_lowercase();
-    (words.contains("%s") && !rest.is_empty() && !usual.contains(&&*rest)).then_some((node, words))
+    (words.contains("%s") && !rest.is_empty() && !default.contains(&&*rest)).then_some((node, words))
 }
 
 fn add_points([x, y]: [f64; 2], [dx, dy]: [f64; 2]) -> [f64; 2] {
@@ -633,7 +633,7 @@ impl PlanParser {
         let cell = self.seats.iter().map(|seat| seat.radius).fold(1.0, f64::max).min(GRID_CELL_PIXELS_MAX);
         let cell_of = |[x, y]: [f64; 2]| ((x / cell).floor() as i64, (y / cell).floor() as i64);
         let mut grid: HashMap<(i64, i64), Vec<usize>> = HashMap::new();
-        let mut told = 0;
+        let mut reported = 0;
         for (index, seat) in self.seats.iter().enumerate() {
             let (column, row) = cell_of(seat.at);
             let near = (-1..=1).flat_map(|dx| (-1..=1).map(move |dy| (column + dx, row + dy)));
@@ -641,9 +641,9 @@ impl PlanParser {
                 near.filter_map(|cell| grid.get(&cell)).flatten().map(|other| &self.seats[*other]);
             let over = others.find(|other| distance(other.at, seat.at) < other.radius.min(seat.radius));
             if let Some(other) = over
-                && told < FAULTS_MAX
+                && reported < FAULTS_MAX
             {
-                told += 1;
+                reported += 1;
                 faults.add(
                     format!("{}/position", seat.pointer),
                     format!("overlaps the seat at {}", other.pointer),

@@ -131,13 +131,13 @@ fn unusual_scale_is_normalized() {
             Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
         }
     }
-    let usual = read(&plan).unwrap();
+    let default = read(&plan).unwrap();
     each(&mut plan, &scale);
     let large = read(&plan).unwrap();
     // The large plan's median spacing, just over 75 pixels, becomes the unit of length.
-    assert_eq!(large.map.seats.labels, usual.map.seats.labels);
-    for (large, usual) in large.map.seats.x.iter().zip(&usual.map.seats.x) {
-        assert!(large.abs_diff(*usual) <= 5, "{large} {usual}");
+    assert_eq!(large.map.seats.labels, default.map.seats.labels);
+    for (large, default) in large.map.seats.x.iter().zip(&default.map.seats.x) {
+        assert!(large.abs_diff(*default) <= 5, "{large} {default}");
     }
 }
 
@@ -231,7 +231,7 @@ fn errors_have_json_pointers() {
 
 #[test]
 fn missing_data_gets_defaults_and_notes() {
-    let told = |change: &dyn Fn(&mut Value)| {
+    let reported = |change: &dyn Fn(&mut Value)| {
         let mut plan = sample_plan();
         change(&mut plan);
         let read = read(&plan).unwrap();
@@ -239,9 +239,9 @@ fn missing_data_gets_defaults_and_notes() {
             read.notes.iter().map(|note| format!("{} {}", note.pointer, note.detail)).collect();
         (read.map.categories.iter().map(|category| category.name.clone()).collect::<Vec<_>>(), notes)
     };
-    let (_categories, always) = told(&|_same| ());
+    let (_categories, always) = reported(&|_same| ());
     assert!(always.len() == 1 && always[0].contains("for wheelchairs"), "{always:?}");
-    let (_categories, notes) = told(&|plan| {
+    let (_categories, notes) = reported(&|plan| {
         plan["zones"][0]["rows"][0]["seats"][1]["seat_guid"] = json!("g-1");
         plan["zones"][1]["name"] = json!("Ground floor");
     });
@@ -249,8 +249,8 @@ fn missing_data_gets_defaults_and_notes() {
     assert!(notes[1].starts_with("/zones/0/rows/0/seats/1/seat_guid 1 seat has"), "{notes:?}");
     // Categories are collected from the seats, or a single default is used.
     let none = |plan: &mut Value| plan["categories"] = json!([]);
-    assert_eq!(told(&none).0, ["Stalls", "Reduced <view>"]);
-    let (categories, notes) = told(&|plan| {
+    assert_eq!(reported(&none).0, ["Stalls", "Reduced <view>"]);
+    let (categories, notes) = reported(&|plan| {
         none(plan);
         for zone in plan["zones"].as_array_mut().unwrap() {
             for row in zone["rows"].as_array_mut().unwrap() {

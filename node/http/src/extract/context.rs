@@ -103,8 +103,8 @@ impl NodeServices for App {
     fn finder(&self) -> &Arc<SearchService> {
         &self.finder
     }
-    fn pictures(&self) -> &ImageService {
-        &self.pictures
+    fn images(&self) -> &ImageService {
+        &self.images
     }
     fn accounts(&self) -> AccountService<'_> {
         Self::accounts(self)

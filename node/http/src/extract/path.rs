@@ -33,8 +33,8 @@ pub struct PreferHeader {
 
 impl PreferHeader {
     /// Returns the client's preferred wait, or else `usual`, capped at `longest`.
-    pub fn wait_duration(self, usual: Duration, longest: Duration) -> Duration {
-        self.wait.unwrap_or(usual).min(longest)
+    pub fn wait_duration(self, default: Duration, longest: Duration) -> Duration {
+        self.wait.unwrap_or(default).min(longest)
     }
 }
 

@@ -184,7 +184,7 @@ fn write_group_metrics(app: &App, text: &mut Exposition) {
         &|replica| {
             Some(match metrics(replica).standing {
                 DivergenceStatus::Agrees { .. } => 0,
-                DivergenceStatus::Parted { .. } => 1,
+                DivergenceStatus::Diverged { .. } => 1,
                 DivergenceStatus::NoMajority { .. } => 2,
             })
         },

@@ -209,7 +209,7 @@ impl<'r> ConfinedRelay<'r> {
             forms.push_str(&path_source(routes::PAGE_CONVERSATION_NEW_POST.path));
         }
         if found.is(&routes::PAGE_QUEUE_POST) {
-            forms.push_str(&path_source(routes::PAGE_ADDRESS_LETTER.path));
+            forms.push_str(&path_source(routes::PAGE_ADDRESS_EMAIL.path));
         }
         if found.route.path == routes::ORGANIZER_CARD_PRODUCTS.path {
             // The query names the product that is being edited.

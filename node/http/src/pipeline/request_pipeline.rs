@@ -117,8 +117,8 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     let route = routing::find_route(request.method(), request.uri().path()).map(|found| found.route);
     request.headers_mut().remove(SELLER_HOST_HEADER);
     let host_guard = HostGuard::for_request(app, &request);
-    let is_picture = route.is_some_and(|route| route.policy().kind == RouteKind::Image);
-    let origin = app.siblings.allowed_origin(app, request.headers()).filter(|_origin| !is_picture);
+    let is_image = route.is_some_and(|route| route.policy().kind == RouteKind::Image);
+    let origin = app.siblings.allowed_origin(app, request.headers()).filter(|_origin| !is_image);
     let encodings = AcceptedEncodings::from_headers(request.headers());
     let started = Instant::now();
     let span = tracing::debug_span!(
@@ -182,7 +182,7 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
         guard.restrict(app, response.headers_mut());
     }
     crate::credentials::cookies::restrict_to_box_office(app, response.headers_mut());
-    if !is_picture && app.siblings.has_peers(&app.geo) {
+    if !is_image && app.siblings.has_peers(&app.geo) {
         // A shared cache must not serve one origin's CORS response to another origin.
         response.headers_mut().append(header::VARY, HeaderValue::from_static("origin"));
     }

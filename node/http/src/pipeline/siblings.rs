@@ -150,8 +150,8 @@ pub(crate) fn is_shop_origin(app: &App, origin: &str) -> bool {
 /// Normalizes a URL as browsers do for `Origin`: lowercase, and without the default port.
 fn normalize_origin(url: &str) -> String {
     let url = url.to_ascii_lowercase();
-    let usual_port = if url.starts_with("https://") { ":443" } else { ":80" };
-    url.strip_suffix(usual_port).unwrap_or(&url).to_owned()
+    let default_port = if url.starts_with("https://") { ":443" } else { ":80" };
+    url.strip_suffix(default_port).unwrap_or(&url).to_owned()
 }
 
 /// Returns the response to a CORS preflight request, or `None` if the request is not one.

@@ -123,7 +123,7 @@ impl AccessRule {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RateLimitClass {
     /// Limited by `limits.per_address` and `limits.per_account`.
-    Usual,
+    Default,
     /// Also limited by `limits.sign_in`, because the route reveals whether a password is correct or an e-mail
     /// address is registered.
     Guess,

@@ -4,7 +4,7 @@ import { make } from "../elements.js";
 import { bookingNotes } from "../office/booking-notes.js";
 import { t } from "../texts.js";
 import { passes } from "./gate.js";
-import { button, dotted, icon, verdictWords, when } from "./parts.js";
+import { button, dotted, icon, verdictWords, when } from "./components.js";
 import { signal } from "./phone.js";
 
 /** @import { Found, Verdict } from "./gate.js" */

@@ -2,7 +2,7 @@
 
 import { make } from "../elements.js";
 import { t } from "../texts.js";
-import { button, icon } from "./parts.js";
+import { button, icon } from "./components.js";
 import { preference } from "./phone.js";
 import { readQr } from "./qr.js";
 

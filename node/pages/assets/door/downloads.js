@@ -3,9 +3,9 @@
  * lack those routes, and is then asked for each performance.
  */
 
-import { Failed } from "./line.js";
+import { Failed } from "./client.js";
 
-/** @import { Line } from "./line.js" */
+/** @import { Line } from "./client.js" */
 /** @import { Counts, Lists, Manifest, Use } from "./lists.js" */
 /** @typedef {{admitted: number, inside: number, sold: number}} Attendance */
 /**

@@ -5,11 +5,11 @@
  * phone lets pass by itself is on its disk before the screen turns green.
  */
 
-import { decideAlone } from "./alone.js";
+import { decideAlone } from "./offline.js";
 import { SERIES_BARCODE, findOldTicket, hasOldBarcodes } from "./barcodes.js";
 import { ID_DIGITS, TICKET_PREFIX, claimsOf, randomKey, unreadableReason } from "./codes.js";
 import { downloadCounts } from "./downloads.js";
-import { Failed } from "./line.js";
+import { Failed } from "./client.js";
 import { dayUse, joinUse } from "./lists.js";
 import { firstGenuine } from "./readings.js";
 

@@ -3,7 +3,7 @@
 import { downloadManifests, downloadNames } from "./downloads.js";
 
 /** @import { Clock } from "./clock.js" */
-/** @import { Line } from "./line.js" */
+/** @import { Line } from "./client.js" */
 /** @import { Change, Store } from "./store.js" */
 
 /** @typedef {{id: string, title: string, hall: string, starts_at: string, ends_at?: string | null, has_accessible_seats?: boolean, is_cancelled?: boolean}} Performance */

@@ -2,7 +2,7 @@
  * The scanner page. A phone without a post is set up (setup.js); one with a post scans (scanning.js).
  *
  * Codes come from the camera (camera.js, qr.js) or a keyboard (wedge.js, readings.js) and go to the gate (gate.js), which asks the
- * ledger or decides alone (alone.js) by the lists that it took along (lists.js, store.js) and the ledger's time (clock.js). Whenever the post
+ * ledger or decides alone (offline.js) by the lists that it took along (lists.js, store.js) and the ledger's time (clock.js). Whenever the post
  * changes the page is loaded anew, which needs no node (worker.js): nothing of the former post stays in memory.
  *
  * For tests, `line` has `data-state` (`loading`, `online`, `alone`) and `data-unsent`; `answer` has `data-verdict` and `data-alone`.
@@ -12,9 +12,9 @@ import { isSafariTab, make } from "../elements.js";
 import { learn, t } from "../texts.js";
 import { Clock } from "./clock.js";
 import { Gate } from "./gate.js";
-import { Line } from "./line.js";
+import { Line } from "./client.js";
 import { Lists, dropPost } from "./lists.js";
-import { button, notice } from "./parts.js";
+import { button, notice } from "./components.js";
 import { takeOver } from "./phone.js";
 import { Scanning } from "./scanning.js";
 import { SETUP_CODE, Setup } from "./setup.js";

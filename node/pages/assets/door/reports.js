@@ -2,7 +2,7 @@
 
 import { make } from "../elements.js";
 import { t } from "../texts.js";
-import { button, dotted, notice, verdictWords, when } from "./parts.js";
+import { button, dotted, notice, verdictWords, when } from "./components.js";
 
 /** @import { Unsent } from "./gate.js" */
 /** @import { Lists } from "./lists.js" */

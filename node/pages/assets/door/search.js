@@ -7,8 +7,8 @@ import { t } from "../texts.js";
 import { findOldTicket } from "./barcodes.js";
 import { TICKET_NUMBER, TICKET_PREFIX } from "./codes.js";
 import { groupByLength } from "./downloads.js";
-import { Failed } from "./line.js";
-import { button, dotted, form, notice, when } from "./parts.js";
+import { Failed } from "./client.js";
+import { button, dotted, form, notice, when } from "./components.js";
 import { barcodeReadings } from "./readings.js";
 
 /** @import { Gate } from "./gate.js" */

@@ -2,7 +2,7 @@
 
 import { make } from "../elements.js";
 import { t } from "../texts.js";
-import { button, dotted, field, form, languages, notice, when } from "./parts.js";
+import { button, dotted, field, form, languages, notice, when } from "./components.js";
 import { persist, silence } from "./phone.js";
 
 /** @import { Gate } from "./gate.js" */

@@ -4,9 +4,9 @@ import { isSafariTab, make } from "../elements.js";
 import { known, t, texts } from "../texts.js";
 import { Camera } from "./camera.js";
 import { randomKey } from "./codes.js";
-import { Failed, Line } from "./line.js";
+import { Failed, Line } from "./client.js";
 import { dropPost, readOffice } from "./lists.js";
-import { button, field, form, languages, notice } from "./parts.js";
+import { button, field, form, languages, notice } from "./components.js";
 import { stranded } from "./reports.js";
 import { listenToWedge, oncePerShowing } from "./wedge.js";
 

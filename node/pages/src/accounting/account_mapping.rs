@@ -30,7 +30,7 @@ const DATEV_FIELDS: [&str; 4] = [
 ];
 
 #[derive(Template)]
-#[template(path = "organizer/account_mapping.html")]
+#[template(path = "accounting/account_mapping.html")]
 struct AccountMappingPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -62,13 +62,13 @@ pub(crate) async fn submit_mapping(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
-    let mapping = read_form(&posted.form, &mut form_state.faulty);
+    let mapping = read_form(&posted.form, &mut form_state.errors);
     // Blank rows are dropped, so the others are renumbered to match the pointers of the errors.
     form_state.fields = to_fields(&mapping);
     for name in DATEV_FIELDS {
         form_state.fields.map_values(name, |_parsed| posted.form.get(name));
     }
-    if form_state.faulty.is_empty() {
+    if form_state.errors.is_empty() {
         let result =
             save_mapping(&context.caller, posted.idempotency_key(), context.record.id, &mapping).await;
         if form_state.record_result(result, |pointer| pointer.replace('/', "-"))?.is_some() {

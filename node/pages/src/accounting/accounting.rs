@@ -30,7 +30,7 @@ use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token, r
 const PERIODS_PER_QUERY: usize = 500;
 
 #[derive(Template)]
-#[template(path = "organizer/accounting.html")]
+#[template(path = "accounting/accounting.html")]
 struct AccountingPage {
     frame: PageLayout,
     /// Each venue's id and name, and whether it is selected.

@@ -34,7 +34,7 @@ const DEFERRED_EXPORT: Spreadsheet = Spreadsheet {
 };
 
 #[derive(Template)]
-#[template(path = "organizer/accounting_balances.html")]
+#[template(path = "accounting/accounting_balances.html")]
 struct AccountingBalancesPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

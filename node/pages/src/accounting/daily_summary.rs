@@ -16,7 +16,7 @@ use crate::back_office::view_models::Breadcrumb;
 use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
-#[template(path = "organizer/daily_summary.html")]
+#[template(path = "accounting/daily_summary.html")]
 struct DailySummaryPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

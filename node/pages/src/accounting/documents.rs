@@ -48,7 +48,7 @@ pub(crate) const TABLE: Spreadsheet = Spreadsheet {
 };
 
 #[derive(Template)]
-#[template(path = "organizer/documents.html")]
+#[template(path = "accounting/documents.html")]
 struct DocumentsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

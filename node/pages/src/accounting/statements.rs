@@ -33,7 +33,7 @@ use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, ra
 const PAGE_SIZE: usize = 50;
 
 #[derive(Template)]
-#[template(path = "organizer/statements.html")]
+#[template(path = "accounting/statements.html")]
 struct StatementsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -35,7 +35,7 @@ const TABLE: Spreadsheet = Spreadsheet {
 };
 
 #[derive(Template)]
-#[template(path = "organizer/ticket_revenue.html")]
+#[template(path = "accounting/ticket_revenue.html")]
 struct TicketRevenuePage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

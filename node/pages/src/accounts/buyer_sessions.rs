@@ -19,7 +19,7 @@ use crate::site::page_context::{
 };
 
 #[derive(Template)]
-#[template(path = "continue_to_seller.html")]
+#[template(path = "accounts/continue_to_seller.html")]
 struct ConfirmationPage {
     frame: PageLayout,
     host: SellerHost,

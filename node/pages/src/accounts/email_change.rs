@@ -22,7 +22,7 @@ use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, Pos
 use crate::waiting_room::queue::return_to_queue;
 
 #[derive(Template)]
-#[template(path = "prove_address.html")]
+#[template(path = "accounts/prove_address.html")]
 struct VerifyEmailPage {
     frame: PageLayout,
     problem: Option<ProblemView>,
@@ -30,7 +30,7 @@ struct VerifyEmailPage {
 }
 
 #[derive(Template)]
-#[template(path = "keep_address.html")]
+#[template(path = "accounts/keep_address.html")]
 struct RestoreEmailPage {
     frame: PageLayout,
     problem: Option<ProblemView>,

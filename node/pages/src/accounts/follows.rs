@@ -36,7 +36,7 @@ pub(crate) struct FollowButton {
 }
 
 #[derive(Template)]
-#[template(path = "following.html")]
+#[template(path = "accounts/following.html")]
 struct FollowingPage {
     frame: PageLayout,
     rows: Vec<FollowedItemRow>,
@@ -170,13 +170,13 @@ impl FollowedItemRow {
             }
             FollowTarget::Performer(name) => {
                 let name = name.as_str();
-                let picture = find_portrait(catalog, name)
+                let image = find_portrait(catalog, name)
                     .or_else(|| Some(ImageView::backdrop(catalog.events_by_performer(name).next()?)));
                 let dates = catalog
                     .current_events(EventScope::performer(name), now_ms)
                     .filter_map(|event| catalog.listed_event(event.id))
                     .filter_map(|event| catalog.next_performance(event.id, now_ms));
-                let known = picture.map(|picture| (name.to_owned(), "person", performer_path(name), picture));
+                let known = image.map(|image| (name.to_owned(), "person", performer_path(name), image));
                 (known, dates.min_by_key(|shown| shown.schedule.starts_at_ms))
             }
         };
@@ -184,7 +184,7 @@ impl FollowedItemRow {
             Some(ListedEvent { event: catalog.listed_event(next.event)?.clone(), next: Some(next.clone()) })
         });
         let (name, kind, page) = match (known, what) {
-            (Some((name, kind, href, picture)), _) => (name, kind, Some((href, picture))),
+            (Some((name, kind, href, image)), _) => (name, kind, Some((href, image))),
             (None, FollowTarget::Performer(name)) => (name.to_string(), "person", None),
             (None, _) => (texts.t("no-longer-listed").into_owned(), "other", None),
         };

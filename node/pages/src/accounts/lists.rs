@@ -26,7 +26,7 @@ pub(crate) struct ListMembership {
 }
 
 #[derive(Template)]
-#[template(path = "lists.html")]
+#[template(path = "accounts/lists.html")]
 struct ListsPage {
     frame: PageLayout,
     /// Name and heading of each of the owner's lists. Empty when viewing a shared list.

@@ -17,7 +17,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, format_age, redirect_to};
 
 #[derive(Template)]
-#[template(path = "account.html")]
+#[template(path = "accounts/account.html")]
 struct AccountPage {
     frame: PageLayout,
     problem: Option<ProblemView>,

@@ -16,7 +16,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm};
 
 #[derive(Template)]
-#[template(path = "by_mail.html")]
+#[template(path = "accounts/by_mail.html")]
 struct RecoveryPage {
     frame: PageLayout,
     problem: Option<ProblemView>,
@@ -29,7 +29,7 @@ struct RecoveryPage {
 }
 
 #[derive(Template)]
-#[template(path = "new_password.html")]
+#[template(path = "accounts/new_password.html")]
 struct NewPasswordPage {
     frame: PageLayout,
     problem: Option<ProblemView>,

@@ -16,7 +16,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
-#[template(path = "two_factor.html")]
+#[template(path = "accounts/two_factor.html")]
 struct TwoFactorPage {
     frame: PageLayout,
     problem: Option<ProblemView>,

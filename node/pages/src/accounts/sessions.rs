@@ -27,7 +27,7 @@ use crate::site::page_context::{
 };
 
 #[derive(Template)]
-#[template(path = "sign_in.html")]
+#[template(path = "accounts/sign_in.html")]
 struct SignInPage {
     frame: PageLayout,
     problem: Option<ProblemView>,
@@ -40,7 +40,7 @@ struct SignInPage {
 
 /// The second step of signing in.
 #[derive(Template)]
-#[template(path = "sign_in_code.html")]
+#[template(path = "accounts/sign_in_code.html")]
 struct CodePage {
     frame: PageLayout,
     problem: Option<ProblemView>,
@@ -50,7 +50,7 @@ struct CodePage {
 }
 
 #[derive(Template)]
-#[template(path = "sign_up.html")]
+#[template(path = "accounts/sign_up.html")]
 struct SignUpPage {
     frame: PageLayout,
     request: String,

@@ -174,7 +174,7 @@ const PLATFORM_SHORTCUTS: &[Section] = &[
 ];
 
 #[derive(Template)]
-#[template(path = "layout/sidebar.html")]
+#[template(path = "back_office/layout/sidebar.html")]
 pub(crate) struct Sidebar<'a> {
     frame: &'a PageLayout,
     /// The sections, and the shortcuts at the bottom.

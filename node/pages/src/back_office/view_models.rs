@@ -111,15 +111,15 @@ pub(crate) fn performance_badge(
 pub(crate) fn format_amounts(
     localizer: &Localizer,
     takings: &RevenueTotals,
-    usual: Option<Currency>,
+    default: Option<Currency>,
     of: impl Fn(&RevenueAmounts) -> i64,
 ) -> String {
-    let told = takings.money.iter().filter(|(_, sums)| of(sums) != 0);
-    let told: Vec<String> =
-        told.map(|(currency, sums)| localizer.format_money(of(sums), *currency)).collect();
-    match (told.is_empty(), usual) {
+    let reported = takings.money.iter().filter(|(_, sums)| of(sums) != 0);
+    let reported: Vec<String> =
+        reported.map(|(currency, sums)| localizer.format_money(of(sums), *currency)).collect();
+    match (reported.is_empty(), default) {
         (true, Some(currency)) => localizer.format_money(0, currency),
         (true, None) => "0".to_owned(),
-        (false, _) => told.join(" + "),
+        (false, _) => reported.join(" + "),
     }
 }

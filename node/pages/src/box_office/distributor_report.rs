@@ -40,7 +40,7 @@ const EXPORT: Spreadsheet = Spreadsheet {
 const FILM_TABLE: Spreadsheet = Spreadsheet { name: EXPORT.name, columns: EXPORT.columns.split_at(2).1 };
 
 #[derive(Template)]
-#[template(path = "organizer/distributor_report.html")]
+#[template(path = "box_office/distributor_report.html")]
 struct DistributorPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -37,7 +37,7 @@ const CLERK_COLUMNS: &[&str] = &[
 ];
 
 #[derive(Template)]
-#[template(path = "organizer/reports.html")]
+#[template(path = "box_office/reports.html")]
 struct ReportsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

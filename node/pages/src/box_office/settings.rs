@@ -31,7 +31,7 @@ const PAGE_SIZE: usize = 50;
 const MINUTE_MS: u64 = 60_000;
 
 #[derive(Template)]
-#[template(path = "organizer/box_offices.html")]
+#[template(path = "box_office/box_offices.html")]
 struct BoxOfficesPage {
     frame: PageLayout,
     words: String,
@@ -71,7 +71,7 @@ struct OfficeRow {
 }
 
 #[derive(Template)]
-#[template(path = "organizer/office.html")]
+#[template(path = "box_office/office.html")]
 struct BoxOfficePage {
     frame: PageLayout,
     links: StaffLinks,
@@ -227,7 +227,7 @@ fn performance_options(
 /// Returns `None` for a reseller, which the page lists only under a branch.
 fn member_row(localizer: Localizer, member: Member, creator: Option<CredentialCreator>) -> Option<MemberRow> {
     let mut details = Vec::new();
-    match &member.duty {
+    match &member.role {
         OfficeRole::Clerk { .. } => {
             for permission in member.permissions.iter() {
                 details.push(localizer.texts().word("office-permission", permission.name()));
@@ -246,7 +246,7 @@ fn member_row(localizer: Localizer, member: Member, creator: Option<CredentialCr
     Some(MemberRow {
         number: member.number,
         details: details.join(" · "),
-        is_clerk: matches!(member.duty, OfficeRole::Clerk { .. }),
+        is_clerk: matches!(member.role, OfficeRole::Clerk { .. }),
         is_invited: member.invitation.is_some(),
         name: member.name,
     })

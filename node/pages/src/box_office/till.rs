@@ -17,7 +17,7 @@ use crate::site::page_context::render_template;
 use crate::site::{assets, style_sheets};
 
 #[derive(Template)]
-#[template(path = "till.html")]
+#[template(path = "box_office/till.html")]
 struct TillPage {
     texts: Texts,
     site_name: String,

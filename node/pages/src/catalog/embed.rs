@@ -35,7 +35,7 @@ const DAYS_MAX: usize = 3;
 const SHOWTIMES_MAX: usize = 24;
 
 #[derive(Template)]
-#[template(path = "embed.html")]
+#[template(path = "catalog/embed.html")]
 struct EmbeddedSchedulePage {
     texts: Texts,
     assets: &'static str,
@@ -80,7 +80,7 @@ pub(crate) fn embed_snippet(page_context: &PageContext, venue: VenueId) -> Strin
 
 /// Serves the embed script. Its URL never changes, so browsers must revalidate it.
 pub(crate) async fn serve_embed_script(has: IfNoneMatch) -> Result<Response, Problem> {
-    assets::serve_worker_script("programme/embed.js", "default-src 'none'", &has)
+    assets::serve_worker_script("schedule/embed.js", "default-src 'none'", &has)
 }
 
 /// Shows the embedded schedule.
@@ -111,7 +111,7 @@ pub(crate) async fn show_embedded_schedule(
     let page = EmbeddedSchedulePage {
         texts,
         assets: assets::url_prefix(),
-        sheet: style_sheets::style_sheet("programme/embedded.css"),
+        sheet: style_sheets::style_sheet("schedule/embedded.css"),
         accent_sheet: branding.palette().map(accent_sheet).unwrap_or_default(),
         theme: ["light", "dark"].into_iter().find(|theme| *theme == host.theme).unwrap_or_default(),
         name: venue.facts.name.clone(),
@@ -148,7 +148,7 @@ impl EmbeddedEvent {
             event.facts.duration_min.map(|minutes| texts.with("only-minutes", "minutes", minutes)),
             Some(event.facts.age_rating.clone()).filter(|rating| !rating.is_empty()),
         ];
-        let with_role = |role: ImageRole| event.showcase.pictures.iter().find(|picture| picture.role == role);
+        let with_role = |role: ImageRole| event.showcase.images.iter().find(|image| image.role == role);
         let poster = with_role(ImageRole::Poster).or_else(|| with_role(ImageRole::Hero));
         let path = event_path(&app.replica.catalog_cache().read(), event);
         let seller = OrganizationId::from_owner(event.stamp.owner);
@@ -164,7 +164,7 @@ impl EmbeddedEvent {
             title: event.facts.title.clone(),
             facts: facts.into_iter().flatten().collect::<Vec<_>>().join(" · "),
             poster: match poster {
-                Some(picture) => format!("/pictures/{}/320.webp", picture.hash),
+                Some(image) => format!("/pictures/{}/320.webp", image.hash),
                 None => format!("/events/{}/poster.svg?v={}", event.id, event.stamp.version),
             },
             showtimes,

@@ -32,7 +32,7 @@ const PAGE_SIZE_WITH_SHELVES: usize = 12;
 const SEARCH_RADIUS_KM: f64 = 80.0;
 
 #[derive(Template)]
-#[template(path = "events.html")]
+#[template(path = "catalog/events.html")]
 struct EventsPage {
     frame: PageLayout,
     /// The path of this list without filters.

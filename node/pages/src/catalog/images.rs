@@ -25,13 +25,13 @@ pub(crate) struct ImageView {
 impl ImageView {
     pub(crate) fn poster(event: &Event) -> Self {
         let art = || Self::from_artwork(artwork_path(event, "poster"), POSTER_SIZE);
-        Self::first_with_role(&event.showcase.pictures, &[ImageRole::Poster, ImageRole::Hero])
+        Self::first_with_role(&event.showcase.images, &[ImageRole::Poster, ImageRole::Hero])
             .unwrap_or_else(art)
     }
 
     pub(crate) fn backdrop(event: &Event) -> Self {
         let art = || Self::from_artwork(artwork_path(event, "backdrop"), BACKDROP_SIZE);
-        Self::select_main(&event.showcase.pictures).unwrap_or_else(art)
+        Self::select_main(&event.showcase.images).unwrap_or_else(art)
     }
 
     pub(crate) fn venue_backdrop(venue: &Venue) -> Self {
@@ -41,16 +41,17 @@ impl ImageView {
                 BACKDROP_SIZE,
             )
         };
-        Self::select_main(&venue.pictures).unwrap_or_else(art)
+        Self::select_main(&venue.images).unwrap_or_else(art)
     }
 
     pub(crate) fn portrait(event: &Event, name: &str) -> Option<Self> {
-        let is_theirs = |picture: &&CatalogImage| matches!(&picture.role, ImageRole::Portrait(of) if fold(of) == fold(name));
-        event.showcase.pictures.iter().find(is_theirs).map(Self::new)
+        let is_theirs =
+            |image: &&CatalogImage| matches!(&image.role, ImageRole::Portrait(of) if fold(of) == fold(name));
+        event.showcase.images.iter().find(is_theirs).map(Self::new)
     }
 
-    pub(crate) fn gallery(pictures: &[CatalogImage]) -> Vec<Self> {
-        pictures.iter().filter(|picture| picture.role == ImageRole::Gallery).map(Self::new).collect()
+    pub(crate) fn gallery(images: &[CatalogImage]) -> Vec<Self> {
+        images.iter().filter(|image| image.role == ImageRole::Gallery).map(Self::new).collect()
     }
 
     /// Returns the full width of the image when scaled to cover a box, in the box's unit.
@@ -63,16 +64,16 @@ impl ImageView {
         !self.srcset.is_empty()
     }
 
-    fn select_main(pictures: &[CatalogImage]) -> Option<Self> {
-        Self::first_with_role(pictures, &[ImageRole::Hero, ImageRole::Poster, ImageRole::Gallery])
+    fn select_main(images: &[CatalogImage]) -> Option<Self> {
+        Self::first_with_role(images, &[ImageRole::Hero, ImageRole::Poster, ImageRole::Gallery])
     }
 
-    fn first_with_role(pictures: &[CatalogImage], roles: &[ImageRole]) -> Option<Self> {
-        roles.iter().find_map(|role| pictures.iter().find(|picture| picture.role == *role)).map(Self::new)
+    fn first_with_role(images: &[CatalogImage], roles: &[ImageRole]) -> Option<Self> {
+        roles.iter().find_map(|role| images.iter().find(|image| image.role == *role)).map(Self::new)
     }
 
-    fn new(picture: &CatalogImage) -> Self {
-        let CatalogImage { hash, width, height, focus: CropFocus { x, y }, .. } = *picture;
+    fn new(image: &CatalogImage) -> Self {
+        let CatalogImage { hash, width, height, focus: CropFocus { x, y }, .. } = *image;
         // Offer the standard widths up to the first one that is at least as wide as the original.
         let widths = &IMAGE_WIDTHS
             [..=IMAGE_WIDTHS.partition_point(|served| *served < width).min(IMAGE_WIDTHS.len() - 1)];
@@ -81,9 +82,9 @@ impl ImageView {
         Self {
             src: format!("/pictures/{hash}/{}.jpg", widths[widths.len() - 1]),
             srcset: sources.collect::<Vec<_>>().join(","),
-            preview: format!("data:image/webp;base64,{}", BASE64.encode(&picture.preview)),
+            preview: format!("data:image/webp;base64,{}", BASE64.encode(&image.preview)),
             focus: format!("x{} y{}", x.saturating_add(5) / 10, y.saturating_add(5) / 10),
-            alt: picture.alt.clone(),
+            alt: image.alt.clone(),
             width,
             height,
         }

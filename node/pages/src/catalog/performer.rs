@@ -22,7 +22,7 @@ use crate::site::page_context::{NavItem, PageContext, PageLayout, redirect_to};
 const PAGE_SIZE: usize = 60;
 
 #[derive(Template)]
-#[template(path = "person.html")]
+#[template(path = "catalog/person.html")]
 struct PerformerPage {
     frame: PageLayout,
     person: PerformerView,

@@ -26,7 +26,7 @@ use crate::site::page_context::{NavItem, PageContext, PageLayout, redirect_to};
 const PAGE_SIZE: usize = 24;
 
 #[derive(Template)]
-#[template(path = "venue.html")]
+#[template(path = "catalog/venue.html")]
 struct VenuePage {
     frame: PageLayout,
     kind: String,
@@ -48,7 +48,7 @@ pub(crate) struct VenueSummary {
     pub(crate) href: String,
     pub(crate) name: String,
     pub(crate) place: String,
-    pub(crate) picture: ImageView,
+    pub(crate) image: ImageView,
     /// Link to OpenStreetMap, which receives no visitor data unless the link is followed.
     pub(crate) map: String,
 }
@@ -67,7 +67,7 @@ impl VenueSummary {
             href: shop.venue_path(venue.id),
             name: facts.name.clone(),
             place,
-            picture: ImageView::venue_backdrop(venue),
+            image: ImageView::venue_backdrop(venue),
             map: directions_url(facts),
         }
     }
@@ -152,7 +152,7 @@ pub(crate) async fn show_venue(
                 .iter()
                 .filter_map(|id| Some(VenueSummary::new(&shop, catalog.venue(*id)?)))
                 .collect(),
-            gallery: ImageView::gallery(&venue.pictures),
+            gallery: ImageView::gallery(&venue.images),
             follow: followed
                 .map(|followed| FollowButton::new(&FollowTarget::Venue(id), &venue.facts.name, &followed)),
             cards: found

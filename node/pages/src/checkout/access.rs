@@ -26,7 +26,7 @@ pub(super) enum HoldLookup {
     /// An order was placed. Going back, reloading or resubmitting shows the booking.
     Ordered(OrderId),
     /// The hold expired and the seats are on sale again.
-    Lapsed(PerformanceId),
+    Expired(PerformanceId),
 }
 
 /// Looks up a hold that belongs to this account or browser.
@@ -36,7 +36,7 @@ pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<Ho
         HoldTrace::Held(hold) => Ok(match hold.order {
             Some(order) => HoldLookup::Ordered(order),
             None if hold.expires_at_ms > page_context.app.now_ms() => HoldLookup::Open(*hold),
-            None => HoldLookup::Lapsed(hold.performance),
+            None => HoldLookup::Expired(hold.performance),
         }),
         HoldTrace::Expected(order) => Ok(HoldLookup::Ordered(order)),
         HoldTrace::Ordered { order, .. }
@@ -50,7 +50,7 @@ pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<Ho
             Err(Problem::new(kinds::HOLD_ORDERED))
         }
         HoldTrace::Ordered { .. } | HoldTrace::Unknown => {
-            page_context.held.map(HoldLookup::Lapsed).ok_or_else(Problem::hold_expired)
+            page_context.held.map(HoldLookup::Expired).ok_or_else(Problem::hold_expired)
         }
     }
 }

@@ -48,7 +48,7 @@ pub(crate) enum BasketLookup {
     Open(Basket),
     Ordered(OrderId),
     /// No hold is left.
-    Lapsed(Vec<(HoldId, PerformanceDetails)>),
+    Expired(Vec<(HoldId, PerformanceDetails)>),
 }
 
 /// Returns the URL path that adds holds to the basket and shows its checkout.
@@ -86,7 +86,7 @@ impl Basket {
         let (performance, hold) = match (find_own_hold(page_context, id), listed) {
             (Ok(HoldLookup::Ordered(order)), _) => return Ok(BasketLookup::Ordered(order)),
             (Ok(HoldLookup::Open(hold)), _) => (hold.performance, Some(hold)),
-            (Ok(HoldLookup::Lapsed(performance)), _) => (performance, None),
+            (Ok(HoldLookup::Expired(performance)), _) => (performance, None),
             (Err(problem), Some(entry)) if problem.code() == "hold-lapsed" => (entry.performance, None),
             (Err(problem), _) => return Err(problem),
         };
@@ -138,7 +138,7 @@ impl Basket {
         }
         basket.lines.sort_by_key(|line| (line.details.performance.schedule.starts_at_ms, line.id));
         Ok(if basket.lines.is_empty() {
-            BasketLookup::Lapsed(basket.lost)
+            BasketLookup::Expired(basket.lost)
         } else {
             BasketLookup::Open(basket)
         })

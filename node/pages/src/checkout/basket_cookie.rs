@@ -41,7 +41,7 @@ pub(super) struct BasketLink {
 }
 
 #[derive(Template)]
-#[template(path = "basket.html")]
+#[template(path = "checkout/basket.html")]
 struct BasketPage {
     frame: PageLayout,
     baskets: Vec<BasketLink>,

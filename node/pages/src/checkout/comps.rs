@@ -27,7 +27,7 @@ use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 const MAX_NAMED_SEATS: usize = 200;
 
 #[derive(Template)]
-#[template(path = "organizer/comps.html")]
+#[template(path = "checkout/staff/comps.html")]
 struct CompsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -103,14 +103,14 @@ fn parse_selection(
     hall: &HallMap,
     form_state: &mut FormState,
 ) -> Option<Value> {
-    let FormState { fields, faulty, .. } = form_state;
+    let FormState { fields, errors, .. } = form_state;
     let place = fields.get("place");
     let row = fields.get("row");
     let numbers = fields.get_list("seats");
     let section = place.strip_prefix("section:");
     if row.is_empty() && numbers.is_empty() {
         let Some(quantity @ 1..) = parse_integer::<u16>(&fields.get("quantity"), "quantity") else {
-            faulty.add("quantity", "must be greater than zero");
+            errors.add("quantity", "must be greater than zero");
             return None;
         };
         let only_area = hall.seat(0).is_none().then(|| hall.id_prefix().area_id(0).to_string());
@@ -120,7 +120,7 @@ fn parse_selection(
         });
     }
     if numbers.is_empty() {
-        faulty.add("seats", "must not be empty");
+        errors.add("seats", "must not be empty");
         return None;
     }
     let seats = (0..).map_while(|index| Some((index, hall.seat(index)?)));
@@ -134,7 +134,7 @@ fn parse_selection(
     for number in numbers.iter().take(MAX_NAMED_SEATS + 1) {
         let mut found = in_row.iter().filter(|(_index, seat)| seat.number.eq_ignore_ascii_case(number));
         let (Some((index, _seat)), None) = (found.next(), found.next()) else {
-            faulty.add(
+            errors.add(
                 "seats",
                 organizer.localizer.with("comps-unknown-seat", "seat", &format!("{row} {number}")),
             );

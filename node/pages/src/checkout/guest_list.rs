@@ -29,7 +29,7 @@ use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 const TEXT_CHARS_MAX: usize = 500 * MAX_GUESTS;
 
 #[derive(Template)]
-#[template(path = "organizer/guest_list.html")]
+#[template(path = "checkout/staff/guest_list.html")]
 struct GuestListPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -113,7 +113,7 @@ pub(crate) async fn submit_guests(
     let mut preview = form_state.record_result(guest_list::preview(&context, id, new).await, field_of)?;
     if let Some(preview) = &preview {
         if preview.lines.iter().any(|(_line, status)| status.is_invalid()) {
-            form_state.faulty.add("guests", organizer.localizer.t("guests-fault-lines"));
+            form_state.errors.add("guests", organizer.localizer.t("guests-fault-lines"));
         } else if posted.form.contains("confirm") {
             let added =
                 guest_list::add(&context, posted.idempotency_key(), posted.derive_token(), id, preview);
@@ -132,7 +132,7 @@ pub(crate) async fn submit_guests(
     let mut page = build_page(&organizer, id, guests, &form_state)?;
     page.preview =
         preview.map(|preview| PreviewView::new(&organizer.localizer, preview, &page.guests, &posted.form));
-    if form_state.faulty.is_empty() && form_state.problem.is_none() {
+    if form_state.errors.is_empty() && form_state.problem.is_none() {
         organizer.render(&page)
     } else {
         organizer.show_rejected_form(&form_state, &page)

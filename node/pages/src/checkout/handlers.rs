@@ -39,7 +39,7 @@ macro_rules! open_basket {
         match $lookup {
             BasketLookup::Open(basket) => basket,
             BasketLookup::Ordered(order) => return redirect_to_booking($page_context, order),
-            BasketLookup::Lapsed(lost) => return render_expired($page_context, &lost),
+            BasketLookup::Expired(lost) => return render_expired($page_context, &lost),
         }
     };
 }
@@ -208,7 +208,7 @@ pub(crate) async fn place_order(
     let may_have_missed_response = match &lookup {
         Ok(BasketLookup::Open(basket)) => !is_complete(basket),
         Ok(BasketLookup::Ordered(order)) => page_context.paid != Some(*order),
-        Ok(BasketLookup::Lapsed(_)) | Err(_) => true,
+        Ok(BasketLookup::Expired(_)) | Err(_) => true,
     };
     if may_have_missed_response
         && let Some(order) =

@@ -52,7 +52,7 @@ const PAY_OBLIGATION_COUNTRIES: [&str; 31] = [
 ];
 
 #[derive(Template)]
-#[template(path = "checkout.html")]
+#[template(path = "checkout/checkout.html")]
 struct CheckoutPage {
     frame: PageLayout,
     texts: Texts,
@@ -144,7 +144,7 @@ impl CheckoutPage {
 }
 
 #[derive(Template)]
-#[template(path = "lapsed.html")]
+#[template(path = "checkout/expired.html")]
 struct HoldExpiredPage {
     frame: PageLayout,
     lost: Vec<LostLine>,

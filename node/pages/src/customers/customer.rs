@@ -53,7 +53,7 @@ const PAGE_SIZE: usize = 50;
 const FIELD_NAMES: [&str; 3] = ["phone", "address", "note"];
 
 #[derive(Template)]
-#[template(path = "organizer/customer.html")]
+#[template(path = "customers/staff/customer.html")]
 struct CustomerPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

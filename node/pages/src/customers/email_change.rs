@@ -25,7 +25,7 @@ use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 const EMAIL_CHARS_MAX: usize = 254;
 
 #[derive(Template)]
-#[template(path = "organizer/customer_email.html")]
+#[template(path = "customers/staff/customer_email.html")]
 struct EmailPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -66,12 +66,12 @@ pub(crate) async fn submit_email(
     if posted.form.contains("cancel") {
         edit.cancels_email = true;
     } else if email.is_empty() {
-        form_state.faulty.add("email", "is required");
+        form_state.errors.add("email", "is required");
     } else {
         let orders = chosen_orders(&posted.form);
         edit.email = Some(NewEmail::new(email, Some(orders), posted.derive_secret()));
     }
-    if form_state.faulty.is_empty() {
+    if form_state.errors.is_empty() {
         let context = organizer.context();
         let result = actions::edit_customer(&context, posted.idempotency_key(), path.record, edit).await;
         if form_state.record_result(result, first_pointer_segment)?.is_some() {

@@ -16,7 +16,7 @@ use serde::Deserialize;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token};
 
 #[derive(Template)]
-#[template(path = "email_confirmation.html")]
+#[template(path = "customers/email_confirmation.html")]
 struct ConfirmationPage {
     frame: PageLayout,
     /// The seller's name. `None` after the confirmation.

@@ -46,7 +46,7 @@ const COLUMNS: &[&str] = &[
 ];
 
 #[derive(Template)]
-#[template(path = "organizer/customers.html")]
+#[template(path = "customers/staff/customers.html")]
 struct CustomersPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -27,7 +27,7 @@ use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token, r
 const FIELD_LABELS: [&str; 5] = ["name", "email", "contact-phone", "contact-address", "contact-note"];
 
 #[derive(Template)]
-#[template(path = "organizer/customer_merge.html")]
+#[template(path = "customers/staff/customer_merge.html")]
 struct MergePage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

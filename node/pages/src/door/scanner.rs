@@ -17,7 +17,7 @@ const PERMISSIONS_POLICY: HeaderValue =
     HeaderValue::from_static("camera=(self), geolocation=(), microphone=()");
 
 #[derive(Template)]
-#[template(path = "door.html")]
+#[template(path = "door/door.html")]
 struct ScannerPage {
     frame: PageLayout,
     is_box_office: bool,

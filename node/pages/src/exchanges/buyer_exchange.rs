@@ -72,7 +72,7 @@ pub(crate) struct ExchangeSeats {
 }
 
 #[derive(Template)]
-#[template(path = "exchange.html")]
+#[template(path = "exchanges/exchange.html")]
 struct ExchangePage {
     frame: PageLayout,
     title: String,

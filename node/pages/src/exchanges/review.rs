@@ -20,7 +20,7 @@ use crate::refunds::buyer_cancellation::describe_refund_parts;
 use crate::site::page_context::{PageContext, PageLayout, redirect_to};
 
 #[derive(Template)]
-#[template(path = "exchange_complete.html")]
+#[template(path = "exchanges/exchange_complete.html")]
 struct CompletionPage {
     frame: PageLayout,
     /// The URL at which the buyer signs in. `None` for a guest's booking.

@@ -22,7 +22,7 @@ use crate::exchanges::review::ExchangeReview;
 use crate::site::page_context::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/exchange.html")]
+#[template(path = "exchanges/staff/exchange.html")]
 struct ReviewPage {
     frame: PageLayout,
     back: String,

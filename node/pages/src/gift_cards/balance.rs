@@ -15,7 +15,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm};
 
 #[derive(Template)]
-#[template(path = "card_balance.html")]
+#[template(path = "gift_cards/card_balance.html")]
 struct BalancePage {
     frame: PageLayout,
     venue: VenueId,

@@ -45,7 +45,7 @@ const CHANGES: [(&str, CardChange); 7] = [
 
 /// A card with the form that changes it, or only a form for a venue's cards.
 #[derive(Template)]
-#[template(path = "organizer/gift_card.html")]
+#[template(path = "gift_cards/staff/gift_card.html")]
 pub(super) struct CardPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -294,7 +294,7 @@ pub(crate) async fn show_issue_form(
     Id(id): Id<VenueId>,
 ) -> Result<Response, Problem> {
     let form_state =
-        FormState::from_fields(FormValues::from_pairs([("currency", usual_currency(&organizer, id))]));
+        FormState::from_fields(FormValues::from_pairs([("currency", default_currency(&organizer, id))]));
     organizer.render(&issue_page(&organizer, id, &form_state)?)
 }
 
@@ -369,7 +369,7 @@ pub(crate) async fn show_import(
     let mut page =
         SheetImportPage::new(&organizer, "card-import", api, card_file::FIELD_NAMES, order_file::ROWS_MAX);
     page.subject = Some(venue_name(&organizer, id)?);
-    page.currency = Some(usual_currency(&organizer, id));
+    page.currency = Some(default_currency(&organizer, id));
     organizer.render(&page)
 }
 
@@ -403,7 +403,7 @@ pub(super) fn time_zone(organizer: &OrganizerContext, venue: u32) -> TimeZone {
 }
 
 /// Returns the currency of the venue's next performance, or else that of its country.
-fn usual_currency(organizer: &OrganizerContext, venue: VenueId) -> String {
+fn default_currency(organizer: &OrganizerContext, venue: VenueId) -> String {
     let catalog = organizer.app.replica.catalog_cache().read();
     let next =
         catalog.upcoming_at_venue(venue, organizer.localizer.now_ms()).next().map(|next| next.sale.currency);

@@ -47,7 +47,7 @@ pub(crate) const EXPORT: Spreadsheet = Spreadsheet {
 };
 
 #[derive(Template)]
-#[template(path = "organizer/gift_cards.html")]
+#[template(path = "gift_cards/staff/gift_cards.html")]
 struct CardListPage {
     frame: PageLayout,
     /// The chosen venue comes first.

@@ -24,7 +24,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/card_products.html")]
+#[template(path = "gift_cards/staff/card_products.html")]
 struct CardProductsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -66,7 +66,7 @@ pub(crate) async fn submit_product(
     let field_of = |pointer: &str| pointer.rsplit('/').next().unwrap_or_default().to_owned();
     let currency = parse_currency(&normalize_currency_code(&posted.form.get("currency")));
     if let Some(currency) = form.record_result(currency, field_of)?
-        && let Some(product) = parse_product(&posted.form, currency, &mut form.faulty)
+        && let Some(product) = parse_product(&posted.form, currency, &mut form.errors)
     {
         let context = organizer.context();
         let edited = posted.form.get("product").parse().ok();

@@ -24,7 +24,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
-#[template(path = "card_shop.html")]
+#[template(path = "gift_cards/card_shop.html")]
 struct CardShopPage {
     frame: PageLayout,
     heading: String,

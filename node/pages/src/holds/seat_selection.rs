@@ -38,7 +38,7 @@ use crate::waiting_room::queue::redirect_to_queue;
 use crate::waitlist::party_form::{PartyForm, party_size_max};
 
 #[derive(Template)]
-#[template(path = "performance.html")]
+#[template(path = "holds/performance.html")]
 struct PerformancePage {
     frame: PageLayout,
     id: String,
@@ -309,7 +309,7 @@ pub(crate) fn show_package_seats(
         page.is_seat_move = true;
         page.payment_notice = None;
         // The map leaves no room in the page's size budget for the scripts of these two header links.
-        page.frame.is_told = false;
+        page.frame.has_notifications = false;
         page.frame.support = false;
         let reason = problem.and_then(|problem| problem.extension("reason")?.as_str());
         page.problem =

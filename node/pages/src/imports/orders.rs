@@ -24,7 +24,7 @@ const SCRIPT_TEXTS: &str = "no-column recognized new imported checked_in cancele
     card-used difference balance-now balance-in-file updated updatable not-updatable not-updatable-hint apply-update";
 
 #[derive(Template)]
-#[template(path = "organizer/order_import.html")]
+#[template(path = "imports/order_import.html")]
 pub(crate) struct SheetImportPage {
     frame: PageLayout,
     /// The prefix of the page's text keys. A missing text is taken from the order import.

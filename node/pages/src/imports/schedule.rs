@@ -28,7 +28,7 @@ pub(crate) struct EventQuery {
 }
 
 #[derive(Template)]
-#[template(path = "organizer/import.html")]
+#[template(path = "imports/import.html")]
 struct ImportPage {
     frame: PageLayout,
     events: Vec<FieldOption>,

@@ -19,7 +19,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/announcing.html")]
+#[template(path = "messaging/staff/announcing.html")]
 struct AnnouncementPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -18,7 +18,7 @@ use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, fo
 const PAGE_SIZE: usize = 30;
 
 #[derive(Template)]
-#[template(path = "notifications.html")]
+#[template(path = "messaging/notifications.html")]
 struct NotificationsPage {
     frame: PageLayout,
     saved: bool,

@@ -21,7 +21,7 @@ const PAGE_PATH: &str = "/account/preferences";
 const SAVED_REDIRECT_PATH: &str = "/account/preferences?saved=yes";
 
 #[derive(Template)]
-#[template(path = "preferences.html")]
+#[template(path = "messaging/preferences.html")]
 struct PreferencesPage {
     frame: PageLayout,
     problem: Option<ProblemView>,

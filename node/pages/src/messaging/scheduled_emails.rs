@@ -23,7 +23,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/timed.html")]
+#[template(path = "messaging/staff/timed.html")]
 struct ScheduledEmailsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -160,8 +160,8 @@ async fn save_or_delete(
         Some(id) => organizer_messages::find_message(&context, event, &id)?.id,
         None => secret,
     };
-    let mut faulty = FieldErrors::default();
-    let days = fields.parse_number::<i16>("days", &mut faulty).filter(|days| *days >= 0);
+    let mut errors = FieldErrors::default();
+    let days = fields.parse_number::<i16>("days", &mut errors).filter(|days| *days >= 0);
     let days = days.ok_or_else(|| Problem::invalid("/days", "must be a number of days"))?;
     let form = ScheduledMessageForm {
         text: fields.get("text"),

@@ -20,7 +20,7 @@ use crate::messaging::notifications::{
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
-#[template(path = "letters.html")]
+#[template(path = "messaging/unsubscribe.html")]
 struct UnsubscribePage {
     frame: PageLayout,
     /// Action URL of the forms, which is this page.

@@ -17,7 +17,7 @@ use crate::site::legal::{missing_settings, settings_command};
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
-#[template(path = "operator_setup.html")]
+#[template(path = "operations/operator_setup.html")]
 struct SetupPage {
     frame: PageLayout,
     steps: Vec<SetupStep>,

@@ -17,7 +17,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "operator_site.html")]
+#[template(path = "operations/operator_site.html")]
 struct SitePage {
     frame: PageLayout,
     form: SiteForm,

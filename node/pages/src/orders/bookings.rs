@@ -30,7 +30,7 @@ const PAGE_SIZE: usize = 100;
 const UPCOMING_GRACE_MS: u64 = 4 * 3_600_000;
 
 #[derive(Template)]
-#[template(path = "bookings.html")]
+#[template(path = "orders/bookings.html")]
 struct BookingsPage {
     frame: PageLayout,
     /// Upcoming bookings, soonest first.
@@ -176,7 +176,7 @@ impl BookingCard {
         let ticket = order.tickets.get(usize::from(index))?;
         // The list stays available if the door's records cannot be read. The ticket's page reports the error.
         let door = records.door_status(&page_context.app.selling, order).unwrap_or_default();
-        let from = &ticket.gift.as_ref()?.from.name;
+        let from = &ticket.transferred.as_ref()?.from.name;
         Some(Self {
             href: format!("/tickets/{}", order.id.ticket(index)),
             title: details.event.facts.title.clone(),

@@ -30,7 +30,7 @@ const DAY_MS: u64 = 86_400_000;
 const LIFETIMES: [u64; 3] = [30, 90, 365];
 
 #[derive(Template)]
-#[template(path = "organizer/api_keys.html")]
+#[template(path = "organizations/api_keys.html")]
 struct ApiKeysPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

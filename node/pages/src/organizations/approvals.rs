@@ -30,7 +30,7 @@ use crate::support::conversations::format_utc_time;
 const PAGE_SIZE: usize = 25;
 
 #[derive(Template)]
-#[template(path = "operator_organizations.html")]
+#[template(path = "organizations/operator_organizations.html")]
 struct OrganizationsPage {
     frame: PageLayout,
     search: String,

@@ -38,7 +38,7 @@ const TABLE: Spreadsheet = Spreadsheet {
 };
 
 #[derive(Template)]
-#[template(path = "organizer/audit_log.html")]
+#[template(path = "organizations/audit_log.html")]
 struct AuditLogPage {
     frame: PageLayout,
     is_platform: bool,

@@ -18,7 +18,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/host_name.html")]
+#[template(path = "organizations/host_name.html")]
 struct HostNamePage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

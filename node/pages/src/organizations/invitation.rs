@@ -12,7 +12,7 @@ use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, Pos
 use crate::support::staff_names::load_account_names;
 
 #[derive(Template)]
-#[template(path = "organizer/invitation.html")]
+#[template(path = "organizations/invitation.html")]
 struct InvitationPage {
     frame: PageLayout,
     path: String,

@@ -22,7 +22,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/invoicing.html")]
+#[template(path = "organizations/invoicing.html")]
 struct InvoicingPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -46,12 +46,12 @@ pub(crate) async fn save_invoicing(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
-    let settings = read_form(&posted.form, &mut form_state.faulty);
+    let settings = read_form(&posted.form, &mut form_state.errors);
     // Blank taxes are dropped, so the others are renumbered to match the pointers of the errors.
     form_state.fields = to_fields(&settings);
     form_state.fields.map_values("payment_days", |_parsed| posted.form.get("payment_days"));
     let tax_count = settings.taxes.len();
-    if form_state.faulty.is_empty() {
+    if form_state.errors.is_empty() {
         let result =
             save_settings(&context.caller, posted.idempotency_key(), context.record.id, settings).await;
         if form_state.record_result(result, |pointer| pointer.replace('/', "-"))?.is_some() {

@@ -11,7 +11,7 @@ use crate::back_office::access::OrganizerContext;
 use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
-#[template(path = "organizer/logo.html")]
+#[template(path = "organizations/logo.html")]
 struct LogoPage {
     frame: PageLayout,
     logo_api: String,

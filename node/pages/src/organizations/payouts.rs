@@ -27,7 +27,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/payouts.html")]
+#[template(path = "organizations/payouts.html")]
 struct PayoutsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

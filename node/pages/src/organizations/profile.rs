@@ -28,7 +28,7 @@ use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 const MINUTE_MS: u64 = 60_000;
 
 #[derive(Template)]
-#[template(path = "organizer/settings.html")]
+#[template(path = "organizations/settings.html")]
 struct SettingsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -113,8 +113,8 @@ pub(crate) async fn update_policy(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
-    let minutes: Option<u64> = posted.form.parse_number("session_max_minutes", &mut form_state.faulty);
-    if !form_state.faulty.is_empty() {
+    let minutes: Option<u64> = posted.form.parse_number("session_max_minutes", &mut form_state.errors);
+    if !form_state.errors.is_empty() {
         return context
             .organizer
             .show_rejected_form(&form_state, &build_page(&context, Some((Section::Policy, &form_state))));

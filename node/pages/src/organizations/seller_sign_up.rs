@@ -19,7 +19,7 @@ const SIGN_UP_COOKIE: &str = "marquee_sell";
 const SIGN_UP_COOKIE_SECONDS: u64 = 24 * 60 * 60;
 
 #[derive(Template)]
-#[template(path = "sell.html")]
+#[template(path = "organizations/sell.html")]
 struct SellPage {
     frame: PageLayout,
     needs_approval: bool,

@@ -17,7 +17,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/storefront.html")]
+#[template(path = "organizations/storefront.html")]
 struct StorefrontPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -26,7 +26,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/team.html")]
+#[template(path = "organizations/team.html")]
 struct TeamPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

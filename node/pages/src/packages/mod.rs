@@ -80,7 +80,7 @@ pub(crate) fn sale_notice(page_context: &PageContext, offer: &PackageOffer) -> O
     let definition = &offer.package.definition;
     let key = match offer.dates.iter().find_map(|id| selling.performance_details(*id)) {
         _any if now_ms >= definition.on_sale_until_ms => "sale-is-over",
-        Some(_first) if offer.prices.is_empty() && offer.package.is_series() => "sale-is-stopped",
+        Some(_first) if offer.prices.is_empty() && offer.package.is_fixed() => "sale-is-stopped",
         _any if offer.prices.is_empty() => "sale-is-over",
         None => "draft-label",
         Some(first) if selling.is_online_sale_stopped(first.performance.id) => "sale-is-stopped",

@@ -55,7 +55,7 @@ struct PackagePage {
     card: PackageCard,
     description: String,
     problem: Option<ProblemView>,
-    is_series: bool,
+    is_fixed: bool,
     events: Vec<EventDates>,
     prices: Vec<PriceRow>,
     price_note: String,
@@ -166,7 +166,7 @@ pub(super) fn render(
         problem,
         payment_notice: package_options(page_context, offer)
             .map(|options| describe_options(texts, options.has_bank_transfer, options.has_cards)),
-        is_series: offer.package.is_series(),
+        is_fixed: offer.package.is_fixed(),
         events: group_by_event(page_context, package, &query_values(uri, "date")),
         prices: offer.prices.iter().map(|price| price_row(texts, package, price)).collect(),
         price_note: match min_events(offer) {

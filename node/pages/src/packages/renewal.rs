@@ -17,7 +17,7 @@ use marquee_state::keys::random_bytes;
 use marquee_texts::Texts;
 use marquee_views::box_office::links::renewal_path;
 use marquee_views::catalog::display_text::{format_seat_with_kind, format_venue};
-use marquee_views::packages::offer::{KeptSeat, RenewalOffer, ShopPackage};
+use marquee_views::packages::offer::{RenewalOffer, ReservedSeat, ShopPackage};
 use serde::Deserialize;
 
 use crate::checkout::basket::checkout_path;
@@ -43,7 +43,7 @@ struct RenewalPage {
     has_conflicts: bool,
     payment_notice: Option<String>,
     can_pay: bool,
-    seats: Vec<KeptSeat>,
+    seats: Vec<ReservedSeat>,
     program: Vec<String>,
 }
 

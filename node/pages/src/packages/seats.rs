@@ -12,7 +12,7 @@ use marquee_http::waiting_room::passes;
 use marquee_ledger::catalog::terms::Price;
 use marquee_ledger::checkout::basket::MAX_TICKETS;
 use marquee_ledger::command::Selection;
-use marquee_ledger::packages::{MAX_SERIES_DATES, OfferPrice};
+use marquee_ledger::packages::{MAX_FIXED_PACKAGE_DATES, OfferPrice};
 use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::{HoldId, PackageId};
 use marquee_services::packages;
@@ -82,7 +82,8 @@ pub(crate) async fn show_seats(
         return progress.show(&page_context, None);
     }
     let min = min_events(&package.offer).unwrap_or_default();
-    let words = page_context.texts().with2("season-choose-between", "least", min, "max", MAX_SERIES_DATES);
+    let words =
+        page_context.texts().with2("season-choose-between", "least", min, "max", MAX_FIXED_PACKAGE_DATES);
     let problem = ProblemView::with_words(&Problem::new(kinds::PACKAGE_INCOMPLETE), words);
     overview::render(&page_context, &package, &uri, Some(problem))
 }
@@ -157,7 +158,7 @@ impl<'p> Progress<'p> {
         let selections: Vec<Selection> =
             query_values(uri, "seats").iter().map_while(|json| serde_json::from_str(json).ok()).collect();
         let is_valid =
-            events.len() >= min && steps.len() <= MAX_SERIES_DATES && selections.len() < steps.len();
+            events.len() >= min && steps.len() <= MAX_FIXED_PACKAGE_DATES && selections.len() < steps.len();
         is_valid.then_some(Self { package, steps, selections, queue: None })
     }
 
@@ -167,7 +168,7 @@ impl<'p> Progress<'p> {
 
     fn url(&self, page: &str, selections: &[Selection]) -> String {
         let path = format!("{}{page}", self.package.path());
-        if self.package.offer.package.is_series() {
+        if self.package.offer.package.is_fixed() {
             return path;
         }
         let mut query = form_urlencoded::Serializer::new(String::new());
@@ -199,7 +200,7 @@ impl<'p> Progress<'p> {
         let is_pass = self.package.is_pass;
         let step = self.selections.len() + 1;
         let dates: Vec<&PerformanceDetails> =
-            if offer.package.is_series() { self.package.dates.iter().collect() } else { self.steps.clone() };
+            if offer.package.is_fixed() { self.package.dates.iter().collect() } else { self.steps.clone() };
         let limits = dates.iter().map(|date| tickets_per_hold(&page_context.app, &date.performance));
         let mut seats = PackageSeats {
             name: self.package.name(),
@@ -215,7 +216,7 @@ impl<'p> Progress<'p> {
             queue: self.queue.clone(),
             is_seat_move: false,
         };
-        if offer.package.is_series() {
+        if offer.package.is_fixed() {
             seats.instructions = texts.t(pass_key("season-map-series", is_pass)).into_owned();
             seats.summary = Some(describe_kind(texts, offer, is_pass));
             seats.other_dates =
@@ -251,7 +252,7 @@ impl<'p> Progress<'p> {
                     .ok()?,
                 concession: u8::try_from(concessions.iter().position(|key| *key == price.ticket_type)?)
                     .ok()?,
-                amount: if offer.package.is_series() { price.amount } else { self.current_share(price)? },
+                amount: if offer.package.is_fixed() { price.amount } else { self.current_share(price)? },
             })
         });
         let prices = prices.collect();

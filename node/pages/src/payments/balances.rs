@@ -42,7 +42,7 @@ const EXPORT: Spreadsheet = Spreadsheet {
 };
 
 #[derive(Template)]
-#[template(path = "organizer/balances.html")]
+#[template(path = "payments/staff/balances.html")]
 struct BalancesPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -238,7 +238,9 @@ async fn return_rows(organizer: &OrganizerContext, orders: &[Order]) -> Vec<(Ord
             names: &names,
         };
         for (at_ms, remark) in order.remarks() {
-            let OrderAction::UsedTicketsReturned { tickets, are_seats_freed } = remark.deed else { continue };
+            let OrderAction::UsedTicketsReturned { tickets, are_seats_freed } = remark.action else {
+                continue;
+            };
             let text = describe_used_return(&organizer.localizer, order, tickets, are_seats_freed);
             let text = format!("{text} {}", history.remark_details(remark));
             rows.push((OrderLabel::new(organizer, order, &details, at_ms), text));

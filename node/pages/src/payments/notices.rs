@@ -83,10 +83,10 @@ pub(crate) fn build_payment_notice(
         (OrderStatus::AwaitingPayment, _) => {
             new_notice("warn", "payment-under-way", "payment-under-way-words", None)
         }
-        (OrderStatus::Lapsed, _) if !has_failed_payment(order) => {
+        (OrderStatus::Expired, _) if !has_failed_payment(order) => {
             new_notice("warn", "payment-takes-long", "payment-takes-long-words", None)
         }
-        (OrderStatus::Lapsed | OrderStatus::Declined, payment) => {
+        (OrderStatus::Expired | OrderStatus::Declined, payment) => {
             let link = retry_path.map_or(again, |path| step(path, "pay-again"));
             Some(PaymentNotice {
                 kind: "bad",

@@ -21,7 +21,7 @@ pub(crate) fn payment_notice(page_context: &PageContext, ids: &[PerformanceId]) 
 /// Returns the ways to pay for a package without a gateway. A series needs a bank transfer for each of its dates.
 pub(crate) fn package_options(page_context: &PageContext, offer: &PackageOffer) -> Option<PaymentOptions> {
     let options = offer.dates.iter().filter_map(|id| page_context.app.selling.options_without_gateway(*id));
-    if offer.package.is_series() {
+    if offer.package.is_fixed() {
         options.min_by_key(|options| options.has_bank_transfer)
     } else {
         options.max_by_key(|options| options.has_bank_transfer)

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use jiff::tz::TimeZone;
 use marquee_formats::datetime::parse_time;
-use marquee_formats::forms::series::WEEKDAYS;
+use marquee_formats::forms::recurrence::WEEKDAYS;
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_services::catalog::planner::DAY_MINUTES;
 use marquee_services::pricing::terms::price_lists;

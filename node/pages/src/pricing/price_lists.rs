@@ -24,7 +24,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/price_lists.html")]
+#[template(path = "pricing/price_lists.html")]
 struct PriceListsPage {
     frame: PageLayout,
     rows: Vec<ListRow>,
@@ -43,7 +43,7 @@ struct ListRow {
 
 /// A report with the button that carries it out.
 #[derive(Template)]
-#[template(path = "organizer/terms_change.html")]
+#[template(path = "pricing/terms_change.html")]
 struct ChangePage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -109,9 +109,9 @@ pub(crate) async fn submit_rules(
         return Ok(page);
     }
     let key = posted.idempotency_key();
-    let extension = editor.resolved.extension();
+    let supplement = editor.resolved.extension();
     let result = if basis.list.is_some() {
-        organizer.writer.write_with_terms(key, action, extension).await
+        organizer.writer.write_with_terms(key, action, supplement).await
     } else {
         organizer.writer.write_with_rules(key, action, &editor.resolved.terms).await
     };
@@ -175,9 +175,9 @@ impl RulesCopy {
         let mut terms = PartialTerms::default();
         terms.rules.clone_from(&self.rules);
         let catalog = organizer.app.replica.catalog_cache().read();
-        let extension = catalog.performance_extension(self.source.performance.id);
-        terms.limits.clone_from(&extension.limits);
-        terms.donation_note.clone_from(&extension.donation_note);
+        let supplement = catalog.performance_supplement(self.source.performance.id);
+        terms.limits.clone_from(&supplement.limits);
+        terms.donation_note.clone_from(&supplement.donation_note);
         Ok(terms)
     }
 }
@@ -191,7 +191,7 @@ impl RulesForm {
             .ok_or_else(|| Problem::not_found("performance"))?;
         let current = catalog.current_terms(&details.performance);
         let list =
-            catalog.performance_extension(id).inheritance.as_ref().map(|inheritance| inheritance.price_list);
+            catalog.performance_supplement(id).inheritance.as_ref().map(|inheritance| inheritance.price_list);
         drop(catalog);
         Ok(Box::new(Self {
             organizer,
@@ -264,10 +264,10 @@ impl RulesForm {
     /// Returns `None` after recording errors at their fields.
     fn parse(&self, state: &mut FormState) -> Option<(Box<TermsEditor>, Basis, PerformanceOffer)> {
         let shown = self.shown_basis(state);
-        let list = parse_choice(&state.fields, &mut state.faulty).or(shown.list);
+        let list = parse_choice(&state.fields, &mut state.errors).or(shown.list);
         let stored = self.stored_editor(shown);
         let (basis, (own, names)) = if state.fields.contains("reset") {
-            stored.read_ticket_types(&mut state.fields, &mut state.faulty);
+            stored.read_ticket_types(&mut state.fields, &mut state.errors);
             let basis = Basis { list: Some(list.unwrap_or_default()), is_reset: true };
             (basis, (PartialTerms::default(), FieldNames::default()))
         } else {
@@ -276,8 +276,8 @@ impl RulesForm {
         let editor = self.editor(basis, own);
         let mut faults = FieldFaults::default();
         let offer = editor.resolved.to_offer(self.details.performance.schedule, &mut faults);
-        state.faulty.add_faults(faults, |pointer| names.for_pointer(pointer));
-        Some((editor, basis, offer.filter(|_offer| state.faulty.is_empty())?))
+        state.errors.add_faults(faults, |pointer| names.for_pointer(pointer));
+        Some((editor, basis, offer.filter(|_offer| state.errors.is_empty())?))
     }
 
     fn warnings(&self, editor: &TermsEditor, basis: Basis) -> Vec<String> {

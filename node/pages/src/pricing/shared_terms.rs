@@ -317,10 +317,10 @@ impl LayerForm {
         let mut layer = TermsLayer::new(terms);
         let mut faults = FieldFaults::default();
         if self.is_list() {
-            list_conditions::parse_into(&mut layer, &state.fields, &mut state.faulty);
+            list_conditions::parse_into(&mut layer, &state.fields, &mut state.errors);
             layer.conditions.uses_program_day = true;
         }
-        layer.price_list = list_conditions::parse_choice(&state.fields, &mut state.faulty)
+        layer.price_list = list_conditions::parse_choice(&state.fields, &mut state.errors)
             .unwrap_or(self.initial.price_list);
         let leaves_lists =
             layer.price_list == ListChoice::NoList && self.initial.price_list != ListChoice::NoList;
@@ -335,11 +335,11 @@ impl LayerForm {
             self.choose_own_prices_or_lists(&mut layer);
         }
         layer.validate(self.scope, &mut faults);
-        state.faulty.add_faults(faults, |pointer| names.for_pointer(pointer));
+        state.errors.add_faults(faults, |pointer| names.for_pointer(pointer));
         let version = state.version().unwrap_or(self.initial.version);
         let layer = (layer != TermsLayer::default()).then_some(layer);
         let change = LayerChange::new(self.organizer.grant.organization, self.scope, Some(version), layer);
-        state.faulty.is_empty().then_some((change, names))
+        state.errors.is_empty().then_some((change, names))
     }
 
     /// Returns whether the layer has a new price or another choice of price list.

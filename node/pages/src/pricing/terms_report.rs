@@ -78,7 +78,7 @@ pub(super) fn current_prices(organizer: &OrganizerContext, event: EventId) -> Ve
         }
         let sale = &performance.sale;
         let mut rules = sale.rules().clone();
-        let sold_out = &catalog.performance_extension(performance.id).sold_out_tiers;
+        let sold_out = &catalog.performance_supplement(performance.id).sold_out_tiers;
         rules.tiers.retain(|tier| !sold_out.contains(&tier.name));
         let list = PriceList {
             rules: &rules,

@@ -21,7 +21,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, random_token};
 
 #[derive(Template)]
-#[template(path = "organizer/customer_erasure.html")]
+#[template(path = "privacy/staff/customer_erasure.html")]
 struct ErasurePage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -39,7 +39,7 @@ struct Review {
     /// Each name whose records stay, and the reference for a merge, which a reservation lacks.
     other_names: Vec<(String, String)>,
     upcoming_tickets: usize,
-    kept_seats: usize,
+    reserved_seats: usize,
     retained: RetainedData,
     is_limited: bool,
     here: String,
@@ -116,7 +116,7 @@ async fn build_page(organizer: &OrganizerContext, record: CustomerRecord) -> Res
                 .collect(),
             merge_href: action_path(record, "merge"),
             upcoming_tickets: customer.own_orders().filter_map(|order| review.upcoming.get(&order.id)).sum(),
-            kept_seats: renewals.map(|(_name, renewal)| ErasureReview::kept_seats(renewal)).sum(),
+            reserved_seats: renewals.map(|(_name, renewal)| ErasureReview::reserved_seats(renewal)).sum(),
             retained: review.retained,
             is_limited: customer.is_limited_to_venues(),
             here: action_path(record, "erasure"),

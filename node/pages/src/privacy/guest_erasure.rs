@@ -11,7 +11,7 @@ use marquee_services::problem::Problem;
 use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm};
 
 #[derive(Template)]
-#[template(path = "erasure.html")]
+#[template(path = "privacy/erasure.html")]
 struct ErasurePage {
     frame: PageLayout,
     /// Path of the booking or ticket.

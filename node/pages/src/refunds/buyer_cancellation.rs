@@ -36,7 +36,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
-#[template(path = "cancel.html")]
+#[template(path = "refunds/cancel.html")]
 struct CancelPage {
     frame: PageLayout,
     title: String,
@@ -174,7 +174,7 @@ fn build_page(
         let refund = texts.money(ticket_refund(texts, &purchase, index, party, now_ms), order.currency);
         lines.push(CancellableTicket {
             id: ticket_id.to_string(),
-            is_chosen: ticket.gift.is_none(),
+            is_chosen: ticket.transferred.is_none(),
             place: words.place,
             label,
             words: if order.is_free_of_charge() {
@@ -390,8 +390,8 @@ pub(crate) fn describe_restriction(texts: Texts, prohibition: Prohibition) -> Op
 
 /// Returns the warning for cancelling a ticket that was transferred or has a pending transfer.
 fn transfer_warning(texts: Texts, ticket: &Ticket) -> Option<String> {
-    match (&ticket.gift, &ticket.offered) {
-        (Some(gift), _) => Some(texts.with("cancel-given", "name", &gift.holder.name)),
+    match (&ticket.transferred, &ticket.offered) {
+        (Some(transferred), _) => Some(texts.with("cancel-given", "name", &transferred.holder.name)),
         (None, Some(to)) => Some(texts.with("cancel-offered", "name", &to.name)),
         (None, None) => None,
     }

@@ -20,7 +20,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/calling_off.html")]
+#[template(path = "refunds/staff/calling_off.html")]
 struct CancelPerformancePage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -61,7 +61,7 @@ impl RefundReview {
                     continue;
                 }
                 seats.push(seat.clone());
-                if ticket.gift.is_some() {
+                if ticket.transferred.is_some() {
                     self.add_note(localizer.t("org-refund-holders-told"));
                 }
             }
@@ -96,7 +96,7 @@ impl RefundReview {
         let localizer = &organizer.localizer;
         let selling = &organizer.app.selling;
         let sale = RemoteRecords::none().extension(selling, &item.order)?.package;
-        if sale.is_some_and(|sale| sale.is_series) && item.performance.has_seats() {
+        if sale.is_some_and(|sale| sale.is_fixed) && item.performance.has_seats() {
             self.add_note(localizer.with("org-refund-ends-subscription", "name", name));
         }
         for (_order, date) in added_date_bookings(&organizer.page_context, &item.order)? {

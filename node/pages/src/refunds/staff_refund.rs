@@ -28,7 +28,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/refund.html")]
+#[template(path = "refunds/staff/refund.html")]
 struct RefundPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -119,7 +119,7 @@ pub(crate) async fn show_refund_form(
     let is_review = fields.contains("review");
     let selection = if is_review { parse_refund_form(&organizer, &purchase, &mut form)? } else { None };
     let page = build_page(&organizer, &purchase, &details, &form, selection.as_ref())?;
-    if form.faulty.is_empty() { organizer.render(&page) } else { organizer.show_rejected_form(&form, &page) }
+    if form.errors.is_empty() { organizer.render(&page) } else { organizer.show_rejected_form(&form, &page) }
 }
 
 /// Issues the refund.
@@ -184,9 +184,9 @@ fn parse_refund_form(
     purchase: &PurchaseView<'_>,
     form: &mut FormState,
 ) -> Result<Option<RefundSelection>, Problem> {
-    let FormState { fields, faulty, .. } = form;
+    let FormState { fields, errors, .. } = form;
     if let Err(problem) = input::validate_reason(&fields.get("reason")) {
-        _ = faulty.add_from_problem(problem, first_pointer_segment);
+        _ = errors.add_from_problem(problem, first_pointer_segment);
     }
     let selection = if fields.get("what") == "remaining" {
         let remaining =
@@ -205,9 +205,9 @@ fn parse_refund_form(
         parse_selection(organizer, purchase, fields)
     };
     Ok(match selection {
-        Ok(selection) => faulty.is_empty().then_some(selection),
+        Ok(selection) => errors.is_empty().then_some(selection),
         Err((field, message)) => {
-            faulty.add(field, message);
+            errors.add(field, message);
             None
         }
     })
@@ -295,7 +295,7 @@ fn build_page(
     form: &FormState,
     selection: Option<&RefundSelection>,
 ) -> Result<RefundPage, Problem> {
-    let FormState { fields, faulty, .. } = form;
+    let FormState { fields, errors, .. } = form;
     let localizer = &organizer.localizer;
     let hall = organizer.app.selling.seat_map(&details.performance)?;
     let order = purchase.order();
@@ -365,7 +365,7 @@ fn build_page(
     let mut trail = organizer.order_breadcrumbs(details, &when);
     trail.push(Breadcrumb::new(here.clone(), localizer.t("org-order")));
     let names = ["what", "ticket", "refund_amount", "line_amount", "amount", "reason"];
-    let faults = names.into_iter().filter_map(|name| Some((name, faulty.message_for(name, localizer)?)));
+    let faults = names.into_iter().filter_map(|name| Some((name, errors.message_for(name, localizer)?)));
     Ok(RefundPage {
         frame: organizer.order_page_layout(),
         trail,

@@ -43,11 +43,11 @@ pub(super) fn time_options(texts: Texts, chosen: &str) -> Vec<ConditionOption> {
 
 /// Lists the usual values, and the chosen one if it is another.
 fn options<T: Copy + PartialEq + ToString>(
-    usual: &[T],
+    default: &[T],
     chosen: Option<T>,
     label: impl Fn(T) -> String,
 ) -> Vec<ConditionOption> {
-    let all = usual.iter().copied().chain(chosen.filter(|chosen| !usual.contains(chosen)));
+    let all = default.iter().copied().chain(chosen.filter(|chosen| !default.contains(chosen)));
     all.map(|value| ConditionOption {
         value: value.to_string(),
         name: label(value),

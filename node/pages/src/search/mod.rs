@@ -33,7 +33,7 @@ use super::site::error_pages::{ProblemView, UNKNOWN_LOCATION_MESSAGE};
 use super::site::page_context::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
-#[template(path = "search.html")]
+#[template(path = "search/search.html")]
 struct SearchPage {
     frame: PageLayout,
     /// The query as entered.
@@ -205,33 +205,33 @@ impl SearchForm {
     }
 
     /// Moves the conditions from the query text into their fields, where they can be edited or cleared.
-    fn with_parsed_filters(&self, told: &ParsedQueryBody, conditions: &ConditionsBody) -> Self {
+    fn with_parsed_filters(&self, parsed: &ParsedQueryBody, conditions: &ConditionsBody) -> Self {
         let mut form = self.clone();
-        let has_place = told.place.is_some() && self.place.trim().is_empty();
+        let has_place = parsed.place.is_some() && self.place.trim().is_empty();
         let has_condition =
             conditions.audience.is_some() || conditions.time_of_day.is_some() || conditions.available;
         if has_place
-            || told.from.is_some()
-            || told.price_max.is_some()
+            || parsed.from.is_some()
+            || parsed.price_max.is_some()
             || has_condition
             || conditions.needs_location
         {
-            form.q.clone_from(&told.text);
+            form.q.clone_from(&parsed.text);
         }
         form.audience = conditions.audience.clone().unwrap_or(form.audience);
         form.time_of_day = conditions.time_of_day.clone().unwrap_or(form.time_of_day);
         if conditions.available {
             form.available = "true".to_owned();
         }
-        match &told.place {
+        match &parsed.place {
             Some(place) if place.label.is_empty() => form.q = format!("{} nearby", form.q).trim().to_owned(),
             Some(place) => form.place.clone_from(&place.label),
             None => {}
         }
-        if let Some((zone, days)) = parsed_date_range(told) {
+        if let Some((zone, days)) = parsed_date_range(parsed) {
             [form.from, form.to] = days.map(|at| zone.to_datetime(at).date().to_string());
         }
-        if let Some(most) = &told.price_max {
+        if let Some(most) = &parsed.price_max {
             let digits = Currency::new(&most.currency).map_or(0, Currency::minor_digits);
             let unit = 10_u64.pow(digits);
             let shown = if most.amount.is_multiple_of(unit) { 0 } else { digits as usize };
@@ -517,17 +517,17 @@ fn radius_steps_km(texts: Texts, country: &str) -> [f64; 6] {
 }
 
 /// Returns the time zone of the parsed date range, and an instant on its first and last day.
-fn parsed_date_range(told: &ParsedQueryBody) -> Option<(TimeZone, [Timestamp; 2])> {
-    let zone = told.zone.as_ref().and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
-    let from: Timestamp = told.from.as_ref()?.parse().ok()?;
-    let to: Timestamp = told.to.as_ref()?.parse().ok()?;
+fn parsed_date_range(parsed: &ParsedQueryBody) -> Option<(TimeZone, [Timestamp; 2])> {
+    let zone = parsed.zone.as_ref().and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
+    let from: Timestamp = parsed.from.as_ref()?.parse().ok()?;
+    let to: Timestamp = parsed.to.as_ref()?.parse().ok()?;
     Some((zone, [from, to.checked_sub(PAST_MIDNIGHT_MARGIN).ok()?.max(from)]))
 }
 
 /// Returns a short label for each filter parsed from the query.
-fn parsed_filter_labels(texts: Texts, told: &ParsedQueryBody, now_ms: u64) -> Vec<String> {
+fn parsed_filter_labels(texts: Texts, parsed: &ParsedQueryBody, now_ms: u64) -> Vec<String> {
     let mut words = Vec::new();
-    if let Some(place) = &told.place {
+    if let Some(place) = &parsed.place {
         let near_you = texts.t("near-you");
         let label = if place.label.is_empty() { &*near_you } else { &place.label };
         let distance = texts.distance(place.radius_km, place.country.as_deref().unwrap_or_default());
@@ -537,12 +537,12 @@ fn parsed_filter_labels(texts: Texts, told: &ParsedQueryBody, now_ms: u64) -> Ve
             label.to_owned()
         });
     }
-    if let Some((zone, days)) = parsed_date_range(told) {
+    if let Some((zone, days)) = parsed_date_range(parsed) {
         let [from, to] = days
             .map(|at| texts.format_time(u64::try_from(at.as_millisecond()).unwrap_or(0), &zone, now_ms).date);
         words.push(if from == to { from } else { texts.with2("day-to-day", "from", from, "to", to) });
     }
-    if let Some(most) = &told.price_max
+    if let Some(most) = &parsed.price_max
         && let Ok(currency) = most.currency.parse()
     {
         let amount = i64::try_from(most.amount).unwrap_or(i64::MAX);

@@ -31,7 +31,7 @@ pub(super) struct CardOptions {
 }
 
 pub(super) struct ResultCard {
-    pub(super) picture: Option<ImageView>,
+    pub(super) image: Option<ImageView>,
     pub(super) is_promoted: bool,
     pub(super) class: &'static str,
     pub(super) href: String,
@@ -68,7 +68,7 @@ impl ResultCard {
         let now_ms = options.now_ms;
         let event =
             item.id.parse().ok().and_then(|id| catalog.event(id)).filter(|_event| item.class == "event");
-        let picture = match item.class {
+        let image = match item.class {
             "event" => event.map(|event| ImageView::poster(event)),
             "venue" => {
                 item.id.parse().ok().and_then(|id| Some(ImageView::venue_backdrop(catalog.venue(id)?)))
@@ -110,7 +110,7 @@ impl ResultCard {
         let rating = item.rating.as_ref().and_then(|rating| rating.mean);
         Self {
             class: item.class,
-            picture,
+            image,
             is_promoted: item.is_promoted,
             kind: type_label(texts, "kind", item.kind),
             age_rating: event.map_or_else(String::new, |event| event.facts.age_rating.clone()),

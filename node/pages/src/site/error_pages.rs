@@ -164,7 +164,7 @@ fn translate_search_error(texts: Texts, words: &str) -> ProblemText {
 }
 
 #[derive(Template)]
-#[template(path = "error.html")]
+#[template(path = "site/error.html")]
 struct ErrorPage {
     frame: PageLayout,
     status: u16,

@@ -6,13 +6,13 @@ use askama::Template;
 use super::page_context::PageLayout;
 
 #[derive(Template)]
-#[template(path = "layout/header.html")]
+#[template(path = "site/layout/header.html")]
 pub(crate) struct Header<'a> {
     frame: &'a PageLayout,
 }
 
 #[derive(Template)]
-#[template(path = "layout/footer.html")]
+#[template(path = "site/layout/footer.html")]
 pub(crate) struct Footer<'a> {
     frame: &'a PageLayout,
 }

@@ -106,7 +106,7 @@ fn has_placeholder(path: &Path) -> bool {
 }
 
 #[derive(Template)]
-#[template(path = "seller.html")]
+#[template(path = "site/seller.html")]
 struct LegalPage {
     frame: PageLayout,
     title: String,
@@ -118,7 +118,7 @@ struct LegalPage {
 }
 
 #[derive(Template)]
-#[template(path = "organization.html")]
+#[template(path = "site/organization.html")]
 struct OrganizationPage {
     frame: PageLayout,
     brand: Brand,
@@ -215,12 +215,12 @@ mod tests {
         );
         assert_eq!(none[3..], ["terms.md", "privacy.md", "imprint.md"]);
         let folder = std::env::temp_dir().join("marquee-no-such-folder");
-        let told = Seller {
+        let reported = Seller {
             name: "A".into(),
             address: "B".into(),
             email: "c@d.example".into(),
             pages: Some(folder),
         };
-        assert_eq!(missing_settings(&told), ["terms.md", "privacy.md", "imprint.md"]);
+        assert_eq!(missing_settings(&reported), ["terms.md", "privacy.md", "imprint.md"]);
     }
 }

@@ -108,7 +108,7 @@ pub(crate) struct PageLayout {
     /// Whether the host serves the forms that change an account. A seller's host does not.
     pub(crate) has_account_forms: bool,
     /// Whether the visitor has a notifications page.
-    pub(crate) is_told: bool,
+    pub(crate) has_notifications: bool,
     /// Account id of an organizer, to tell apart organizers who share a browser.
     pub(crate) person: Option<String>,
     /// Whether there are other nodes to fail over to.
@@ -297,7 +297,7 @@ impl PageContext {
             csrf: self.csrf.clone(),
             signed_in: self.caller.claims().is_some(),
             has_account_forms: self.seller_host.is_none(),
-            is_told: self.seller_host.is_none()
+            has_notifications: self.seller_host.is_none()
                 && self.caller.claims().is_some()
                 && self.app.settings().cluster.mail.is_enabled(),
             person: organizer.map(|account| account.to_string()),

@@ -36,7 +36,7 @@ const COLOR_PAIRS: [(&str, &str); 16] = [
 ];
 
 #[derive(Template)]
-#[template(path = "styleguide.html")]
+#[template(path = "site/styleguide.html")]
 struct StyleGuidePage {
     frame: PageLayout,
     swatches: Vec<Swatch>,

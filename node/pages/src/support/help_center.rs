@@ -30,7 +30,7 @@ const VENUE_TIMEOUT: Duration = Duration::from_secs(1);
 const PAST_BOOKING_GRACE_MS: u64 = 24 * 3_600_000;
 
 #[derive(Template)]
-#[template(path = "help.html")]
+#[template(path = "support/help.html")]
 struct HelpPage {
     frame: PageLayout,
     words: String,
@@ -71,7 +71,7 @@ impl BookingAction {
 }
 
 #[derive(Template)]
-#[template(path = "article.html")]
+#[template(path = "support/article.html")]
 struct ArticlePage {
     frame: PageLayout,
     title: String,

@@ -40,7 +40,7 @@ pub(crate) struct NameField {
 }
 
 #[derive(Template)]
-#[template(path = "attendees.html")]
+#[template(path = "tickets/attendees.html")]
 struct AttendeesPage {
     frame: PageLayout,
     back: String,

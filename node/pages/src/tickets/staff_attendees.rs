@@ -19,7 +19,7 @@ use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
 use crate::tickets::attendees::{ticket_label, ticket_names};
 
 #[derive(Template)]
-#[template(path = "organizer/attendees.html")]
+#[template(path = "tickets/staff/attendees.html")]
 struct AttendeesPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -99,10 +99,10 @@ pub(crate) fn describe_recipient(texts: Texts, ticket: &Ticket, role: Option<Tic
     let shown = |name: &str, email: &str| {
         if sees_addresses && !email.is_empty() { format!("{name} ({email})") } else { name.to_owned() }
     };
-    match (&ticket.offered, &ticket.gift) {
+    match (&ticket.offered, &ticket.transferred) {
         (Some(to), None) => Some(texts.with("offered-to", "name", shown(&to.name, &to.email))),
-        (_, Some(gift)) => {
-            Some(texts.with("given-to", "holder", shown(&gift.holder.name, &gift.holder.email)))
+        (_, Some(transferred)) => {
+            Some(texts.with("given-to", "holder", shown(&transferred.holder.name, &transferred.holder.email)))
         }
         (None, None) => None,
     }

@@ -44,7 +44,7 @@ use crate::transfers::buyer_transfer::{TransferControls, TransferForm};
 
 /// The ticket page for its holder.
 #[derive(Template)]
-#[template(path = "ticket.html")]
+#[template(path = "transfers/ticket.html")]
 struct TicketPage {
     frame: PageLayout,
     id: String,
@@ -68,7 +68,7 @@ struct TicketPage {
 
 /// The page on which the recipient accepts a transfer.
 #[derive(Template)]
-#[template(path = "ticket_offer.html")]
+#[template(path = "transfers/ticket_offer.html")]
 struct AcceptTransferPage {
     frame: PageLayout,
     here: String,
@@ -86,7 +86,7 @@ struct AcceptTransferPage {
 
 /// The page for a link that is no longer valid.
 #[derive(Template)]
-#[template(path = "ticket_over.html")]
+#[template(path = "transfers/ticket_over.html")]
 struct ExpiredLinkPage {
     frame: PageLayout,
 }
@@ -158,8 +158,8 @@ impl LoadedTicket {
         let texts = page_context.texts();
         let hall_name = distinct_hall_name(details);
         let venue = format_venue(details);
-        let giver = match (&ticket.offered, &ticket.gift) {
-            (None, Some(gift)) => &gift.from,
+        let giver = match (&ticket.offered, &ticket.transferred) {
+            (None, Some(transferred)) => &transferred.from,
             (Some(_), _) | (None, None) => order.holder(ticket),
         };
         let when = |at_ms| texts.format_time(at_ms, &details.zone, page_context.app.now_ms());
@@ -202,7 +202,7 @@ pub(crate) async fn show_ticket(
         return move_token_to_cookie(&page_context, id, loaded.as_ref(), role, &key);
     }
     match (loaded, role) {
-        (Some(loaded), Some(TicketRole::Holder)) if loaded.ticket().gift.is_some() => {
+        (Some(loaded), Some(TicketRole::Holder)) if loaded.ticket().transferred.is_some() => {
             page_context.render(&build_ticket_page(&page_context, &loaded, None)?)
         }
         (Some(loaded), Some(TicketRole::Invited)) => page_context
@@ -261,7 +261,7 @@ fn build_ticket_page(
     let hall = selling.seat_map(&details.performance)?;
     let id = order.id.ticket(*index);
     let here = format!("/tickets/{id}");
-    let guest = ticket.gift.as_ref().filter(|gift| gift.holder.account.is_none());
+    let guest = ticket.transferred.as_ref().filter(|transferred| transferred.holder.account.is_none());
     let code = selling.ticket_code(order, *index, &details.performance, &page_context.credentials());
     let texts = page_context.texts();
     let door = selling.door_status(order)?;
@@ -294,7 +294,7 @@ fn build_ticket_page(
         ),
         allows_transfers: !selling.ticket_policy(order.event).forbids_transfers,
         attendee: RemoteRecords::none().attendees(selling, order)?.get(position).map(str::to_owned),
-        guest_link: guest.map(|gift| body::ticket_link(id, &guest_tokens::encode(gift.secret))),
+        guest_link: guest.map(|transferred| body::ticket_link(id, &guest_tokens::encode(transferred.secret))),
         here,
     })
 }

@@ -24,7 +24,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/transfer.html")]
+#[template(path = "transfers/staff/transfer.html")]
 struct TransferPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -141,7 +141,7 @@ impl TransferPage {
         for ((index, ticket), seat) in order.valid_tickets().zip(seats) {
             // The cast is safe: an order has at most 200 tickets.
             let id = order.id.ticket(index as u8);
-            if let (Some(to), None) = (&ticket.offered, &ticket.gift) {
+            if let (Some(to), None) = (&ticket.offered, &ticket.transferred) {
                 let link = staff_offer_token(order, index as u8)
                     .map(|token| ticket_link(id, &guest_tokens::encode(token)));
                 self.pending.push(PendingTransfer {
@@ -187,7 +187,7 @@ impl TransferPage {
 /// take the ticket without appearing in the order's history.
 fn staff_offer_token(order: &Order, index: u8) -> Option<Secret> {
     let offers =
-        order.remarks().filter(|(_at_ms, remark)| remark.deed == OrderAction::TransferOffered(index));
+        order.remarks().filter(|(_at_ms, remark)| remark.action == OrderAction::TransferOffered(index));
     let (_at_ms, latest) = offers.last()?;
     latest.by.and_then(|_staff| transfer_token(order, index))
 }

@@ -60,7 +60,7 @@ pub(crate) const STATE_MESSAGES: [(&str, &str); 7] = [
 ];
 
 #[derive(Template)]
-#[template(path = "waiting_room.html")]
+#[template(path = "waiting_room/waiting_room.html")]
 struct WaitingPage {
     frame: PageLayout,
     id: String,

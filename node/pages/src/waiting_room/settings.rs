@@ -27,7 +27,7 @@ use crate::waiting_room::queue::STATE_MESSAGES;
 const NEIGHBORS_MAX: usize = 50;
 
 #[derive(Template)]
-#[template(path = "organizer/waiting_room.html")]
+#[template(path = "waiting_room/staff/waiting_room.html")]
 struct RoomPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

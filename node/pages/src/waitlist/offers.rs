@@ -25,7 +25,7 @@ use crate::site::page_context::{PageContext, PageLayout, PostedForm, redirect_to
 use crate::waitlist::party_form::PartyForm;
 
 #[derive(Template)]
-#[template(path = "waitlist.html")]
+#[template(path = "waitlist/waitlist.html")]
 struct WaitlistPage {
     frame: PageLayout,
     heading: String,

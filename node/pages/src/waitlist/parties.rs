@@ -24,7 +24,7 @@ const PAGE_SIZE: usize = 50;
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Template)]
-#[template(path = "organizer/waitlist.html")]
+#[template(path = "waitlist/staff/waitlist.html")]
 struct WaitlistPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

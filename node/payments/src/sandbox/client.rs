@@ -122,11 +122,11 @@ impl Client {
         }
         // An older sandbox has fewer routes, and responds to unknown ones without an error body.
         let is_unknown = matches!(answer.status, StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED);
-        let told = answer.json();
-        if is_unknown && told.is_err() {
+        let reported = answer.json();
+        if is_unknown && reported.is_err() {
             return Err(GatewayError::refused("not_found", format!("there is no {path}")));
         }
-        let ErrorBody { error: ErrorDetail { code, message } } = told?;
+        let ErrorBody { error: ErrorDetail { code, message } } = reported?;
         match answer.status {
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => Err(GatewayError::Unauthorized { message }),
             _ => Err(GatewayError::Refused { code, message }),

@@ -451,8 +451,8 @@ async fn manual_refunds_and_disputes_are_delivered_and_listed() {
     };
     act("refund", json!({"amount_minor": 700})).await;
     act("dispute", json!({"status": "open"})).await;
-    let told = rig.collect_events(2).await;
-    let EventKind::Dispute(dispute) = &told[1].kind else { panic!("{told:?}") };
+    let reported = rig.collect_events(2).await;
+    let EventKind::Dispute(dispute) = &reported[1].kind else { panic!("{reported:?}") };
     assert_eq!((&dispute.intent, dispute.status), (&paid.id, DisputeStatus::Open));
     act("dispute", json!({"status": "won"})).await;
     assert_eq!(rig.client.dispute(dispute.id.clone()).await.unwrap().status, DisputeStatus::Won);

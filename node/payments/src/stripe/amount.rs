@@ -141,7 +141,7 @@ mod tests {
 
     #[test]
     fn prices_outside_stripe_limits_are_rejected() {
-        for (minor, currency, told) in [
+        for (minor, currency, expected) in [
             (0, "EUR", ""),
             (50, "EUR", ""),
             (30, "EUR", "minimum charge is EUR 0.50"),
@@ -155,7 +155,7 @@ mod tests {
         ] {
             let found = check_price(minor, currency).err().unwrap_or_default();
             assert!(
-                found.contains(told) && found.is_empty() == told.is_empty(),
+                found.contains(expected) && found.is_empty() == expected.is_empty(),
                 "{minor} {currency}: {found}"
             );
         }

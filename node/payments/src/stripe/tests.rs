@@ -421,9 +421,9 @@ fn form_amount_matches_charge_amount() {
     options.publishable_key = Some("pk_test_1".to_owned());
     let stripe = Stripe::new(&options).unwrap();
     let form = |minor, currency: &str| stripe.form(&Money { minor, currency: currency.into() });
-    let told = |form: PaymentForm| (form.key, form.amount, form.currency);
-    assert_eq!(form(2_500, "EUR").map(told), Some(("pk_test_1".into(), 2_500, "eur".into())));
-    assert_eq!(form(500, "ISK").map(told), Some(("pk_test_1".into(), 50_000, "isk".into())));
+    let reported = |form: PaymentForm| (form.key, form.amount, form.currency);
+    assert_eq!(form(2_500, "EUR").map(reported), Some(("pk_test_1".into(), 2_500, "eur".into())));
+    assert_eq!(form(500, "ISK").map(reported), Some(("pk_test_1".into(), 50_000, "isk".into())));
     assert_eq!(form(5_124, "KWD"), None, "an amount that cannot be charged has no form");
 }
 
@@ -464,10 +464,10 @@ async fn events_are_paginated() {
 #[tokio::test]
 async fn domain_registration_reports_wallet_status() {
     let replay = MockStripe::start().await;
-    let told = replay.stripe.register_domain("tickets.example.com".to_owned()).await.unwrap();
+    let reported = replay.stripe.register_domain("tickets.example.com".to_owned()).await.unwrap();
     let missing = "The domain association file was not found.".to_owned();
     let wallets = vec![("Apple Pay", Err(missing)), ("Google Pay", Ok(())), ("Link", Ok(()))];
-    assert_eq!(told, DomainStatus { domain: "tickets.example.com".to_owned(), wallets });
+    assert_eq!(reported, DomainStatus { domain: "tickets.example.com".to_owned(), wallets });
 }
 
 #[tokio::test]

@@ -83,7 +83,7 @@ impl ArtworkSubject<'_> {
     }
 
     fn select_motif(&self) -> DrawMotifFn {
-        let usual: &[DrawMotifFn] = match self.kind {
+        let default: &[DrawMotifFn] = match self.kind {
             // Ignore title keywords, because teams are named after lakes and cities.
             "sport" | "stadium" | "arena" => return draw_running_track,
             "movie" => &[draw_skyline, draw_arches, draw_mountains, draw_ribbons, draw_forest],
@@ -105,7 +105,8 @@ impl ArtworkSubject<'_> {
             let is_it = |known: &str| word == known || word.strip_suffix('s') == Some(known);
             MOTIF_KEYWORDS.iter().find(|(words, _motif)| words.split(' ').any(is_it))
         });
-        themed.map_or_else(|| usual[self.index_from_title("motif", usual.len())], |(_words, motif)| *motif)
+        themed
+            .map_or_else(|| default[self.index_from_title("motif", default.len())], |(_words, motif)| *motif)
     }
 
     /// Picks an index below `count` by hashing the title.

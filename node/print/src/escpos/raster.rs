@@ -31,7 +31,7 @@ pub(super) fn rasterize_label_value(
     let mut commands = Vec::new();
     for nth in 0..skipped + values.len() {
         let mut mask = Mask::new(LINE_WIDTH_DOTS as u32, height.into())
-            .ok_or_else(|| PrintError::Picture("a line has no height".to_owned()))?;
+            .ok_or_else(|| PrintError::Image("a line has no height".to_owned()))?;
         if let Some(line) = words.get(nth) {
             draw_text(&mut mask, &style, 0.0, line);
         }

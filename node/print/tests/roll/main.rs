@@ -116,9 +116,9 @@ fn non_latin_names_are_rasterized_and_right_aligned() {
         seen.push(rows);
     }
     let rows = seen.concat();
-    let picture = [format!("P4 504 {}\n", rows.len()).into_bytes(), rows.concat()].concat();
+    let image = [format!("P4 504 {}\n", rows.len()).into_bytes(), rows.concat()].concat();
     // Saved for visual inspection.
-    std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/names.pbm"), picture).unwrap();
+    std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/names.pbm"), image).unwrap();
 }
 
 #[test]

@@ -43,7 +43,7 @@ pub struct BackupSource {
     /// The network to the nodes that hold the other groups. `None` for a standalone node.
     pub net: Option<Arc<ClusterNetwork>>,
     /// The node's image files.
-    pub pictures: Arc<ImageStore>,
+    pub images: Arc<ImageStore>,
     /// The node's key directory.
     pub keys: KeyFolder,
     /// The current time, in Unix milliseconds.
@@ -138,7 +138,7 @@ fn copy_all(source: &BackupSource, out: &RecordSender) -> Result<(), CopyError> 
     }
     // A confined box office copies only the image files that it has.
     let is_confined = source.net.as_ref().is_some_and(|net| net.belonging.is_confined());
-    let referenced = || if is_confined { BTreeSet::new() } else { source.pictures.referenced_hashes() };
+    let referenced = || if is_confined { BTreeSet::new() } else { source.images.referenced_hashes() };
     let mut images = referenced();
     let (cluster, members, groups) =
         source.cluster.clone().map_or_else(Default::default, |(cluster, members, _known)| {
@@ -166,7 +166,7 @@ fn copy_all(source: &BackupSource, out: &RecordSender) -> Result<(), CopyError> 
     }
     // The cached catalog may have lagged behind the snapshots.
     images.extend(referenced());
-    coverage.images_missing = copy_images(&source.pictures, images, out)?;
+    coverage.images_missing = copy_images(&source.images, images, out)?;
     out.send(&BackupRecord::Coverage(coverage))?;
     out.send(&BackupRecord::End)
 }
@@ -200,7 +200,7 @@ fn copy_images(
         let Ok(hash) = file.name.parse::<ImageHash>() else { continue };
         match store.masters().read(&file.name) {
             Ok(Some(master)) => {
-                out.send(&BackupRecord::Picture(master.into()))?;
+                out.send(&BackupRecord::Image(master.into()))?;
                 wanted.remove(&hash);
             }
             Ok(None) => {}
@@ -218,7 +218,7 @@ fn copy_images(
             .runtime
             .spawn(async move { tokio::time::timeout(IMAGE_FETCH_TIMEOUT, store.load_master(hash)).await });
         if let Ok(Ok(Some(master))) = out.runtime.block_on(fetching) {
-            out.send(&BackupRecord::Picture(master))?;
+            out.send(&BackupRecord::Image(master))?;
         } else {
             tracing::warn!(%hash, "the backup omits an image that no node could supply");
             missing += 1;

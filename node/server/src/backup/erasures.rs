@@ -19,7 +19,7 @@ use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AccountId, FatalError, OrderId, Request};
 use marquee_replication::{GroupId, Restoration};
 use marquee_state::accounts::{self, Account, Accounts, EmailAddress};
-use marquee_state::machine::{Command, RegisteredCommand as _, RegisteredPart as _};
+use marquee_state::machine::{Command, RegisteredCommand as _, RegisteredComponent as _};
 use marquee_state::messages::{self, MailboxId, MessageId, Messages};
 use marquee_state::organizations::{self, Organization, Organizations};
 use marquee_state::reviews::{self, Reviews};

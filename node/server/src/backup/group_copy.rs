@@ -112,7 +112,7 @@ impl GroupCopy {
         let mut applied = replica.group().watch_applied_index();
         let caught_up = async { applied.wait_for(|applied| *applied >= min_index).await.is_ok() };
         let is_caught_up = timeout(CATCH_UP_TIMEOUT, caught_up).await.unwrap_or(false);
-        if !is_caught_up || matches!(replica.group().metrics().standing, DivergenceStatus::Parted { .. }) {
+        if !is_caught_up || matches!(replica.group().metrics().standing, DivergenceStatus::Diverged { .. }) {
             return None;
         }
         let group = replica.id();

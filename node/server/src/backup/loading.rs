@@ -46,7 +46,7 @@ impl RestoreSource for BackupFolders<'_> {
                             group.finish(preamble.node, 0)?;
                         }
                     }
-                    BackupRecord::Picture(master) => target.write_image(master)?,
+                    BackupRecord::Image(master) => target.write_image(master)?,
                     BackupRecord::Beginning(_)
                     | BackupRecord::Group(_)
                     | BackupRecord::Coverage(_)

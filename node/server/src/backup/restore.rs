@@ -26,7 +26,7 @@ use marquee_state::backup::{BackupPreamble, GroupAudits};
 use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, NodeStatus};
 use marquee_state::keys::{KeyError, KeyFolder};
-use marquee_state::machine::{Answer, GroupStateMachine, RegisteredPart as _, Subscribers};
+use marquee_state::machine::{Answer, GroupStateMachine, RegisteredComponent as _, Subscribers};
 use marquee_state::rollback;
 use marquee_state::secret_files::SecretFiles;
 

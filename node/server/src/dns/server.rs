@@ -156,9 +156,9 @@ impl DatagramSocket {
     /// Receives datagrams, and returns their length, sender and local destination address.
     async fn receive(&self, buffer: &mut [u8]) -> io::Result<RecvMeta> {
         let read = || {
-            let mut told = [RecvMeta::default()];
-            self.state.recv((&self.socket).into(), &mut [IoSliceMut::new(buffer)], &mut told)?;
-            Ok(told[0])
+            let mut received = [RecvMeta::default()];
+            self.state.recv((&self.socket).into(), &mut [IoSliceMut::new(buffer)], &mut received)?;
+            Ok(received[0])
         };
         self.socket.async_io(Interest::READABLE, read).await
     }

@@ -107,8 +107,8 @@ impl Zone {
         } else {
             name_servers.iter().map(|server| parse_name(server.as_str())).collect::<Result<_, _>>()?
         };
-        let usual_contact = format!("hostmaster.{zone}");
-        let contact = parse_name(contact.as_ref().map_or(usual_contact.as_str(), DomainName::as_str))?;
+        let default_contact = format!("hostmaster.{zone}");
+        let contact = parse_name(contact.as_ref().map_or(default_contact.as_str(), DomainName::as_str))?;
         // Configuration validation limits the TTL.
         let ttl_seconds = u32::try_from(ttl.as_secs()).unwrap_or(u32::MAX);
         // `name_servers` is never empty, so the fallback is not used.

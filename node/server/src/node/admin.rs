@@ -57,7 +57,7 @@ pub fn backup_source(app: &App) -> Result<BackupSource, KeyError> {
         cluster: app.net.as_ref().map(cluster),
         replicas: context.replicas(),
         net: app.net.clone(),
-        pictures: Arc::clone(&app.pictures.store),
+        images: Arc::clone(&app.images.store),
         keys: KeyFolder::open(&app.settings.storage.data_dir)?.with_files(&context.secret_files()),
         now_ms: app.replica.now_ms(),
     })

@@ -219,7 +219,7 @@ impl Node {
             net.clone(),
             tokens.lifetime(),
         );
-        let pictures = ImageStore::open(&options, Arc::clone(&context), net.clone());
+        let images = ImageStore::open(&options, Arc::clone(&context), net.clone());
         if let Some(net) = &net {
             net.announce_assets(marquee_pages::site::asset_bundle());
         }
@@ -236,7 +236,7 @@ impl Node {
             drawn_halls: HallLayoutCache::default(),
             pages: PageCache::default(),
             api_key_tokens: ApiKeyTokenCache::default(),
-            pictures: ImageService::new(Arc::clone(&pictures), None),
+            images: ImageService::new(Arc::clone(&images), None),
             finder: Arc::clone(&finder),
             tokens,
             passwords,
@@ -351,7 +351,7 @@ impl Node {
             indexer::run_yielding_indexer(&context.workers, &context.load, finder, clock, stopping).await
         });
         let upkeep =
-            run_supervised(&front.app, "image-upkeep", move || Arc::clone(&pictures).run_maintenance());
+            run_supervised(&front.app, "image-upkeep", move || Arc::clone(&images).run_maintenance());
         let upkeep = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(upkeep));
         let context = Arc::clone(front.app.replica.context());
         let sheds = shared.settings.limits.load_shedding;

@@ -131,7 +131,7 @@ pub(super) fn install_providers(
     }
     let webhooks = &settings.cluster.webhooks;
     let policy = allowed_destinations(webhooks.receivers);
-    node.pictures.set_downloader(policy.map(|policy| Downloader::new(policy, webhooks.timeout)));
+    node.images.set_downloader(policy.map(|policy| Downloader::new(policy, webhooks.timeout)));
     let is_stripe = clients.gateway_kind == Some(GatewayKind::Stripe);
     context.replace_price_validator(is_stripe.then_some::<PriceValidator>(stripe::check_price));
     let mut clients = clients.clone();

@@ -129,9 +129,9 @@ pub async fn remove_lost_nodes(replica: Replica, lost: BTreeSet<NodeId>) {
 /// hint.
 #[compile_once]
 pub async fn follow_leader_hints(gossip: Gossip, home_client: Arc<LeaderClient>) {
-    let mut told = gossip.watch_values();
+    let mut reported = gossip.watch_values();
     loop {
-        let nodes = told.borrow_and_update().clone();
+        let nodes = reported.borrow_and_update().clone();
         for (node, said) in nodes.iter() {
             for (key, value) in said {
                 let group = key.strip_prefix("home/g").and_then(|group| group.parse().ok());
@@ -141,7 +141,7 @@ pub async fn follow_leader_hints(gossip: Gossip, home_client: Arc<LeaderClient>)
                 }
             }
         }
-        if told.changed().await.is_err() {
+        if reported.changed().await.is_err() {
             return;
         }
     }

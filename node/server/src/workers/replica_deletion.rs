@@ -14,7 +14,7 @@ use marquee_state::directory::DIRECTORY_GROUP;
 pub(crate) fn record_divergence(data_dir: &Path, group: GroupId, status: DivergenceStatus) -> io::Result<()> {
     let path = divergence_marker(data_dir, group);
     match (status, path.try_exists()?) {
-        (DivergenceStatus::Parted { .. } | DivergenceStatus::NoMajority { .. }, false) => {
+        (DivergenceStatus::Diverged { .. } | DivergenceStatus::NoMajority { .. }, false) => {
             fs::write(path, [])?;
             fs::File::open(data_dir)?.sync_all()
         }
@@ -28,7 +28,7 @@ pub(crate) fn record_divergence(data_dir: &Path, group: GroupId, status: Diverge
 /// cluster's first group, which has none of it.
 pub fn keep_standalone_data(data_dir: &Path) -> io::Result<()> {
     if data_dir.join("state.redb").try_exists()? {
-        record_divergence(data_dir, DIRECTORY_GROUP, DivergenceStatus::Parted { since: 0 })?;
+        record_divergence(data_dir, DIRECTORY_GROUP, DivergenceStatus::Diverged { since: 0 })?;
     }
     Ok(())
 }
@@ -81,7 +81,7 @@ mod tests {
         let group = GroupId(2);
         for (status, expected) in [
             (DivergenceStatus::Agrees { upto: 5 }, false),
-            (DivergenceStatus::Parted { since: 6 }, true),
+            (DivergenceStatus::Diverged { since: 6 }, true),
             (DivergenceStatus::Agrees { upto: 0 }, true),
             (DivergenceStatus::Agrees { upto: 7 }, false),
         ] {

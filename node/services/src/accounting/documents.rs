@@ -123,7 +123,7 @@ impl SalesService {
     #[compile_once]
     pub(crate) async fn invoice_till_sale(&self, till: TillId, number: u64) -> Result<(), Failure> {
         let receipt = self.0.replica.snapshot()?.ledger()?.till_receipt(till, number)?;
-        if let Some(ReceiptEvent::Traded { sold: Some(sold), .. }) =
+        if let Some(ReceiptEvent::Transacted { sold: Some(sold), .. }) =
             receipt.map(|(receipt, _annotations)| receipt.event)
         {
             self.invoice_new_order(sold.order).await;
@@ -157,7 +157,7 @@ impl SalesService {
                 .organizations()
                 .get(seller)
                 .is_some_and(|record| !record.profile.legal_name.is_empty());
-            (catalog.organizations().extension(seller).invoicing.clone(), has_legal_name)
+            (catalog.organizations().supplement(seller).invoicing.clone(), has_legal_name)
         };
         let mut request = InvoiceRequest::new(mode, document, settings);
         request.has_legal_name = has_legal_name;
@@ -180,7 +180,7 @@ impl SalesService {
             order.lines().iter().any(|line| line.kind == LineKind::Donation && Some(&line.name) == cause)
         });
         if is_current {
-            catalog.performance_extension(order.performance).donation_note.clone()
+            catalog.performance_supplement(order.performance).donation_note.clone()
         } else {
             String::new()
         }
@@ -190,7 +190,7 @@ impl SalesService {
     #[must_use]
     pub fn tax_descriptions(&self, details: &PerformanceDetails) -> Vec<TaxDescription> {
         let seller = OrganizationId::from_owner(details.event.stamp.owner);
-        self.0.replica.catalog_cache().read().organizations().extension(seller).invoicing.taxes.clone()
+        self.0.replica.catalog_cache().read().organizations().supplement(seller).invoicing.taxes.clone()
     }
 
     /// See [`Reader::document_details`].

@@ -128,7 +128,7 @@ impl AccountService<'_> {
     /// Sets a new password, ends all sessions, and returns the address that was kept.
     ///
     /// # Errors
-    /// [`Error::LinkOver`], [`Error::UnfitPassword`].
+    /// [`Error::LinkOver`], [`Error::InvalidPassword`].
     #[compile_once]
     pub async fn revert_email_change(
         &self,

@@ -72,7 +72,7 @@ pub enum Error {
     Refused(#[from] Refusal),
     /// The password does not meet the requirements.
     #[error(transparent)]
-    UnfitPassword(#[from] InvalidPassword),
+    InvalidPassword(#[from] InvalidPassword),
     /// No account matches this e-mail address and password.
     #[error("the e-mail address or the password is wrong")]
     CredentialsWrong,
@@ -172,7 +172,7 @@ pub struct SessionTokens {
 /// account.
 ///
 /// # Errors
-/// [`Refusal::EmailTaken`] if the e-mail address is in use; [`Error::UnfitPassword`].
+/// [`Refusal::EmailTaken`] if the e-mail address is in use; [`Error::InvalidPassword`].
 #[compile_once]
 pub async fn create_account(
     replica: &Replica,
@@ -422,7 +422,7 @@ impl<'a> AccountService<'a> {
     /// address, the current address is notified and the new one takes effect after verification.
     ///
     /// # Errors
-    /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::UnfitPassword`]; [`Refusal::Stale`] and
+    /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::InvalidPassword`]; [`Refusal::Stale`] and
     /// [`Refusal::EmailTaken`].
     #[compile_once]
     pub async fn update(
@@ -520,7 +520,7 @@ impl<'a> AccountService<'a> {
     /// Returns that address.
     ///
     /// # Errors
-    /// [`Error::LinkOver`], [`Error::UnfitPassword`].
+    /// [`Error::LinkOver`], [`Error::InvalidPassword`].
     pub async fn reset_password(
         &self,
         link: Option<AccountLink>,

@@ -136,7 +136,7 @@ async fn store(
     key: Option<RequestKey>,
     office: OfficeId,
     name: String,
-    duty: OfficeRole,
+    role: OfficeRole,
     permissions: ClerkPermissions,
     invitation: Option<Secret>,
 ) -> Result<(u64, Option<AccountId>), Problem> {
@@ -157,9 +157,9 @@ async fn store(
             remove(replica, office, member.number).await?;
         }
     }
-    let detail = format!("added {} \"{name}\"", role_name(&duty));
-    let can_sell = !matches!(duty, OfficeRole::Scanner { .. });
-    let command = MemberCommand::Enrol { name, duty, invitation: invitation.map(hash_secret), permissions };
+    let detail = format!("added {} \"{name}\"", role_name(&role));
+    let can_sell = !matches!(role, OfficeRole::Scanner { .. });
+    let command = MemberCommand::Enrol { name, role, invitation: invitation.map(hash_secret), permissions };
     let command = Command::WithCreator { office, command, creator, team_version };
     let result = replica.submit(key, command).await?.result?;
     let Outcome::Office(outcome) = result else {
@@ -174,8 +174,8 @@ async fn store(
     Ok((number, origin.map(|(creator, _version)| creator)))
 }
 
-pub(crate) const fn role_name(duty: &OfficeRole) -> &'static str {
-    match duty {
+pub(crate) const fn role_name(role: &OfficeRole) -> &'static str {
+    match role {
         OfficeRole::Clerk { .. } => "clerk",
         OfficeRole::Scanner { .. } => "scanner",
         OfficeRole::Reseller => "reseller",
@@ -188,11 +188,11 @@ pub async fn add(
     key: Option<RequestKey>,
     office: OfficeId,
     name: String,
-    duty: OfficeRole,
+    role: OfficeRole,
     permissions: ClerkPermissions,
     invitation: Option<Secret>,
 ) -> Result<u64, SalesError> {
-    let enrol = MemberCommand::Enrol { name, duty, invitation: invitation.map(hash_secret), permissions };
+    let enrol = MemberCommand::Enrol { name, role, invitation: invitation.map(hash_secret), permissions };
     let outcome = submit_action(replica, key, office, OfficeCommand::Member(enrol)).await?;
     let Some(OfficeOutcome::Member(number)) = outcome else { return Err(unexpected_outcome(&outcome)) };
     Ok(number)

@@ -8,7 +8,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::box_office::phone_orders::{PaymentLinkRequest, PhoneOrder};
 use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::{BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::box_office::till_basket::{BasketSale, BasketTransaction, TillBasket};
 use marquee_ledger::command::Secret;
 use marquee_ledger::packages::{Renewal, RenewalStatus};
 use marquee_ledger::{Command, HoldId, OfficeId, Outcome, PackageId, RenewalId, RequestKey};
@@ -77,7 +77,7 @@ pub async fn send_basket_link(
     let BasketLinkRequest { mut sale, customer, expected, minutes, until_ms_before, secret } = request;
     clerk.pick_for_basket(key, customer.as_deref(), &mut sale).await?;
     let to = parse_recipient(&sale.buyer.email)?;
-    let transaction = BasketTrade::PaymentLink { sale, minutes, until_ms_before };
+    let transaction = BasketTransaction::PaymentLink { sale, minutes, until_ms_before };
     let mut basket = TillBasket::new(clerk.till, transaction, Tender::Card, secret, clerk.staff.name.clone());
     basket.expected = expected;
     let quotas = link_quotas(node, clerk.till.partition(), &to);

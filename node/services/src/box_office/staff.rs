@@ -79,7 +79,7 @@ pub(super) fn clerk_by_account(
     if !claims.roles.contains(Role::BoxOffice) {
         return Ok(None);
     }
-    let is_theirs = |member: &Member| matches!(member.duty, OfficeRole::Clerk { account, .. } if account == Some(claims.account));
+    let is_theirs = |member: &Member| matches!(member.role, OfficeRole::Clerk { account, .. } if account == Some(claims.account));
     find_active_member(replica, office, is_theirs)
 }
 
@@ -92,7 +92,7 @@ pub(super) async fn clerk_by_password(
     password: Password,
 ) -> Result<Member, accounts::Error> {
     let member = find_active_member(replica, office, |member| member.name.eq_ignore_ascii_case(name))?;
-    let hash = member.as_ref().and_then(|member| match &member.duty {
+    let hash = member.as_ref().and_then(|member| match &member.role {
         OfficeRole::Clerk { password, .. } => rmp_serde::from_slice(&password.as_ref()?.0).ok(),
         OfficeRole::Scanner { .. } | OfficeRole::Reseller => None,
     });

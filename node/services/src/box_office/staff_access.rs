@@ -136,7 +136,7 @@ pub(crate) fn authorize(
             staff::clerk_by_account(replica, office, claims)?
         }
     };
-    let may = |member: &Member| match member.duty {
+    let may = |member: &Member| match member.role {
         OfficeRole::Clerk { .. } => !matches!(work, StaffPermission::Reselling),
         OfficeRole::Scanner { may_search, .. } => {
             matches!(
@@ -152,5 +152,5 @@ pub(crate) fn authorize(
             "you are not allowed to do this at this box office; ask the venue's organizer for access",
         ));
     };
-    Ok(AuthorizedStaff { name: member.name, role: Some(member.duty), permissions: member.permissions })
+    Ok(AuthorizedStaff { name: member.name, role: Some(member.role), permissions: member.permissions })
 }

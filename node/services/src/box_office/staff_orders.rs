@@ -6,7 +6,7 @@ use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::customers::contact::ContactDetails;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_ledger::orders::order::PaymentStatus;
-use marquee_ledger::packages::MovableSeries;
+use marquee_ledger::packages::MovableSubscription;
 use marquee_ledger::pricing::{LineKind, OrderLine};
 use marquee_ledger::{BookingNumber, OfficeId, Order, OrderId, Refusal};
 use marquee_state::organizations::Resource;
@@ -69,7 +69,7 @@ pub struct CounterDetails {
     /// The further refunds that a till's settlement pays out, in minor units.
     pub owed_at_till: i64,
     /// The order's series, if its subscriber can move to other seats.
-    pub movable_series: Option<MovableSeries>,
+    pub movable_subscription: Option<MovableSubscription>,
 }
 
 impl StaffOrder {
@@ -95,7 +95,7 @@ impl StaffOrder {
                     code: disclosed.contains(&usize::from(index)).then(code).flatten(),
                 });
             }
-            Ok((tickets, ledger.door_note(&order)?, ledger.order_extension(order.id)?.taken_by))
+            Ok((tickets, ledger.door_note(&order)?, ledger.order_supplement(order.id)?.taken_by))
         })?;
         let return_amount = |tickets: &[usize]| -> Result<i64, Problem> {
             if order.awaits_transfer() {
@@ -157,9 +157,12 @@ impl StaffOrder {
             node.selling().purchase_view(&billed)?.due_at_till()
         };
         let is_named = !order.buyer.name.is_empty() || !order.buyer.email.is_empty();
-        let (movable_series, invoice, is_known) = read_ledger(replica, |ledger| {
-            let series =
-                if order.is_package() { ledger.movable_series(order.id, replica.clock_ms())? } else { None };
+        let (movable_subscription, invoice, is_known) = read_ledger(replica, |ledger| {
+            let series = if order.is_package() {
+                ledger.movable_subscription(order.id, replica.clock_ms())?
+            } else {
+                None
+            };
             let invoice = if self.invoice_due > 0 { ledger.current_document(billed.id)? } else { None };
             Ok((series, invoice, is_named && !ledger.is_erasure_requested(order)?))
         })?;
@@ -172,7 +175,7 @@ impl StaffOrder {
             invoice_recipient: invoice.map(|invoice| invoice.recipient),
             due_at_till,
             owed_at_till: purchase.owed_at_till(),
-            movable_series,
+            movable_subscription,
         })
     }
 }

@@ -30,7 +30,7 @@ pub async fn duplicate_event(
     // An operator's copy belongs to the seller too, because it refers to their price lists.
     let writer = CatalogWriter::new(context.replica().clone(), original.stamp.owner, grant.is_operator());
     let layer = terms_to_copy(&writer, source);
-    let images = &original.showcase.pictures;
+    let images = &original.showcase.images;
     let image_bytes = images.iter().map(|image| u64::from(image.bytes)).sum();
     writer.check_quotas(CatalogUsage { image_bytes, ..CatalogUsage::default() })?;
     let bytes = stored_size(&original.facts) + stored_size(images) + layer.as_deref().map_or(0, stored_size);
@@ -48,7 +48,7 @@ pub async fn duplicate_event(
     // All events belong to one group, which therefore has the files already.
     for (nth, image) in (1..).zip(images) {
         let edit = ImageEdit::Add(image.clone());
-        writer.write(step(nth), Action::EditPictures { of: ImageOwner::Event(event), edit }).await?;
+        writer.write(step(nth), Action::EditImages { of: ImageOwner::Event(event), edit }).await?;
     }
     Ok(event)
 }

@@ -6,7 +6,7 @@
 pub mod capacity;
 mod deletion;
 pub mod duplication;
-mod event_extensions;
+mod event_supplements;
 pub mod hall;
 pub mod images;
 mod placement;
@@ -38,7 +38,7 @@ use marquee_state::catalog::command::{Action, Actor, CreatedEntity, Outcome, Per
 use marquee_state::catalog::entity::{Performance, Schedule, VenueDetails};
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::rules::{TaxSetting, validate_currency_change};
-use marquee_state::catalog::terms::{RecordExtension, TicketPolicy};
+use marquee_state::catalog::terms::{RecordSupplement, TicketPolicy};
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::directory;
 use marquee_state::organizations::{Grant, Resource, is_hall_shared_with};
@@ -71,8 +71,8 @@ pub struct CatalogWriter {
 }
 
 /// Data that is stored with an action's result, and that the released action has no field for.
-pub(crate) enum ActionExtension {
-    Terms(Box<RecordExtension>),
+pub(crate) enum ActionSupplement {
+    Terms(Box<RecordSupplement>),
     /// The notes for visitors and the ticket policies.
     Events(Vec<String>, Vec<TicketPolicy>),
 }
@@ -142,8 +142,8 @@ impl CatalogWriter {
     /// applied.
     #[compile_once]
     pub async fn write(&self, key: Option<RequestKey>, mut action: Action) -> Result<Outcome, WriteError> {
-        let extension = self.derive_extension(&mut action, None, None)?;
-        self.execute(key, action, extension.map(ActionExtension::Terms)).await
+        let supplement = self.derive_supplement(&mut action, None, None)?;
+        self.execute(key, action, supplement.map(ActionSupplement::Terms)).await
     }
 
     /// Checks the caller's permission and the input, and returns the command's actor.
@@ -170,7 +170,7 @@ impl CatalogWriter {
         &self,
         key: Option<RequestKey>,
         mut action: Action,
-        extension: Option<ActionExtension>,
+        supplement: Option<ActionSupplement>,
     ) -> Result<Outcome, WriteError> {
         let by = self.check_action(&mut action)?;
         if !self.is_within_quotas {
@@ -190,9 +190,9 @@ impl CatalogWriter {
         let command = ActionRequest { by, action };
         let partition = command.action.partition().map_or(Partition::Here, Partition::Venue);
         let is_own_group = context.owning_group(partition, self.replica.id()) == self.replica.id();
-        let answer = match extension {
-            Some(ActionExtension::Terms(terms)) => self.submit_with_terms(key, command, terms).await?,
-            Some(ActionExtension::Events(notes, policies)) => {
+        let answer = match supplement {
+            Some(ActionSupplement::Terms(terms)) => self.submit_with_terms(key, command, terms).await?,
+            Some(ActionSupplement::Events(notes, policies)) => {
                 self.submit_events(key, command, notes, policies).await?
             }
             None => self.replica.submit_catalog(key, command).await?,
@@ -424,14 +424,14 @@ impl CatalogWriter {
             }
             Action::CreateVenue { number: Some(_), .. }
             | Action::UpdateVenue { .. }
-            | Action::EditPictures { .. }
+            | Action::EditImages { .. }
             | Action::DeleteVenue { .. }
             | Action::CreateHall { .. }
             | Action::PutSeatMap { .. }
             | Action::RenameHall { .. }
             | Action::DeleteHall { .. }
             | Action::CreateEvents { .. }
-            | Action::Programme(_)
+            | Action::Publication(_)
             | Action::UpdateEvent { .. }
             | Action::CancelPerformance { .. }
             | Action::DeletePerformance { .. }
@@ -535,14 +535,14 @@ fn affected_resources(action: &Action, organization: OrganizationId) -> Vec<Reso
         | Action::DeletePerformance { performance, .. } => Resource::Performance(*performance),
         Action::UpdateEvent { event, .. }
         | Action::DeleteEvent { event, .. }
-        | Action::Programme(
+        | Action::Publication(
             PublicationAction::RenewPreview(event, _) | PublicationAction::Promote(event, _),
         ) => Resource::Event(*event),
-        Action::EditPictures { of, .. } => Resource::from(*of),
-        Action::Programme(PublicationAction::Publish(events) | PublicationAction::Schedule(events, _)) => {
+        Action::EditImages { of, .. } => Resource::from(*of),
+        Action::Publication(PublicationAction::Publish(events) | PublicationAction::Schedule(events, _)) => {
             return events.iter().copied().map(Resource::Event).collect();
         }
-        Action::CreateEvents { .. } | Action::Programme(_) => Resource::AnyVenueOf(organization),
+        Action::CreateEvents { .. } | Action::Publication(_) => Resource::AnyVenueOf(organization),
     };
     vec![resource]
 }
@@ -563,7 +563,7 @@ fn validate_action(action: &mut Action, faults: &mut FieldFaults) {
             strip_invisible_in_place(name);
             faults.check_line("/name", name);
         }
-        Action::CreateEvents { events } | Action::Programme(PublicationAction::Draft { events, .. }) => {
+        Action::CreateEvents { events } | Action::Publication(PublicationAction::Draft { events, .. }) => {
             for (nth, (key, facts)) in events.iter_mut().enumerate() {
                 faults.with_prefix(&format!("/events/{nth}"), |faults| {
                     faults.check_external_key(key.as_deref());
@@ -588,17 +588,17 @@ fn validate_action(action: &mut Action, faults: &mut FieldFaults) {
         // The state machine validates seat maps, and `Album` validates captions. The other actions have no
         // input to validate.
         Action::PutSeatMap { .. }
-        | Action::EditPictures { .. }
+        | Action::EditImages { .. }
         | Action::DeleteVenue { .. }
         | Action::DeleteHall { .. }
         | Action::DeleteEvent { .. }
-        | Action::Programme(_)
+        | Action::Publication(_)
         | Action::DeletePerformance { .. }
         | Action::Transfer(_) => {}
     }
 }
 
 fn format_faults(faults: &[FieldFault]) -> String {
-    let told = faults.iter().map(|fault| format!("{}: {}", fault.pointer, fault.detail));
-    told.collect::<Vec<_>>().join("; ")
+    let reported = faults.iter().map(|fault| format!("{}: {}", fault.pointer, fault.detail));
+    reported.collect::<Vec<_>>().join("; ")
 }

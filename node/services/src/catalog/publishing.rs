@@ -43,7 +43,7 @@ pub async fn change_publication(
     if matches!(action, PublicationAction::Schedule(_, Some(at_ms)) if at_ms <= context.now_ms()) {
         return Err(Problem::invalid("/at", "must be in the future"));
     }
-    CatalogWriter::for_grant(context.replica(), &grant).write(key, Action::Programme(action)).await?;
+    CatalogWriter::for_grant(context.replica(), &grant).write(key, Action::Publication(action)).await?;
     Ok(())
 }
 
@@ -114,7 +114,7 @@ pub async fn publish_due(replica: &Replica) -> Result<(), WriteError> {
     if !due.is_empty() {
         // Not attributed to any account: the owners authorized this when they scheduled it.
         let writer = CatalogWriter::new(replica.clone(), AccountId(0), true);
-        writer.write(None, Action::Programme(PublicationAction::PublishDue(due))).await?;
+        writer.write(None, Action::Publication(PublicationAction::PublishDue(due))).await?;
     }
     Ok(())
 }

@@ -11,7 +11,7 @@ use marquee_state::catalog::command::{Action, PerformanceOffer};
 use marquee_state::catalog::entity::TermsOfSale;
 use marquee_state::catalog::images::ImageEdit;
 use marquee_state::catalog::publication::PublicationAction;
-use marquee_state::catalog::terms::RecordExtension;
+use marquee_state::catalog::terms::RecordSupplement;
 
 use super::{CatalogWriter, WriteError};
 
@@ -66,11 +66,11 @@ impl CatalogWriter {
     /// If they exceed a quota.
     pub fn check_total_quotas<'e>(
         &self,
-        actions: impl Iterator<Item = (Action, Option<&'e RecordExtension>)>,
+        actions: impl Iterator<Item = (Action, Option<&'e RecordSupplement>)>,
     ) -> Result<Self, WriteError> {
         let mut total = CatalogUsage::default();
         let mut total_bytes = 0;
-        for (action, extension) in actions {
+        for (action, supplement) in actions {
             let CatalogUsage { venues, halls, seats, events, performances, image_bytes } = added_by(&action);
             total.venues += venues;
             total.halls += halls;
@@ -79,7 +79,7 @@ impl CatalogWriter {
             total.performances += performances;
             total.image_bytes += image_bytes;
             total_bytes += bytes_added_by(&self.replica.catalog_cache().read(), &action);
-            total_bytes += extension.filter(|_extension| performances > 0).map_or(0, stored_size);
+            total_bytes += supplement.filter(|_extension| performances > 0).map_or(0, stored_size);
         }
         self.check_quotas(total)?;
         self.check_added_bytes(total_bytes)?;
@@ -123,7 +123,7 @@ impl CatalogWriter {
             }
             Some(_) | None => ("size", settings.cluster.catalog.size),
         };
-        let own = catalog.organizations().extension(self.organization()).controls.catalog_bytes_max;
+        let own = catalog.organizations().supplement(self.organization()).controls.catalog_bytes_max;
         let max = own.unwrap_or(configured.as_u64());
         let used = catalog.stored_bytes(self.by.account).saturating_sub(self.exempt_usage(&catalog).bytes);
         if !self.by.operator && exceeds(max, used, added) {
@@ -174,17 +174,17 @@ pub(super) fn added_by(action: &Action) -> CatalogUsage {
             CatalogUsage { halls: 1, seats: seat_map.seats.len() as u64, ..none }
         }
         Action::PutSeatMap { seat_map, .. } => CatalogUsage { seats: seat_map.seats.len() as u64, ..none },
-        Action::CreateEvents { events } | Action::Programme(PublicationAction::Draft { events, .. }) => {
+        Action::CreateEvents { events } | Action::Publication(PublicationAction::Draft { events, .. }) => {
             CatalogUsage { events: events.len() as u64, ..none }
         }
         Action::CreatePerformance { .. } => CatalogUsage { performances: 1, ..none },
         // `Album` checks the image quota earlier, before it stores the file.
-        Action::EditPictures { .. }
+        Action::EditImages { .. }
         | Action::UpdateVenue { .. }
         | Action::DeleteVenue { .. }
         | Action::RenameHall { .. }
         | Action::DeleteHall { .. }
-        | Action::Programme(_)
+        | Action::Publication(_)
         | Action::UpdateEvent { .. }
         | Action::DeleteEvent { .. }
         | Action::UpdatePerformance { .. }
@@ -203,7 +203,7 @@ fn bytes_added_by(catalog: &CatalogIndex, action: &Action) -> u64 {
         Action::CreateHall { seat_map, .. } | Action::PutSeatMap { seat_map, .. } => {
             stored_size(&seat_map.categories)
         }
-        Action::CreateEvents { events } | Action::Programme(PublicationAction::Draft { events, .. }) => {
+        Action::CreateEvents { events } | Action::Publication(PublicationAction::Draft { events, .. }) => {
             stored_size(events)
         }
         Action::UpdateEvent { event, facts, .. } => {
@@ -214,13 +214,13 @@ fn bytes_added_by(catalog: &CatalogIndex, action: &Action) -> u64 {
         Action::UpdatePerformance { performance, offer, .. } => catalog
             .performance_or_draft(*performance)
             .map_or_else(|| stored_size(offer), |known| bytes_added_to_terms(&known.sale, offer)),
-        Action::EditPictures { edit: ImageEdit::Add(image), .. } => stored_size(image),
-        Action::EditPictures { .. }
+        Action::EditImages { edit: ImageEdit::Add(image), .. } => stored_size(image),
+        Action::EditImages { .. }
         | Action::UpdateVenue { .. }
         | Action::DeleteVenue { .. }
         | Action::RenameHall { .. }
         | Action::DeleteHall { .. }
-        | Action::Programme(_)
+        | Action::Publication(_)
         | Action::DeleteEvent { .. }
         | Action::Reschedule { .. }
         | Action::CancelPerformance { .. }

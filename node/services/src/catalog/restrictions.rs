@@ -36,7 +36,7 @@ impl CatalogWriter {
         let catalog = self.replica.catalog_cache().read();
         affected_resources(action, self.organization()).into_iter().try_for_each(|resource| match action {
             Action::CreateEvents { .. }
-            | Action::Programme(
+            | Action::Publication(
                 PublicationAction::Publish(_)
                 | PublicationAction::PublishDue(_)
                 | PublicationAction::Schedule(_, Some(_))
@@ -45,12 +45,12 @@ impl CatalogWriter {
             Action::CancelPerformance { .. } if !is_draft(&catalog, resource) => {
                 self.require(Capability::Refund)
             }
-            Action::Programme(PublicationAction::Draft { .. })
+            Action::Publication(PublicationAction::Draft { .. })
                 if self.require(Capability::BePublic).is_err() =>
             {
                 self.require_editing(resource)
             }
-            Action::Programme(
+            Action::Publication(
                 PublicationAction::Draft { .. }
                 | PublicationAction::Schedule(_, None)
                 | PublicationAction::RenewPreview(..)
@@ -76,7 +76,7 @@ impl CatalogWriter {
             | Action::UpdateEvent { .. }
             | Action::UpdatePerformance { .. }
             | Action::Reschedule { .. }
-            | Action::EditPictures { .. }
+            | Action::EditImages { .. }
             | Action::Transfer(_) => self.require_editing(resource),
         })
     }

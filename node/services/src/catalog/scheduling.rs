@@ -13,7 +13,7 @@ use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Outcome, PerformanceOffer};
 use marquee_state::catalog::entity::{Performance, Schedule};
-use marquee_state::catalog::terms::RecordExtension;
+use marquee_state::catalog::terms::RecordSupplement;
 use tokio::sync::Mutex;
 
 use super::step_keys::derive_key;
@@ -29,7 +29,7 @@ pub struct NewPerformance {
     pub(crate) event: EventId,
     pub(crate) hall: HallId,
     pub(crate) offer: PerformanceOffer,
-    extension: RecordExtension,
+    supplement: RecordSupplement,
     /// Whether it shares the hall only with its own event, as the slots of timed entry do.
     pub(super) is_timed_slot: bool,
 }
@@ -59,9 +59,9 @@ impl NewPerformance {
         event: EventId,
         hall: HallId,
         offer: PerformanceOffer,
-        extension: RecordExtension,
+        supplement: RecordSupplement,
     ) -> Self {
-        Self { event, hall, offer, extension, is_timed_slot: false }
+        Self { event, hall, offer, supplement, is_timed_slot: false }
     }
 
     /// Returns a stored performance that occupies the hall at that time. A timed slot ignores those of its own event.
@@ -145,7 +145,7 @@ impl CatalogWriter {
             let mut writes = Vec::new();
             for new in batch {
                 let key = derive_key(key, [new.event.0, new.hall.0, new.offer.schedule.starts_at_ms.into()]);
-                writes.push(writer.write_with_terms(key, new.to_action(), new.extension.clone()));
+                writes.push(writer.write_with_terms(key, new.to_action(), new.supplement.clone()));
             }
             let mut failure = None;
             for (result, new) in join_all(writes).await.into_iter().zip(batch) {
@@ -183,7 +183,7 @@ impl CatalogWriter {
             self.check_share_terms(&mut action)?;
         }
         let writer =
-            self.check_total_quotas(missing.iter().map(|new| (new.to_action(), Some(&new.extension))))?;
+            self.check_total_quotas(missing.iter().map(|new| (new.to_action(), Some(&new.supplement))))?;
         Ok((writer, missing))
     }
 

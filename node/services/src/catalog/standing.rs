@@ -11,7 +11,7 @@ use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, Performanc
 use marquee_state::catalog::entity::{EventDetails, Hall, PriceCategory, VenueDetails};
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::seat_map::{SeatColumns, SeatMap, Section, StandingArea};
-use marquee_state::catalog::terms::RecordExtension;
+use marquee_state::catalog::terms::RecordSupplement;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::Capability;
 
@@ -36,7 +36,7 @@ pub struct StandingEvent {
     place: StandingPlace,
     capacity: u32,
     offer: PerformanceOffer,
-    extension: RecordExtension,
+    supplement: RecordSupplement,
 }
 
 impl StandingEvent {
@@ -47,9 +47,9 @@ impl StandingEvent {
         place: StandingPlace,
         capacity: u32,
         offer: PerformanceOffer,
-        extension: RecordExtension,
+        supplement: RecordSupplement,
     ) -> Self {
-        Self { details, place, capacity, offer, extension }
+        Self { details, place, capacity, offer, supplement }
     }
 }
 
@@ -162,7 +162,7 @@ async fn schedule_and_publish(
     standing: Box<StandingEvent>,
     undo: &mut Vec<Action>,
 ) -> Result<(), Problem> {
-    let StandingEvent { place, capacity, mut offer, extension, .. } = *standing;
+    let StandingEvent { place, capacity, mut offer, supplement, .. } = *standing;
     let step = |nth: u64| key.map(|key| derive_idempotency_key(key, nth));
     let mut override_in_version = None;
     let hall = match place {
@@ -187,7 +187,7 @@ async fn schedule_and_publish(
         }
     };
     let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
-    let outcome = writer.write_with_terms(step(2), action, extension).await?;
+    let outcome = writer.write_with_terms(step(2), action, supplement).await?;
     // The draft is complete, and can also be published from its page.
     undo.clear();
     if let Some(version) = override_in_version
@@ -197,7 +197,7 @@ async fn schedule_and_publish(
         let change = CapacityChange::new(*id, version, vec![AreaChange::new(0, Some(capacity), None)]);
         writer.replica.submit(step(4), Command::SetCapacity(Box::new(change))).await?.result?;
     }
-    writer.write(step(3), Action::Programme(PublicationAction::Publish([event].into()))).await?;
+    writer.write(step(3), Action::Publication(PublicationAction::Publish([event].into()))).await?;
     Ok(())
 }
 

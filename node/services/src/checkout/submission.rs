@@ -4,7 +4,7 @@
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::basket::{BasketOrder, BasketRefusal, PlacedBasket};
-use marquee_ledger::checkout::order_input::{OrderPlacement, OrderSeats};
+use marquee_ledger::checkout::order_input::{NewOrder, OrderSeats};
 use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::pricing::PricingRefusal;
@@ -29,7 +29,7 @@ impl SalesService {
         &self,
         from: Option<ClientNetwork>,
         key: Option<RequestKey>,
-        placement: OrderPlacement,
+        placement: NewOrder,
     ) -> Result<OrderId, SalesError> {
         Ok(self.submit_placement(from, key, placement).await?.first_order)
     }
@@ -41,7 +41,7 @@ impl SalesService {
         &self,
         from: Option<ClientNetwork>,
         key: Option<RequestKey>,
-        mut placement: OrderPlacement,
+        mut placement: NewOrder,
     ) -> Result<PlacedBasket, SalesError> {
         let hold = placement.seats.hold();
         let requested = placement.seats.request().map(|request| request.performance);

@@ -3,12 +3,12 @@
 use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::basket::{BasketHold, BasketOrder};
 use marquee_ledger::checkout::input::Checkout;
-use marquee_ledger::checkout::order_input::{OrderPlacement, OrderSeats};
+use marquee_ledger::checkout::order_input::{NewOrder, OrderSeats};
 use marquee_ledger::command::{HoldRequest, PaymentChoice, Secret, Selection};
 use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_ledger::gift_cards::CardCredential;
 use marquee_ledger::orders::order::{Buyer, PaymentStatus};
-use marquee_ledger::orders::supplement::OrderExtension;
+use marquee_ledger::orders::supplement::OrderSupplement;
 use marquee_ledger::reports::campaigns::Campaign;
 use marquee_ledger::{HoldId, OrderId, PerformanceId, RequestKey};
 
@@ -43,7 +43,7 @@ pub struct OrderInput {
     /// The campaign that the buyer came from. An exchange keeps that of the old order.
     pub campaign: Option<Box<Campaign>>,
     /// Further data to store with the order.
-    pub extension: OrderExtension,
+    pub supplement: OrderSupplement,
     /// The attendees of a single order, in the order of its tickets. A basket has them in its items.
     pub names: Vec<String>,
     /// The gift cards and passes that pay first, each as `CODE` or `CODE:PIN`.
@@ -100,7 +100,7 @@ impl OrderInput {
             marketing_consent,
             checkout,
             campaign,
-            extension,
+            supplement,
             names,
             gift_cards: _,
             expected_rest,
@@ -132,7 +132,7 @@ impl OrderInput {
         // The ledger's commands encode "no buyer" as an empty one.
         let buyer = if skips_buyer { Buyer::default() } else { contact.into_caller(context).await? };
         let names = validate_names(&names)?;
-        Ok(ValidatedInput { buyer, payment, campaign, extension, names, cards, expected_rest })
+        Ok(ValidatedInput { buyer, payment, campaign, supplement, names, cards, expected_rest })
     }
 }
 
@@ -141,7 +141,7 @@ pub(super) struct ValidatedInput {
     pub(crate) buyer: Buyer,
     pub(super) payment: PaymentChoice,
     campaign: Option<Box<Campaign>>,
-    extension: OrderExtension,
+    supplement: OrderSupplement,
     names: Vec<String>,
     cards: Vec<CardCredential>,
     expected_rest: Option<i64>,
@@ -154,7 +154,7 @@ impl ValidatedInput {
     }
 
     pub(super) fn into_basket(self, mut holds: Vec<BasketHold>) -> BasketOrder {
-        let Self { buyer, payment, campaign, extension, names, cards, expected_rest } = self;
+        let Self { buyer, payment, campaign, supplement, names, cards, expected_rest } = self;
         if let [only] = holds.as_mut_slice()
             && !names.is_empty()
         {
@@ -162,18 +162,18 @@ impl ValidatedInput {
         }
         let mut basket = BasketOrder::new(holds, buyer, payment);
         basket.campaign = campaign;
-        basket.extension = extension;
+        basket.supplement = supplement;
         basket.cards = cards;
         basket.expected_rest = expected_rest;
         basket
     }
 
     /// The input must have no cards, because only a basket can carry them.
-    pub(super) fn into_placement(self, seats: OrderSeats) -> OrderPlacement {
-        let Self { buyer, payment, campaign, extension, names, cards: _, expected_rest: _ } = self;
-        let mut placement = OrderPlacement::new(seats, buyer, payment);
+    pub(super) fn into_placement(self, seats: OrderSeats) -> NewOrder {
+        let Self { buyer, payment, campaign, supplement, names, cards: _, expected_rest: _ } = self;
+        let mut placement = NewOrder::new(seats, buyer, payment);
         placement.campaign = campaign;
-        placement.extension = extension;
+        placement.supplement = supplement;
         placement.names = names;
         placement
     }
@@ -258,7 +258,7 @@ async fn buy_within_quotas(
     context: &RequestContext,
     key: Option<RequestKey>,
     performance: PerformanceId,
-    placement: OrderPlacement,
+    placement: NewOrder,
 ) -> Result<OrderId, Problem> {
     let node = context.node();
     let network = context.seat_limit_network(performance);
@@ -281,7 +281,7 @@ async fn buy_within_quotas(
 /// Returns the quotas for holding and booking in one step. They are empty if the request cannot be free.
 async fn purchase_quotas<'a>(
     context: &'a RequestContext,
-    placement: &OrderPlacement,
+    placement: &NewOrder,
 ) -> Result<Quotas<'a>, Problem> {
     let node = context.node();
     let (Some(network), Some(hold)) = (context.buyer_network(), placement.seats.request()) else {
@@ -299,7 +299,7 @@ async fn buy_unless_free(
     node: &dyn NodeServices,
     network: Option<ClientNetwork>,
     key: Option<RequestKey>,
-    mut placement: OrderPlacement,
+    mut placement: NewOrder,
 ) -> Result<Option<OrderId>, SalesError> {
     let OrderSeats::New { request: hold, pass } = placement.seats else { return Ok(None) };
     let may_cost_money = hold.options.is_some()

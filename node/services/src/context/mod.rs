@@ -69,7 +69,7 @@ pub trait NodeServices: Send + Sync {
     /// Returns the node's search index.
     fn finder(&self) -> &Arc<SearchService>;
     /// Returns the service for images.
-    fn pictures(&self) -> &ImageService;
+    fn images(&self) -> &ImageService;
     /// Returns the service for accounts and sessions.
     fn accounts(&self) -> AccountService<'_>;
     /// Returns the service for organizations.

@@ -8,7 +8,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::box_office::OfficeRefusal;
 use marquee_ledger::command::Secret;
 use marquee_ledger::door::{Denial, GatePassage, Scan, ScanResult, ScanUndo, Visitors};
-use marquee_ledger::packages::SeriesTicket;
+use marquee_ledger::packages::SubscriptionTicket;
 use marquee_ledger::{OfficeId, PerformanceId, Refusal, RequestKey, TicketId};
 
 use super::tickets::{DoorTicket, companion_claims};
@@ -188,7 +188,7 @@ async fn process_scan(
     };
     let mut shown = DoorTicket::load(node, ticket, performance)?;
     // Otherwise a lost scanner could list the guests by guessing barcodes.
-    if request.old_barcode().is_some_and(|barcode| SeriesTicket::first_ticket(barcode).is_none())
+    if request.old_barcode().is_some_and(|barcode| SubscriptionTicket::first_ticket(barcode).is_none())
         && !worker.may_search()
         && let Some(DoorTicket { holder: Some(holder), .. }) = &mut shown
     {
@@ -259,8 +259,8 @@ impl ScanRequest {
     /// Only its order can verify a series barcode. The scan may not name that order's venue, and a restore or a takeover
     /// may have lost the order.
     fn denial_without_ticket(&self) -> Denial {
-        let is_series = self.old_barcode().and_then(SeriesTicket::first_ticket).is_some();
-        if is_series { Denial::Unknown } else { Denial::Forged }
+        let is_fixed = self.old_barcode().and_then(SubscriptionTicket::first_ticket).is_some();
+        if is_fixed { Denial::Unknown } else { Denial::Forged }
     }
 }
 

@@ -32,7 +32,7 @@ pub struct ValidationLists {
     /// `None` if no order was ever imported for the performance.
     pub old_barcodes: Option<BarcodeList>,
     /// `None` if no fixed series was sold for the performance.
-    pub series_barcodes: Option<BarcodeList>,
+    pub subscription_barcodes: Option<BarcodeList>,
     summary: Arc<OrderSummary>,
 }
 
@@ -59,8 +59,8 @@ pub struct BarcodeTicket {
 pub struct KnownVersions<'v> {
     /// The version of [`ValidationLists::old_barcodes`].
     pub old_barcodes: Option<&'v str>,
-    /// The version of [`ValidationLists::series_barcodes`].
-    pub series_barcodes: Option<&'v str>,
+    /// The version of [`ValidationLists::subscription_barcodes`].
+    pub subscription_barcodes: Option<&'v str>,
 }
 
 type TicketsByDigest = BTreeMap<String, BarcodeTicket>;
@@ -84,11 +84,11 @@ impl ValidationLists {
                 known.old_barcodes,
                 read_old_barcodes,
             )?,
-            series_barcodes: barcode_list(
+            subscription_barcodes: barcode_list(
                 door,
-                summary.series_barcodes.as_deref(),
-                known.series_barcodes,
-                read_series_barcodes,
+                summary.subscription_barcodes.as_deref(),
+                known.subscription_barcodes,
+                read_subscription_barcodes,
             )?,
             summary,
         })
@@ -109,9 +109,16 @@ impl ValidationLists {
     /// Returns the versions of the whole, of the old barcodes and of the series barcodes. Those of missing lists are empty.
     #[must_use]
     pub fn versions(&self) -> [String; 3] {
-        let Self { is_cancelled, keys, conditions, day_starts_ms, old_barcodes, series_barcodes, summary } =
-            self;
-        let [old, series] = [old_barcodes, series_barcodes]
+        let Self {
+            is_cancelled,
+            keys,
+            conditions,
+            day_starts_ms,
+            old_barcodes,
+            subscription_barcodes,
+            summary,
+        } = self;
+        let [old, series] = [old_barcodes, subscription_barcodes]
             .map(|list| list.as_ref().map(|list| list.version.clone()).unwrap_or_default());
         let conditions: Vec<_> = conditions
             .iter()
@@ -176,10 +183,10 @@ fn read_old_barcodes(door: &Door<'_>) -> Result<TicketsByDigest, FatalError> {
     Ok(tickets)
 }
 
-fn read_series_barcodes(door: &Door<'_>) -> Result<TicketsByDigest, FatalError> {
+fn read_subscription_barcodes(door: &Door<'_>) -> Result<TicketsByDigest, FatalError> {
     let mut tickets = BTreeMap::new();
     for_each_order(&door.ledger, door.id(), &mut |order| {
-        for (entry, ticket) in door.ledger.series_tickets(order)?.into_iter().zip(&order.tickets) {
+        for (entry, ticket) in door.ledger.subscription_tickets(order)?.into_iter().zip(&order.tickets) {
             let listed = BarcodeTicket { id: entry.ticket, seat: ticket.place, serial: Some(entry.serial) };
             tickets.insert(barcode_digest(door.id(), &entry.barcode), listed);
         }

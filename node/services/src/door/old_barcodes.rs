@@ -64,7 +64,7 @@ fn find_tickets(
         let mut found = Vec::new();
         for &performance in performances {
             let (ticket, serial, is_preferred) =
-                if let Some(series) = ledger.ticket_by_series_barcode(performance, barcode)? {
+                if let Some(series) = ledger.ticket_by_subscription_barcode(performance, barcode)? {
                     // Otherwise a subscriber who gave away the matinee would enter it with the evening's ticket.
                     (series.ticket, series.serial, true)
                 } else if let Some(ticket) = ledger.ticket_by_barcode(performance, barcode)? {

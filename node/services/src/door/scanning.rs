@@ -106,7 +106,7 @@ pub const fn denial_name(denial: Denial) -> &'static str {
         Denial::OtherDate => "other_date",
         Denial::Unknown => "unknown",
         Denial::Cancelled => "cancelled",
-        Denial::GivenAway => "given_away",
+        Denial::Transferred => "given_away",
         Denial::Blocked => "blocked",
         Denial::TooEarly => "too_early",
         Denial::TooLate => "too_late",

@@ -48,7 +48,7 @@ pub(super) struct OrderSummary {
     /// The version of the old barcodes, or `None` if no order was imported.
     pub(super) old_barcodes: Option<String>,
     /// The version of the series barcodes, or `None` if there are none.
-    pub(super) series_barcodes: Option<String>,
+    pub(super) subscription_barcodes: Option<String>,
 }
 
 impl OrderSummary {
@@ -79,7 +79,7 @@ impl OrderSummary {
         let mut has_imports = false;
         for_each_order(ledger, id, &mut |order| {
             has_imports |= order.is_imported();
-            let entries = ledger.series_tickets(order)?.into_iter();
+            let entries = ledger.subscription_tickets(order)?.into_iter();
             series.extend(entries.map(|entry| (entry.barcode, entry.ticket, entry.serial)));
             let is_unpaid = ledger.is_unconfirmed_sale(order)?;
             revoked.extend(revoked_tickets(order, is_unpaid || ledger.door_note(order)?.is_blocked));
@@ -93,7 +93,7 @@ impl OrderSummary {
             revoked,
             lost,
             old_barcodes: old_barcodes.map(|barcodes| version_of(&barcodes)),
-            series_barcodes: (!series.is_empty()).then(|| version_of(&series)),
+            subscription_barcodes: (!series.is_empty()).then(|| version_of(&series)),
         })
     }
 
@@ -142,12 +142,12 @@ fn revoked_tickets(order: &Order, is_blocked: bool) -> impl Iterator<Item = Revo
     issued.filter_map(move |(index, ticket)| {
         let for_all = order
             .denial_reason(index, ticket.serial)
-            .filter(|denial| *denial != Denial::GivenAway)
+            .filter(|denial| *denial != Denial::Transferred)
             .or(is_blocked.then_some(Denial::Blocked));
         (for_all.is_some() || ticket.serial > 0).then(|| Revocation {
             ticket: order.id.ticket(index),
             below_serial: for_all.is_none().then_some(ticket.serial),
-            reason: denial_name(for_all.unwrap_or(Denial::GivenAway)),
+            reason: denial_name(for_all.unwrap_or(Denial::Transferred)),
         })
     })
 }

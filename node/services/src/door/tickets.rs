@@ -217,5 +217,5 @@ fn find_replacement(
 }
 
 fn is_with_buyer(ticket: &Ticket) -> bool {
-    ticket.status == TicketStatus::Valid && ticket.gift.is_none() && ticket.offered.is_none()
+    ticket.status == TicketStatus::Valid && ticket.transferred.is_none() && ticket.offered.is_none()
 }

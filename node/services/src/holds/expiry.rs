@@ -26,8 +26,8 @@ impl Outbox {
         // it costs a no-op command.
         let mut at_start_ms = read.map_or(0, |at_ms| at_ms.unwrap_or(u64::MAX));
         loop {
-            let told_ms = *next.borrow_and_update();
-            let next_ms = if told_ms == EXPIRY_UNKNOWN { at_start_ms } else { told_ms };
+            let queued_ms = *next.borrow_and_update();
+            let next_ms = if queued_ms == EXPIRY_UNKNOWN { at_start_ms } else { queued_ms };
             let now_ms = self.0.replica.now_ms();
             if next_ms <= now_ms {
                 worker.run_round(self.release_expired_holds()).await;

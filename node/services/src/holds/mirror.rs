@@ -128,9 +128,10 @@ impl SeatMirror {
         let silent = || Failure::NotHome { group, home: None };
         let relay = self.relays.lock().get(&performance).cloned().ok_or_else(silent)?;
         let mut known = relay.known.subscribe();
-        let told = known.wait_for(|known| !matches!(known, MirroredSeats::NotYet));
-        let told = tokio::time::timeout(SUBSCRIBE_TIMEOUT, told).await.map_err(|_elapsed| silent())?;
-        match &*told.map_err(|_ended| silent())? {
+        let notified = known.wait_for(|known| !matches!(known, MirroredSeats::NotYet));
+        let notified =
+            tokio::time::timeout(SUBSCRIBE_TIMEOUT, notified).await.map_err(|_elapsed| silent())?;
+        match &*notified.map_err(|_ended| silent())? {
             MirroredSeats::Seats(seats) => Ok(Some(read(seats))),
             MirroredSeats::Nothing | MirroredSeats::NotYet => Ok(None),
         }
@@ -189,34 +190,34 @@ impl SeatMirror {
     ) -> bool {
         let mut hints = self.context.home_client.watch_hints();
         let mut places = self.context.views.subscribe();
-        let told_by: Option<(NodeId, u64)> = self.context.home_client.leader_of(group);
+        let reported_by: Option<(NodeId, u64)> = self.context.home_client.leader_of(group);
         let mut look = tokio::time::interval_at(Instant::now() + IDLE_CHECK_INTERVAL, IDLE_CHECK_INTERVAL);
-        let mut has_told = false;
+        let mut has_reported = false;
         loop {
             tokio::select! {
                 biased;
                 frame = news.receive() => {
-                    let Ok(Some(frame)) = frame else { return has_told };
-                    let Some(told) = rpc::decode_message::<SeatUpdate>(&frame) else { return has_told };
-                    if !self.apply_update(relay, told) {
-                        return has_told;
+                    let Ok(Some(frame)) = frame else { return has_reported };
+                    let Some(notified) = rpc::decode_message::<SeatUpdate>(&frame) else { return has_reported };
+                    if !self.apply_update(relay, notified) {
+                        return has_reported;
                     }
-                    has_told = true;
+                    has_reported = true;
                 }
                 changed = hints.changed() => {
-                    let is_another = self.context.home_client.leader_of(group) != told_by;
-                    if changed.is_err() || (is_another && told_by.is_some()) {
-                        return has_told;
+                    let is_another = self.context.home_client.leader_of(group) != reported_by;
+                    if changed.is_err() || (is_another && reported_by.is_some()) {
+                        return has_reported;
                     }
                 }
                 changed = places.changed() => {
                     let owner = Partition::Venue(relay.performance.partition());
                     if changed.is_err() || self.context.owning_group(owner, self.here) != group {
-                        return has_told;
+                        return has_reported;
                     }
                 }
                 _tick = look.tick() => if !self.live.is_watched(relay.performance) {
-                    return has_told;
+                    return has_reported;
                 },
             }
         }

@@ -233,7 +233,8 @@ impl SalesService {
         let Some(order) = snapshot.sales_index()?.order_of_hold(&ledger, id)? else {
             return Ok(HoldTrace::Unknown);
         };
-        let is_from_clerk = order.sold_by().is_some() || ledger.order_extension(order.id)?.taken_by.is_some();
+        let is_from_clerk =
+            order.sold_by().is_some() || ledger.order_supplement(order.id)?.taken_by.is_some();
         Ok(HoldTrace::Ordered { order: Box::new(order), is_from_clerk })
     }
 

@@ -361,7 +361,7 @@ impl CommitListener for UnpaidSeatLimiter {
 pub(crate) const fn is_paid(status: OrderStatus) -> bool {
     match status {
         OrderStatus::Booked | OrderStatus::Unfulfilled | OrderStatus::Cancelled => true,
-        OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Declined => false,
+        OrderStatus::AwaitingPayment | OrderStatus::Expired | OrderStatus::Declined => false,
     }
 }
 
@@ -622,10 +622,10 @@ mod tests {
         assert!(hall.hold("192.0.2.1", 1, 44 * MINUTE).is_err());
         hall.unpaid.record_order(hold, order, 20 * MINUTE);
         assert!(hall.hold("192.0.2.1", 1, 59 * MINUTE).is_err());
-        let told = |status| hall.unpaid.ledger_changed(&[Change::Order { order, status }]);
-        told(OrderStatus::Declined);
+        let reported = |status| hall.unpaid.ledger_changed(&[Change::Order { order, status }]);
+        reported(OrderStatus::Declined);
         assert!(hall.hold("192.0.2.1", 1, 59 * MINUTE).is_err());
-        told(OrderStatus::Booked);
+        reported(OrderStatus::Booked);
         assert!(hall.hold("192.0.2.1", 1, 0).is_ok());
         assert!(hall.unpaid.performance_of(hold).is_some(), "a retry should still be recognized");
     }

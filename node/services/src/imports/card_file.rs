@@ -345,16 +345,16 @@ impl CardReader<'_> {
     }
 
     fn date_order(&mut self, row: &Row<'_, Field>) -> Result<Option<DayMonthOrder>, Omission<Field>> {
-        let usual = self.dates.day_month_order(self.country);
+        let default = self.dates.day_month_order(self.country);
         if !is_ambiguous_date(row.get(Field::Expires), self.dates) {
-            return Ok(usual);
+            return Ok(default);
         }
         let column = row.column_name(Field::Expires);
         if !self.list.options.is_interactive && self.list.chosen(ImportValueKind::DateOrder, column).is_none()
         {
             let detail = "day and month could be swapped, and are read in the order of the venue's country";
             self.file.note_once(row.line, Field::Expires, detail);
-            return Ok(usual);
+            return Ok(default);
         }
         let ambiguous = Err(row.error(Field::Expires, "may have the day or the month first: choose which"));
         let index = self.list.choose(

@@ -92,15 +92,16 @@ fn mac(secret: &SecretKey, body: &[u8; PAYLOAD_BYTES]) -> [u8; MAC_BYTES] {
 /// If the group does not respond. The message must then be delivered again.
 pub async fn record_bounce(replica: &Replica, secret: &SecretKey, message: &[u8]) -> Result<(), Failure> {
     let Some(known) = marquee_mail::BounceReport::parse(message) else { return Ok(()) };
-    let Some(letter) = BounceToken::find_in(message, secret) else { return Ok(()) };
+    let Some(bounced) = BounceToken::find_in(message, secret) else { return Ok(()) };
     let news = match known {
         marquee_mail::BounceReport::Bounced { because, is_lasting } => {
             DeliveryFeedback::Bounced { because, is_lasting }
         }
         marquee_mail::BounceReport::Complaint => DeliveryFeedback::Complaint,
     };
-    tracing::info!(message = %letter.id, "received a bounce or spam complaint");
-    submit_message_command(replica, Command::Return { shard: letter.shard.into(), id: letter.id, news }).await
+    tracing::info!(message = %bounced.id, "received a bounce or spam complaint");
+    submit_message_command(replica, Command::Return { shard: bounced.shard.into(), id: bounced.id, news })
+        .await
 }
 
 #[cfg(test)]
@@ -111,8 +112,8 @@ mod tests {
     fn bounce_address_identifies_email_and_cannot_be_forged() {
         let ours = SecretKey::new([7; 32]);
         let others = SecretKey::new([8; 32]);
-        let letter = BounceToken { shard: 63, id: MessageId(u128::MAX / 3) };
-        let address = letter.bounce_address("bounces@example.com", &ours).unwrap();
+        let bounced = BounceToken { shard: 63, id: MessageId(u128::MAX / 3) };
+        let address = bounced.bounce_address("bounces@example.com", &ours).unwrap();
         assert!(
             address.starts_with("bounces+") && address.split_once('@').unwrap().0.len() <= 64,
             "{address}"
@@ -120,9 +121,9 @@ mod tests {
         let named = |text: &str| BounceToken::find_in(text.as_bytes(), &ours);
         assert_eq!(
             named(&format!("Date: Tue, 1 Dec 2026 10:00:00 +0000\nTo: <{address}>\n\nHello")),
-            Some(letter)
+            Some(bounced)
         );
-        assert_eq!(named(&address.to_uppercase()), Some(letter));
+        assert_eq!(named(&address.to_uppercase()), Some(bounced));
         assert_eq!(BounceToken::find_in(address.as_bytes(), &others), None);
         let end = address.find('@').unwrap() - 1;
         let last = if address.as_bytes()[end] == b'a' { "b@" } else { "a@" };

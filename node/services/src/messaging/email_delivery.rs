@@ -457,8 +457,8 @@ mod tests {
         fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Email>, ComposeError>> {
             let to = message.draft.to.to_string();
             let id = message.draft.id.to_string();
-            let letter = Email { to, id, text: "Hello".to_owned(), ..Email::default() };
-            Box::pin(async move { Ok(Some(letter)) })
+            let email = Email { to, id, text: "Hello".to_owned(), ..Email::default() };
+            Box::pin(async move { Ok(Some(email)) })
         }
     }
 
@@ -763,7 +763,7 @@ mod tests {
     #[tokio::test]
     async fn backlog_for_dead_domain_does_not_delay_ticket_emails() {
         let (replica, _store) = Replica::in_memory().await;
-        let about = MessageSubject::Reminder(HeldTickets { order: OrderId(7), given: None });
+        let about = MessageSubject::Reminder(HeldTickets { order: OrderId(7), transferred: None });
         let gone = (0..10_000).map(|nth| MessageDraft {
             about: about.clone(),
             ..sample_message(&format!("{nth}@gone.example"))
@@ -815,7 +815,7 @@ mod tests {
         let by = OptOutScope::Account(ann.id);
         email_preferences::set_opt_outs(&replica, at, by, no_reminders).await.unwrap();
 
-        let held = HeldTickets { order: OrderId(7), given: None };
+        let held = HeldTickets { order: OrderId(7), transferred: None };
         let announcement = MessageSubject::Announcement {
             held,
             text: "Bring a coat.".to_owned(),

@@ -212,10 +212,10 @@ impl NewPerformances {
         if follows.iter().all(|follow| self.matching_events(&follow.what).next().is_none()) {
             return Ok(None);
         }
-        let told = state.messages().notifications(id, None, RETAINED_PER_ACCOUNT_MAX)?;
-        let last = told.iter().find_map(|told| {
-            let MessageSubject::News { performances } = &told.noted.about else { return None };
-            Some(LastNotification { at_ms: told.at_ms, performances })
+        let notified = state.messages().notifications(id, None, RETAINED_PER_ACCOUNT_MAX)?;
+        let last = notified.iter().find_map(|notified| {
+            let MessageSubject::News { performances } = &notified.noted.about else { return None };
+            Some(LastNotification { at_ms: notified.at_ms, performances })
         });
         let last = last.unwrap_or_default();
         let Some(account) = state.accounts().account(id)? else { return Ok(None) };
@@ -253,19 +253,19 @@ impl NewPerformances {
             account.zip.as_ref().and_then(|zip| places::resolve_account_postal_code(zip.as_str())?.point);
         let mut found: BTreeMap<EventId, NewPerformance> = BTreeMap::new();
         for follow in follows {
-            let fits = |date: &NewPerformance, told_ms: u64| {
+            let fits = |date: &NewPerformance, queued_ms: u64| {
                 let is_there = match &follow.what {
                     FollowTarget::Venue(venue) => date.performance.venue == *venue,
                     FollowTarget::Event(_) | FollowTarget::Performer(_) => {
                         home.zip(date.at).is_none_or(|(home, at)| home.distance_km(at) <= NEARBY_RADIUS_KM)
                     }
                 };
-                is_there && date.announced_ms >= follow.since_ms.max(told_ms)
+                is_there && date.announced_ms >= follow.since_ms.max(queued_ms)
             };
             for event in self.matching_events(&follow.what) {
                 let Some(dates) = self.by_event.get(event) else { continue };
-                let told_ms = last.covered_until_ms(dates);
-                for date in dates.iter().filter(|date| fits(date, told_ms)) {
+                let queued_ms = last.covered_until_ms(dates);
+                for date in dates.iter().filter(|date| fits(date, queued_ms)) {
                     let starts = |date: &NewPerformance| date.performance.schedule.starts_at_ms;
                     let known = found.entry(*event).or_insert_with(|| date.clone());
                     if starts(date) < starts(known) {

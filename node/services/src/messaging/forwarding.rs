@@ -235,15 +235,15 @@ impl Outbox {
         let drafts = drafted.iter().filter_map(|(_noticed, draft)| draft.clone()).collect();
         let mut fanout = MessageFanout::with_unresponsive_shards(silence);
         fanout.enqueue(&self.0.replica, drafts).await;
-        let is_told =
+        let is_reported =
             |draft: &Option<MessageDraft>| draft.as_ref().is_none_or(|draft| fanout.is_queued(draft));
-        let told =
-            drafted.iter().filter(|(_noticed, draft)| is_told(draft)).map(|(noticed, _draft)| *noticed);
-        let told: Vec<&NotificationTask> = told.collect();
+        let notified =
+            drafted.iter().filter(|(_noticed, draft)| is_reported(draft)).map(|(noticed, _draft)| *noticed);
+        let notified: Vec<&NotificationTask> = notified.collect();
         // E-mails go before webhooks, because customers are waiting for their tickets.
-        left.extend(self.queue_webhook_events(told.iter().copied(), &orders, silence).await);
+        left.extend(self.queue_webhook_events(notified.iter().copied(), &orders, silence).await);
         left.extend(self.queue_refund_alerts(some, &orders, silence).await);
-        let finished = told.iter().map(|noticed| noticed.number).filter(|number| !left.contains(number));
+        let finished = notified.iter().map(|noticed| noticed.number).filter(|number| !left.contains(number));
         let finished: Vec<u64> = finished.collect();
         if finished.len() < some.len() {
             self.0.notices_left.store(true, Ordering::Release);
@@ -277,7 +277,7 @@ impl Outbox {
                 && matches!(notice, OrderNotice::Cancelled { .. } | OrderNotice::Refunded { .. })
                 && let Some(order) = orders.get(&order)
                 && let Some(cancellation) =
-                    self.0.replica.snapshot()?.ledger()?.order_extension(order.purchase_id())?.cancellation
+                    self.0.replica.snapshot()?.ledger()?.order_supplement(order.purchase_id())?.cancellation
                 && cancellation.replaces(order.id, notice, task.index)
             {
                 summarized.push(task.number);
@@ -323,7 +323,7 @@ impl Outbox {
         if !self.0.replica.context().queues_email() {
             return self.finish_tasks(vec![number]).await;
         }
-        let mut telling = MessageFanout::default();
+        let mut notifying = MessageFanout::default();
         let mut pause = RetryBackoff::new();
         loop {
             let mut after = None;
@@ -336,19 +336,19 @@ impl Outbox {
                         let has = |order: &&Order| order.valid_tickets().next().is_some();
                         let messages = |order| holder_messages(order, notices, index);
                         let drafts = orders.iter().filter(has).flat_map(messages).collect();
-                        telling.enqueue(&self.0.replica, drafts).await;
+                        notifying.enqueue(&self.0.replica, drafts).await;
                         if orders.len() < ORDER_BATCH_SIZE {
                             break;
                         }
                         after = orders.last().map(|order| order.id);
                     }
                     Err(error) => {
-                        telling.record_failure(error);
+                        notifying.record_failure(error);
                         break;
                     }
                 }
             }
-            match telling.finish_pass() {
+            match notifying.finish_pass() {
                 Ok(()) => return self.finish_tasks(vec![number]).await,
                 Err(failure) => {
                     tracing::warn!(%performance, %failure, "failed to notify ticket holders of a new start time or venue change; will retry")
@@ -421,24 +421,24 @@ fn holder_messages(
     (to_buyer, what): (OrderNotice, TicketNotice),
     index: u64,
 ) -> impl Iterator<Item = MessageDraft> {
-    let given = order_recipients(order).into_iter().filter_map(|recipient| recipient.held.given);
-    let notices = given.map(move |ticket| OrderNotice::Ticket { ticket, what });
+    let transferred = order_recipients(order).into_iter().filter_map(|recipient| recipient.held.transferred);
+    let notices = transferred.map(move |ticket| OrderNotice::Ticket { ticket, what });
     let notices = std::iter::once(to_buyer).chain(notices);
     notices.filter_map(move |notice| message_for_notice(order, notice, index))
 }
 
 /// Returns the message for the recipient of a transferred ticket, or `None` if the ticket no longer has one.
 fn message_for_holder(order: &Order, ticket: u8, what: TicketNotice, index: u64) -> Option<MessageDraft> {
-    let given = order.tickets.get(usize::from(ticket))?;
+    let transferred = order.tickets.get(usize::from(ticket))?;
     let is_offered = what == TicketNotice::Offered;
-    if is_offered && given.code_changes() > MAX_EMAILED_CODE_CHANGES {
+    if is_offered && transferred.code_changes() > MAX_EMAILED_CODE_CHANGES {
         return None;
     }
-    let secret = given.gift.as_ref().map_or(0, |gift| gift.secret.0);
+    let secret = transferred.transferred.as_ref().map_or(0, |transferred| transferred.secret.0);
     // The holder may have changed since the notification was created. The id ensures that each holder is
     // notified once.
     let (kind, cause): (u8, u128) = match what {
-        TicketNotice::Offered => (0, given.serial.into()),
+        TicketNotice::Offered => (0, transferred.serial.into()),
         TicketNotice::Accepted => (1, secret),
         // A reissued ticket can be canceled a second time.
         TicketNotice::Cancelled => (2, secret ^ u128::from(index)),

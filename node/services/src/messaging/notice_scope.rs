@@ -72,12 +72,12 @@ pub fn refunds_paid_together(
 ) -> Vec<(OrderId, RefundId)> {
     let OrderNotice::RefundSent { refund } = notice else { return Vec::new() };
     let own =
-        order.remarks().find(|(_at_ms, remark)| remark.deed == OrderAction::RefundPaidOtherwise(refund));
+        order.remarks().find(|(_at_ms, remark)| remark.action == OrderAction::RefundPaidOtherwise(refund));
     let Some((paid_at_ms, own)) = own else { return Vec::new() };
     let mut refunds = Vec::new();
     for payer in purchase.iter().filter(|other| other.buyer.email.eq_ignore_ascii_case(&order.buyer.email)) {
         for (at_ms, remark) in payer.remarks() {
-            if let OrderAction::RefundPaidOtherwise(id) = remark.deed
+            if let OrderAction::RefundPaidOtherwise(id) = remark.action
                 && at_ms == paid_at_ms
                 && remark.actor == own.actor
                 && remark.reason == own.reason
@@ -121,7 +121,7 @@ pub(crate) fn concerned_performance(
     let snapshot = replica.snapshot()?;
     let ledger = snapshot.ledger()?;
     let purchase = ledger.purchase_state(order.id)?.map(|state| state.orders).unwrap_or_default();
-    let cancellation = ledger.order_extension(order.purchase_id())?.cancellation;
+    let cancellation = ledger.order_supplement(order.purchase_id())?.cancellation;
     let orders = concerned_orders(order, notice, &purchase, cancellation.as_ref());
     let first = orders.first().map_or(order.performance, |first| first.performance);
     Ok(orders.iter().all(|other| other.performance == first).then_some(first))
@@ -130,15 +130,15 @@ pub(crate) fn concerned_performance(
 /// Returns whether the change that granted `refund` took something off the order's price.
 fn is_reduced_by(order: &Order, refund: &Refund) -> bool {
     order.postings.iter().filter(|posting| posting.at_ms == refund.requested_at_ms).any(|posting| {
-        let deed = posting.remark.as_ref().map(|remark| &remark.deed);
-        sum(posting, PostingAccount::Sales) > 0 || matches!(deed, Some(OrderAction::RefundedThrough { .. }))
+        let action = posting.remark.as_ref().map(|remark| &remark.action);
+        sum(posting, PostingAccount::Sales) > 0 || matches!(action, Some(OrderAction::RefundedThrough { .. }))
     })
 }
 
 /// Returns the time of the latest cancellation of an order that has charged-back tickets.
 fn charged_back_at_ms(order: &Order) -> Option<u64> {
     let cancellations =
-        order.remarks().filter(|(_at_ms, remark)| matches!(remark.deed, OrderAction::Cancelled { .. }));
+        order.remarks().filter(|(_at_ms, remark)| matches!(remark.action, OrderAction::Cancelled { .. }));
     let latest = cancellations.map(|(at_ms, _remark)| at_ms).max();
     latest.filter(|_at_ms| order.tickets.iter().any(|ticket| ticket.is_charged_back))
 }

@@ -49,9 +49,9 @@ pub(crate) async fn account_contact(
 /// # Errors
 /// If a shard does not respond. The other shards have their messages, and it is safe to retry everything.
 pub async fn queue_messages(replica: &Replica, drafts: Vec<MessageDraft>) -> Result<(), Failure> {
-    let mut telling = MessageFanout::default();
-    telling.enqueue(replica, drafts).await;
-    telling.finish_pass()
+    let mut notifying = MessageFanout::default();
+    notifying.enqueue(replica, drafts).await;
+    notifying.finish_pass()
 }
 
 /// The shards that recently failed to respond. Clones share the set.
@@ -78,7 +78,7 @@ pub(crate) struct MessageFanout {
     /// Whether other work is waiting, in which case requests time out.
     has_successors: bool,
     /// The progress of the e-mail addresses' shards.
-    letters: ShardProgress,
+    emails: ShardProgress,
     /// The progress of the account shards that need a separate notification.
     notes: ShardProgress,
     failure: Option<Failure>,
@@ -96,11 +96,11 @@ impl MessageFanout {
     /// Queues each message in the shard of its e-mail address, and notifies accounts in other shards.
     pub(crate) async fn enqueue(&mut self, replica: &Replica, drafts: Vec<MessageDraft>) {
         let mut notes: Vec<(u32, NewNotification)> = Vec::new();
-        let mut letters: Vec<(u32, MessageDraft)> = Vec::new();
+        let mut emails: Vec<(u32, MessageDraft)> = Vec::new();
         for draft in drafts {
             let shard = shard_of(&draft.to);
             notes.extend(cross_shard_notification(&draft).map(|note| (shard, note)));
-            letters.push((shard, draft));
+            emails.push((shard, draft));
         }
         let answer_max = if self.has_successors { SHARD_TIMEOUT } else { Duration::MAX };
         let write = |shard: u32, drafts: Vec<MessageDraft>| async move {
@@ -109,23 +109,24 @@ impl MessageFanout {
             }
             with_timeout(answer_max, store_messages(replica, shard, drafts)).await
         };
-        let failure = self.letters.send_batches(&self.silence, letters, write).await;
+        let failure = self.emails.send_batches(&self.silence, emails, write).await;
         self.failure = self.failure.take().or(failure);
         // An account's notification counts as proof that the e-mail was queued, so the e-mail must come
         // first.
-        let (told, missing): (Vec<_>, Vec<_>) =
-            notes.into_iter().partition(|(written, _note)| !self.letters.missing.contains(written));
+        let (notified, missing): (Vec<_>, Vec<_>) =
+            notes.into_iter().partition(|(written, _note)| !self.emails.missing.contains(written));
         self.notes.missing.extend(missing.iter().map(|(_written, note)| note.account.partition()));
-        let told = told.into_iter().map(|(_written, note)| (note.account.partition(), note)).collect();
+        let notified =
+            notified.into_iter().map(|(_written, note)| (note.account.partition(), note)).collect();
         let note = |shard, notes| with_timeout(answer_max, store_notifications(replica, shard, notes));
-        let failure = self.notes.send_batches(&self.silence, told, note).await;
+        let failure = self.notes.send_batches(&self.silence, notified, note).await;
         self.failure = self.failure.take().or(failure);
     }
 
     /// Returns whether a message from this pass was fully stored, including its account notification.
     pub(crate) fn is_queued(&self, draft: &MessageDraft) -> bool {
         let is_noted = |note: NewNotification| !self.notes.missing.contains(&note.account.partition());
-        !self.letters.missing.contains(&shard_of(&draft.to))
+        !self.emails.missing.contains(&shard_of(&draft.to))
             && cross_shard_notification(draft).is_none_or(is_noted)
     }
 
@@ -140,7 +141,7 @@ impl MessageFanout {
     /// # Errors
     /// The first failure of the pass. Another pass is then needed.
     pub(crate) fn finish_pass(&mut self) -> Result<(), Failure> {
-        for shards in [&mut self.letters, &mut self.notes] {
+        for shards in [&mut self.emails, &mut self.notes] {
             shards.finish_pass(!self.has_gap);
         }
         self.has_gap = false;
@@ -169,7 +170,7 @@ struct ShardProgress {
     /// The shards that received everything in an earlier pass.
     done: BTreeSet<u32>,
     /// The shards that accepted a batch in this pass.
-    told: BTreeSet<u32>,
+    notified: BTreeSet<u32>,
     /// The shards that missed a batch in this pass.
     missing: BTreeSet<u32>,
 }
@@ -201,7 +202,7 @@ impl ShardProgress {
         });
         let mut first = None;
         for (shard, brought) in join_all(brought).await {
-            let known = if brought.is_ok() { &mut self.told } else { &mut self.missing };
+            let known = if brought.is_ok() { &mut self.notified } else { &mut self.missing };
             known.insert(shard);
             first = first.or(brought.err());
         }
@@ -209,11 +210,11 @@ impl ShardProgress {
     }
 
     fn finish_pass(&mut self, is_whole: bool) {
-        let Self { done, told, missing } = self;
+        let Self { done, notified, missing } = self;
         if is_whole {
-            done.extend(told.difference(missing));
+            done.extend(notified.difference(missing));
         }
-        [told, missing].into_iter().for_each(BTreeSet::clear);
+        [notified, missing].into_iter().for_each(BTreeSet::clear);
     }
 }
 
@@ -237,7 +238,7 @@ pub(crate) async fn store_notifications(
     notes: Vec<NewNotification>,
 ) -> Result<(), Failure> {
     for some in notes.chunks(MESSAGE_BATCH_MAX) {
-        submit_message_command(replica, Command::Tell { shard, notes: some.to_vec() }).await?;
+        submit_message_command(replica, Command::Notify { shard, notes: some.to_vec() }).await?;
     }
     Ok(())
 }
@@ -319,10 +320,10 @@ mod tests {
 
     #[test]
     fn pass_returns_its_first_failure() {
-        let mut telling = MessageFanout::default();
-        telling.record_failure(Failure::Overloaded);
-        telling.record_failure(Failure::Stopping);
-        assert!(matches!(telling.finish_pass(), Err(Failure::Overloaded)));
-        assert!(telling.finish_pass().is_ok(), "the next pass starts without a failure");
+        let mut notifying = MessageFanout::default();
+        notifying.record_failure(Failure::Overloaded);
+        notifying.record_failure(Failure::Stopping);
+        assert!(matches!(notifying.finish_pass(), Err(Failure::Overloaded)));
+        assert!(notifying.finish_pass().is_ok(), "the next pass starts without a failure");
     }
 }

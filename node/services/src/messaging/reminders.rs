@@ -106,15 +106,15 @@ pub async fn queue_due_reminders(
     done.retain(|_reminder, due| due.starts_at_ms > now_ms);
     let due = find_due_reminders(replica, now_ms);
     under_way
-        .retain(|reminder, (on, _telling)| due.iter().any(|due| due.key() == *reminder && due.on == *on));
+        .retain(|reminder, (on, _notifying)| due.iter().any(|due| due.key() == *reminder && due.on == *on));
     for due in due {
         if done.get(&due.key()).is_some_and(|known| known.on == due.on) {
             continue;
         }
-        let (_on, telling) = under_way
+        let (_on, notifying) = under_way
             .entry(due.key())
             .or_insert_with(|| (due.on, MessageFanout::with_unresponsive_shards(silence)));
-        match queue_reminder(replica, &due, telling, silence).await {
+        match queue_reminder(replica, &due, notifying, silence).await {
             // The venue is being moved. The group that ends up owning it sends the reminders.
             Ok(false) => {}
             Ok(true) => {
@@ -142,8 +142,8 @@ fn find_due_reminders(replica: &Replica, now_ms: u64) -> Vec<DueReminder> {
     });
     let due = |performance: &Performance, lead: Option<ReminderLeadTime>| {
         let starts_at_ms = performance.schedule.starts_at_ms;
-        let usual = catalog.event(performance.event)?.facts.reminder_hours;
-        let hours = lead.map(ReminderLeadTime::hours).or(usual);
+        let default = catalog.event(performance.event)?.facts.reminder_hours;
+        let hours = lead.map(ReminderLeadTime::hours).or(default);
         if starts_at_ms
             >= now_ms.saturating_add(DEFAULT_LOOKAHEAD_MS + u64::from(hours.unwrap_or(0)) * HOUR_MS)
         {
@@ -156,7 +156,8 @@ fn find_due_reminders(replica: &Replica, now_ms: u64) -> Vec<DueReminder> {
         // Skip an extra reminder that is long overdue or too close to the default one.
         let is_needless = lead.is_some()
             && (now_ms >= since_ms.saturating_add(CATCH_UP_WINDOW_MS)
-                || at_ms(usual).is_some_and(|usual_ms| usual_ms.abs_diff(since_ms) < MIN_REMINDER_GAP_MS));
+                || at_ms(default)
+                    .is_some_and(|typical_ms| typical_ms.abs_diff(since_ms) < MIN_REMINDER_GAP_MS));
         let is_day = (DAYTIME_WINDOW.0..QUIET_HOURS_START).contains(&to_zoned_time(now_ms, &zone)?.time());
         let due =
             DueReminder { performance: performance.id, lead, on: starts.date(), starts_at_ms, since_ms };
@@ -198,7 +199,7 @@ fn reminder_time(starts: &ZonedDateTime, hours: Option<u16>) -> Option<ZonedDate
 async fn queue_reminder(
     replica: &Replica,
     due: &DueReminder,
-    telling: &mut MessageFanout,
+    notifying: &mut MessageFanout,
     silence: &UnresponsiveShards,
 ) -> Result<bool, Failure> {
     let mut after = None;
@@ -218,12 +219,12 @@ async fn queue_reminder(
         let settled = settled.filter(|order| due.lead.is_some() || !order.is_silent_import());
         let mut drafts: Vec<MessageDraft> = settled.flat_map(|order| build_messages(order, due)).collect();
         if let Some(lead) = due.lead {
-            let wanting = opted_in_accounts(replica, &drafts, lead, telling, silence).await;
+            let wanting = opted_in_accounts(replica, &drafts, lead, notifying, silence).await;
             drafts.retain(|draft| draft.account.is_some_and(|account| wanting.contains(&account)));
         }
-        telling.enqueue(replica, drafts).await;
+        notifying.enqueue(replica, drafts).await;
         if orders.len() < ORDER_BATCH_SIZE {
-            return telling.finish_pass().map(|()| true);
+            return notifying.finish_pass().map(|()| true);
         }
         after = orders.last().map(|order| order.id);
     }
@@ -235,7 +236,7 @@ async fn opted_in_accounts(
     replica: &Replica,
     drafts: &[MessageDraft],
     lead: ReminderLeadTime,
-    telling: &mut MessageFanout,
+    notifying: &mut MessageFanout,
     silence: &UnresponsiveShards,
 ) -> BTreeSet<AccountId> {
     let mut by_group: BTreeMap<_, Vec<AccountId>> = BTreeMap::new();
@@ -266,7 +267,7 @@ async fn opted_in_accounts(
         };
         match answer {
             Ok(accounts) => wanting.extend(accounts),
-            Err(failure) => telling.record_failure(failure),
+            Err(failure) => notifying.record_failure(failure),
         }
     }
     wanting

@@ -128,10 +128,10 @@ pub async fn queue_due_messages(
     }
     let named = |(message, performance): &(ScheduledMessage, PerformanceId)| (message.id, *performance);
     let names: BTreeSet<_> = due.iter().map(named).collect();
-    writing.retain(|name, _telling| names.contains(name));
+    writing.retain(|name, _notifying| names.contains(name));
     for one in due {
-        let telling = writing.entry(named(&one)).or_default();
-        match queue_for_performance(replica, &one.0, one.1, telling).await {
+        let notifying = writing.entry(named(&one)).or_default();
+        match queue_for_performance(replica, &one.0, one.1, notifying).await {
             Ok(()) => _ = writing.remove(&named(&one)),
             Err(failure) => {
                 tracing::warn!(by = %one.0.by, performance = %one.1, %failure, "failed to queue a scheduled message for ticket holders; will retry");
@@ -278,7 +278,7 @@ async fn queue_for_performance(
     replica: &Replica,
     message: &ScheduledMessage,
     performance: PerformanceId,
-    telling: &mut MessageFanout,
+    notifying: &mut MessageFanout,
 ) -> Result<(), Failure> {
     let audience = Audience::for_message(&replica.catalog_cache().read(), &message.timed, performance);
     let mut written = BTreeSet::new();
@@ -288,16 +288,16 @@ async fn queue_for_performance(
             Ok(Some(orders)) => orders,
             Ok(None) => break,
             Err(failure) => {
-                telling.record_failure(failure);
+                notifying.record_failure(failure);
                 break;
             }
         };
         let readers = orders.iter().flat_map(|order| audience.recipients_in(order));
         let drafts = readers.map(|reader| build_message(message, performance, reader));
         let drafts = drafts.filter(|draft| written.insert(draft.id)).collect();
-        telling.enqueue(replica, drafts).await;
+        notifying.enqueue(replica, drafts).await;
     }
-    telling.finish_pass()?;
+    notifying.finish_pass()?;
     let recipients = u32::try_from(written.len()).unwrap_or(u32::MAX);
     let ScheduledMessage { by, id, .. } = *message;
     submit_message_command(replica, Command::FinishTimed { by, id, performance, recipients }).await

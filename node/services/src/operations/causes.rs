@@ -115,7 +115,7 @@ pub(super) mod tests {
         }
         for group in &mut cluster.groups {
             if down.contains(&group.home.as_deref().unwrap()) {
-                group.told_by = "replica".to_owned();
+                group.reported_by = "replica".to_owned();
                 group.feed = Some(FeedPositionBody::default());
             }
         }

@@ -250,9 +250,9 @@ pub(super) fn pending_cancellation_finding(venue: u32, source: GroupId) -> Healt
 
 /// Reports a group whose hold limits differ from the first group's.
 fn check_hold_limits(cluster: &ClusterStatusBody, group: &GroupStatusBody) -> Option<HealthFinding> {
-    let usual = cluster.groups.iter().find_map(|first| Some((&first.id, first.limits?)));
-    let ((first, usual), limits) = usual.zip(group.limits)?;
-    (limits != usual).then(|| {
+    let default = cluster.groups.iter().find_map(|first| Some((&first.id, first.limits?)));
+    let ((first, default), limits) = default.zip(group.limits)?;
+    (limits != default).then(|| {
         let named = [("group", group.id.as_str()), ("first", first)];
         new_finding("limits-differ", "finding-limits-differ", &named).with_group(&group.id)
     })
@@ -387,7 +387,7 @@ pub(super) fn check_commits(group: &GroupStatusBody, voters: Option<VoterCount>)
     let mut findings = Vec::new();
     match &group.home {
         None => findings.push(new_finding("no-home", "finding-no-home", &[named])),
-        Some(home) if group.told_by != "home" => {
+        Some(home) if group.reported_by != "home" => {
             findings.push(
                 new_finding("home-silent", "finding-home-silent", &[named, ("node", home)]).with_node(home),
             );
@@ -403,7 +403,7 @@ pub(super) fn check_commits(group: &GroupStatusBody, voters: Option<VoterCount>)
             &[named, ("there", &there), ("all", &all)],
         ));
     } else if let Some(home) = &group.home
-        && group.told_by == "home"
+        && group.reported_by == "home"
         && group.quorum_silent_ms > Some(COMMIT_STALL_MS_MAX)
     {
         findings.push(
@@ -431,7 +431,7 @@ fn check_group(
     let is_solo = group.kind == "solo";
     let office = &group.preferred;
     let is_away = group.venues > 0 && !is_alive(office);
-    let is_removed = group.told_by != "home" && cluster.nodes.iter().all(|node| node.id != *office);
+    let is_removed = group.reported_by != "home" && cluster.nodes.iter().all(|node| node.id != *office);
     if is_solo && (is_away || is_removed) {
         let code = if is_away { "solo-away" } else { "removal-unfinished" };
         let key = if is_removed { "finding-removal-unfinished" } else { "finding-solo-away" };
@@ -448,8 +448,8 @@ fn check_group(
     // A new replica adds fault tolerance only once it votes and the membership change is complete. The copies of a
     // solo group never vote, and the roles are unknown if no replica has responded.
     let roles = group.replicas.iter().map(|replica| replica.role.as_str());
-    let ready =
-        roles.filter(|role| *role == "voter" || (is_solo && *role == "learner") || group.told_by == "nobody");
+    let ready = roles
+        .filter(|role| *role == "voter" || (is_solo && *role == "learner") || group.reported_by == "nobody");
     let ready = ready.count().min(voters.map_or(usize::MAX, |voters| voters.total));
     // During a move, the old voter counts for as long as it is available and its node is not removed.
     let is_member = |id: &str| cluster.nodes.iter().any(|node| node.id == id && node.status != "removed");
@@ -476,11 +476,11 @@ fn check_group(
         }
     }
     for replica in &group.replicas {
-        let told = [
-            (replica.parted_since, "replica-parted", "finding-replica-parted"),
+        let reported = [
+            (replica.diverged_since, "replica-parted", "finding-replica-parted"),
             (replica.split_since, "replicas-differ", "finding-replicas-differ"),
         ];
-        for (since, code, key) in told {
+        for (since, code, key) in reported {
             if let Some(since) = since.map(|since| since.to_string()) {
                 let named = [named, ("node", &replica.node), ("since", &since)];
                 add(new_finding(code, key, &named).with_node(&replica.node));
@@ -492,8 +492,8 @@ fn check_group(
 
 fn check_change_feed(cluster: &ClusterStatusBody, group: &GroupStatusBody) -> Option<HealthFinding> {
     let is_own = group.home.as_deref() == Some(cluster.answered_by.as_str());
-    let tells = group.venues > 0 || group.id == "g1";
-    let news = group.feed.as_ref().filter(|_feed| tells && !is_own)?;
+    let sends_webhooks = group.venues > 0 || group.id == "g1";
+    let news = group.feed.as_ref().filter(|_feed| sends_webhooks && !is_own)?;
     let named = [("group", group.id.as_str()), ("node", &cluster.answered_by)];
     let [of_group, of_node] = named;
     match news.silent_ms {
@@ -536,7 +536,7 @@ pub(super) mod tests {
         let group = GroupStatusBody {
             id: "g2".to_owned(),
             home: Some("n2".to_owned()),
-            told_by: "home".to_owned(),
+            reported_by: "home".to_owned(),
             replicas: ["n1", "n2", "n3"].map(replica).into(),
             venues: 4,
             feed: Some(FeedPositionBody { epoch: 0, index: 9, silent_ms: Some(300) }),
@@ -571,10 +571,14 @@ pub(super) mod tests {
         let codes: Vec<_> = findings.iter().map(|finding| finding.code.as_str()).collect();
         assert_eq!(codes, expected, "{findings:?}");
         for finding in &findings {
-            let told = Language::ALL.map(|language| finding.localized_text(Texts::for_language(language)));
-            assert!(told[0] == finding.words && told[1] != told[0] && told[2] != told[0], "{told:?}");
+            let reported =
+                Language::ALL.map(|language| finding.localized_text(Texts::for_language(language)));
+            assert!(
+                reported[0] == finding.words && reported[1] != reported[0] && reported[2] != reported[0],
+                "{reported:?}"
+            );
             assert!(finding.action.ends_with('.') && !finding.action.contains('{'), "{finding:?}");
-            for words in &told {
+            for words in &reported {
                 assert!(words.ends_with('.') && !words.contains(['{', '$']), "{words}");
                 for (_name, value) in &finding.sentence.arguments {
                     assert!(words.contains(value), "{words} does not contain {value}");
@@ -607,7 +611,7 @@ pub(super) mod tests {
         assert_findings(|cluster| cluster.nodes[2].status = "draining".to_owned(), &["node-drained"]);
         assert_findings(|cluster| cluster.groups[0].home = None, &["no-home"]);
         assert_findings(|cluster| cluster.groups[0].paused_venues = 1, &["sales-paused"]);
-        assert_findings(|cluster| cluster.groups[0].told_by = "nobody".to_owned(), &["home-silent"]);
+        assert_findings(|cluster| cluster.groups[0].reported_by = "nobody".to_owned(), &["home-silent"]);
         assert_findings(
             |cluster| cluster.groups[0].replicas[2].lag = Some(REPLICA_LAG_MAX + 1),
             &["replica-lags"],
@@ -690,7 +694,10 @@ pub(super) mod tests {
 
     #[test]
     fn diverged_replicas_are_reported() {
-        assert_findings(|cluster| cluster.groups[0].replicas[1].parted_since = Some(9), &["replica-parted"]);
+        assert_findings(
+            |cluster| cluster.groups[0].replicas[1].diverged_since = Some(9),
+            &["replica-parted"],
+        );
         assert_findings(|cluster| cluster.groups[0].replicas[0].split_since = Some(9), &["replicas-differ"]);
     }
 
@@ -732,7 +739,7 @@ pub(super) mod tests {
             |cluster| {
                 solo(cluster);
                 cluster.nodes.remove(1);
-                cluster.groups[0].told_by = "replica".to_owned();
+                cluster.groups[0].reported_by = "replica".to_owned();
                 cluster.groups[0].venues = 0;
             },
             &["home-silent", "removal-unfinished"],

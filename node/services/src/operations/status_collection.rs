@@ -243,7 +243,7 @@ async fn placement_problems(
     if services.cluster_network().is_none() || services.is_confined_box_office() {
         return Vec::new();
     }
-    let can_answer = |group: &&GroupStatusBody| group.told_by == "home";
+    let can_answer = |group: &&GroupStatusBody| group.reported_by == "home";
     let id = |group: &GroupStatusBody| group.id.strip_prefix('g')?.parse().ok().map(GroupId);
     let ids: Vec<GroupId> = groups.iter().filter(can_answer).filter_map(id).collect();
     check::check_running_cluster(services.replica().context(), &ids).boxed().await
@@ -261,16 +261,19 @@ pub(super) fn failing_workers(services: &dyn NodeServices) -> BTreeMap<NodeId, V
 }
 
 /// Marks the replicas that report divergence through gossip.
-fn mark_diverged_replicas(groups: &mut [GroupStatusBody], told: &BTreeMap<NodeId, BTreeMap<String, String>>) {
+fn mark_diverged_replicas(
+    groups: &mut [GroupStatusBody],
+    gossiped: &BTreeMap<NodeId, BTreeMap<String, String>>,
+) {
     for group in groups {
         let Some(id) = group.id.strip_prefix('g').and_then(|id| id.parse().ok()).map(GroupId) else {
             continue;
         };
         for replica in &mut group.replicas {
             let node = replica.node.strip_prefix('n').and_then(|node| node.parse().ok()).map(NodeId);
-            let said = node.and_then(|node| told.get(&node));
+            let said = node.and_then(|node| gossiped.get(&node));
             let index = |key: String| said?.get(&key)?.parse().ok();
-            replica.parted_since = index(divergence_repair::diverged_gossip_key(id));
+            replica.diverged_since = index(divergence_repair::diverged_gossip_key(id));
             replica.split_since = index(divergence_repair::no_majority_gossip_key(id));
         }
     }
@@ -296,8 +299,9 @@ fn standalone_node_status(services: &dyn NodeServices, own: NodeId) -> NodeStatu
 fn member_status(services: &dyn NodeServices, node: &NodeRecord) -> NodeStatusBody {
     let net = services.cluster_network();
     let is_own = node.id == services.geo().local_node_id();
-    let told = net.map(|net| net.gossip.watch_values());
-    let said = |key: &str| told.as_ref().and_then(|told| told.borrow().get(&node.id)?.get(key).cloned());
+    let gossiped = net.map(|net| net.gossip.watch_values());
+    let said =
+        |key: &str| gossiped.as_ref().and_then(|gossiped| gossiped.borrow().get(&node.id)?.get(key).cloned());
     let round_trip = net.filter(|_net| !is_own).and_then(|net| net.transport.round_trip(node.id));
     NodeStatusBody {
         id: node.id.to_string(),
@@ -353,7 +357,7 @@ async fn collect_groups(
     };
     let context = services.replica().context();
     let feed_heads = context.spread.feed().map(|feed| feed.heads());
-    let told = stream::iter(records).map(|record| async move {
+    let gossiped = stream::iter(records).map(|record| async move {
         let status = context.group_status(record.id, LEADER_TIMEOUT).await;
         let hint = context.home_client.leader_of(record.id);
         // Only the leader's conflict counts are reliable.
@@ -362,17 +366,17 @@ async fn collect_groups(
         let quorum = GroupQuorum::fetch(services, &record, status.as_ref()).await;
         (describe_group(&record, status, hint), conflicts, quorum)
     });
-    let told: Vec<_> = told.buffered(MAX_CONCURRENT_QUERIES).collect().await;
+    let gossiped: Vec<_> = gossiped.buffered(MAX_CONCURRENT_QUERIES).collect().await;
     let mut conflicts = ConflictCounts::new();
-    let mut groups = Vec::with_capacity(told.len());
+    let mut groups = Vec::with_capacity(gossiped.len());
     let mut voters = VoterCounts::new();
-    for ((id, mut group), told, quorum) in told {
+    for ((id, mut group), gossiped, quorum) in gossiped {
         // Replicas remember their last leader, which cannot lead without a quorum.
         if quorum.as_ref().is_some_and(|quorum| quorum.count().spare().is_none()) {
             group.home = None;
         }
         voters.extend(quorum.map(|quorum| (group.id.clone(), quorum.count())));
-        conflicts.extend(told.map(|told| (id, told)));
+        conflicts.extend(gossiped.map(|gossiped| (id, gossiped)));
         groups.push((id, group));
     }
     for (id, group) in &mut groups {
@@ -396,8 +400,8 @@ fn collect_takeovers(
     let seized: BTreeSet<u32> = view.takeovers().map(|placement| placement.venue).collect();
     let names = venue_names(services, &seized);
     let takeovers = view.takeovers().filter_map(|placement| {
-        let told = conflicts.get(&placement.seizure?.from);
-        let open = told.and_then(|told| told.get(&placement.venue)).copied();
+        let gossiped = conflicts.get(&placement.seizure?.from);
+        let open = gossiped.and_then(|gossiped| gossiped.get(&placement.venue)).copied();
         describe_takeover(*placement, names.get(&placement.venue).map_or("", String::as_str), open)
     });
     takeovers.collect()
@@ -433,7 +437,7 @@ fn describe_group(
     status: Option<(GroupStatus, bool)>,
     hint: Option<(NodeId, u64)>,
 ) -> (GroupId, GroupStatusBody) {
-    let told_by = match &status {
+    let reported_by = match &status {
         Some((_, true)) => "home",
         Some((_, false)) => "replica",
         None => "nobody",
@@ -448,7 +452,7 @@ fn describe_group(
         preferred: record.preferred.to_string(),
         home: home.map(|home| home.to_string()),
         term,
-        told_by: told_by.to_owned(),
+        reported_by: reported_by.to_owned(),
         replicas: describe_replicas(record, &status),
         log_index: status.log_index,
         applied_index: status.applied_index,

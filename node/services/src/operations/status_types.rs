@@ -215,7 +215,8 @@ pub struct GroupStatusBody {
     /// The current Raft term.
     pub term: u64,
     /// Source of the status: `home` (the leader), `replica` (the responding node's) or `nobody`.
-    pub told_by: String,
+    #[serde(rename = "told_by")]
+    pub reported_by: String,
     /// The group's replicas.
     pub replicas: Vec<ReplicaStatusBody>,
     /// Index of the last log entry.
@@ -280,7 +281,8 @@ pub struct ReplicaStatusBody {
     /// Log index at which the replica diverged from the majority, if it has.
     /// A diverged replica does not serve requests and copies the state again.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub parted_since: Option<u64>,
+    #[serde(rename = "parted_since")]
+    pub diverged_since: Option<u64>,
     /// Log index at which the replicas diverged with no majority state, which stops sales. Usually omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub split_since: Option<u64>,

@@ -243,7 +243,7 @@ pub async fn resend_or_stop_email(
     let email = email.ok_or_else(|| Problem::not_found("order"))?;
     if stops {
         let by = context.account()?.account;
-        tracing::info!(order = %id, letter = %email.draft.id, %by, "stopping a queued e-mail");
+        tracing::info!(order = %id, "letter" = %email.draft.id, %by, "stopping a queued e-mail");
         email_delivery::cancel_email(context.replica(), email).await?;
     } else {
         email_delivery::resend_email(context.replica(), email).await?;

@@ -125,7 +125,7 @@ pub fn is_dispute_posting(order: &Order, posting: &Posting) -> bool {
         }
         1.. => {
             disputes.any(|entry| entry.status.gateway_state() == Some(GatewayRefundState::DisputeWon))
-                && !remarks.any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::RefundFailed(_)))
+                && !remarks.any(|(_at_ms, remark)| matches!(remark.action, OrderAction::RefundFailed(_)))
         }
     }
 }
@@ -145,7 +145,7 @@ fn creates(posting: &Posting, refund: &Refund) -> bool {
 fn explains_previous_posting(posting: &Posting) -> bool {
     posting.remark.as_ref().is_some_and(|remark| {
         matches!(
-            remark.deed,
+            remark.action,
             OrderAction::PaidOut(_)
                 | OrderAction::RefundPaidOtherwise(_)
                 | OrderAction::RefundWrittenOff(_)

@@ -247,7 +247,7 @@ fn is_payment_processing(status: OrderStatus, payment: &PaymentStatus) -> bool {
             | PaymentStatus::Invoiced
             | PaymentStatus::Declined { .. } => false,
         },
-        OrderStatus::Lapsed
+        OrderStatus::Expired
         | OrderStatus::Booked
         | OrderStatus::Declined
         | OrderStatus::Unfulfilled

@@ -196,7 +196,7 @@ impl SalesService {
     pub fn may_see_ticket_code(&self, order: &Order, index: usize, asker: &CallerCredentials) -> bool {
         let party = match order.tickets.get(index) {
             Some(ticket) if self.is_holder(order, ticket, asker) => Some(Party::Holder),
-            Some(ticket) if ticket.gift.is_none() => self
+            Some(ticket) if ticket.transferred.is_none() => self
                 .order_role(order, asker)
                 .filter(|role| self.may_see_codes(order, *role, asker))
                 .map(OrderRole::party),
@@ -212,7 +212,7 @@ impl SalesService {
     }
 
     fn is_holder(&self, order: &Order, ticket: &Ticket, asker: &CallerCredentials) -> bool {
-        match &ticket.gift {
+        match &ticket.transferred {
             Some(TicketTransfer { holder, secret, .. }) => {
                 let by_token = holder.account.is_none() && asker.ticket_token == Some(*secret);
                 by_token || asker.is_account(holder.account)
@@ -230,7 +230,7 @@ pub fn is_same_guest(order: &Order, newer: &Order) -> bool {
 
 /// A buyer change revokes an order's token, so an older booking must not reveal the next one.
 fn has_changed_buyer(order: &Order) -> bool {
-    order.remarks().any(|(_at_ms, remark)| matches!(remark.deed, OrderAction::BuyerChanged { .. }))
+    order.remarks().any(|(_at_ms, remark)| matches!(remark.action, OrderAction::BuyerChanged { .. }))
 }
 
 /// Returns the token for accepting a pending transfer, or `None` if there is none. It is derived from the
@@ -241,7 +241,7 @@ pub fn transfer_token(order: &Order, index: u8) -> Option<Secret> {
     if ticket.status != TicketStatus::Valid || ticket.offered.is_none() {
         return None;
     }
-    let giver = ticket.gift.as_ref().map_or(order.secret, |gift| gift.secret);
+    let giver = ticket.transferred.as_ref().map_or(order.secret, |transferred| transferred.secret);
     let key = blake3::derive_key("marquee 2026 offer of a ticket", &giver.0.to_be_bytes());
     let mut hasher = blake3::Hasher::new_keyed(&key);
     hasher.update(&order.id.ticket(index).0.to_be_bytes()).update(&ticket.serial.to_be_bytes());

@@ -9,7 +9,7 @@ use marquee_ledger::door::TicketAttendance;
 use marquee_ledger::money::PurchaseView;
 use marquee_ledger::orders::answers::AnswerChange;
 use marquee_ledger::orders::purchase::PurchaseRecord;
-use marquee_ledger::orders::supplement::OrderExtension;
+use marquee_ledger::orders::supplement::OrderSupplement;
 use marquee_ledger::packages::PackageSale;
 use marquee_ledger::tickets::attendees::Attendees;
 use marquee_ledger::{Order, OrderId, TicketId};
@@ -134,7 +134,7 @@ impl RemoteRecords {
     ) -> Result<Option<PackageSale>, Failure> {
         match self.0.get(&order.id) {
             Some(records) => Ok(records.extension().package),
-            None => selling.read_purchase(order, |ledger| Ok(ledger.order_extension(order.id)?.package)),
+            None => selling.read_purchase(order, |ledger| Ok(ledger.order_supplement(order.id)?.package)),
         }
     }
 
@@ -142,12 +142,12 @@ impl RemoteRecords {
     ///
     /// # Errors
     /// If storage fails.
-    pub fn extension(&self, selling: &SalesService, order: &Order) -> Result<OrderExtension, Failure> {
+    pub fn supplement(&self, selling: &SalesService, order: &Order) -> Result<OrderSupplement, Failure> {
         if let Some(records) = self.0.get(&order.id) {
             return Ok(records.extension());
         }
-        let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(OrderExtension::default()) };
-        Ok(snapshot.ledger()?.order_extension(order.id)?)
+        let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(OrderSupplement::default()) };
+        Ok(snapshot.ledger()?.order_supplement(order.id)?)
     }
 
     /// Returns the names on an order's tickets.

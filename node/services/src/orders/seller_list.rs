@@ -30,7 +30,7 @@ pub const STATUSES: [OrderStatus; 6] = [
     OrderStatus::AwaitingPayment,
     OrderStatus::Cancelled,
     OrderStatus::Declined,
-    OrderStatus::Lapsed,
+    OrderStatus::Expired,
     OrderStatus::Unfulfilled,
 ];
 /// The sales channels, in display order.

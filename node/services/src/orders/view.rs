@@ -133,7 +133,7 @@ impl<'o> OrderView<'o> {
 pub const fn order_status_name(status: OrderStatus) -> &'static str {
     match status {
         OrderStatus::AwaitingPayment => "awaiting_payment",
-        OrderStatus::Lapsed => "lapsed",
+        OrderStatus::Expired => "lapsed",
         OrderStatus::Booked => "booked",
         OrderStatus::Declined => "declined",
         OrderStatus::Unfulfilled => "unfulfilled",

@@ -278,8 +278,8 @@ async fn at_office(replica: &Replica, venue: VenueId, office: OfficeId) -> Crede
             list.revoked.push((office, member.number));
             continue;
         }
-        let kind = role_name(&member.duty);
-        let linked_account = if let OfficeRole::Clerk { account, .. } = member.duty { account } else { None };
+        let kind = role_name(&member.role);
+        let linked_account = if let OfficeRole::Clerk { account, .. } = member.role { account } else { None };
         let creator = origin.map(|(creator, _version)| creator);
         let credential = Credential::new(kind, member.name, creator, Permission::ManageBoxOffice);
         list.items.push(Credential {

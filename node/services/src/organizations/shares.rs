@@ -91,15 +91,17 @@ pub(crate) fn withheld_permissions(
     operation: &Operation,
 ) -> Result<Vec<ClerkPermission>, Failure> {
     let mut withheld = Vec::new();
-    let (Operation::Trade(trade) | Operation::Exchange(trade)) = operation else { return Ok(withheld) };
-    if let (Some(sale), Tender::Free { .. }) = (&trade.sale, &trade.tender)
+    let (Operation::Transact(till_transaction) | Operation::Exchange(till_transaction)) = operation else {
+        return Ok(withheld);
+    };
+    if let (Some(sale), Tender::Free { .. }) = (&till_transaction.sale, &till_transaction.tender)
         && lacks_comp_consent(replica, sale.performance)
     {
         withheld.push(ClerkPermission::Comp);
     }
     // A branch can return only its own sales.
     if let Some(back) =
-        trade.back.as_ref().filter(|back| office == OfficeId::for_venue(back.order.partition()))
+        till_transaction.back.as_ref().filter(|back| office == OfficeId::for_venue(back.order.partition()))
         && lacks_refund_consent(replica, back.order)?
     {
         withheld.extend([ClerkPermission::Refund, ClerkPermission::Void]);

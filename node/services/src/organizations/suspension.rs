@@ -22,12 +22,15 @@ pub fn is_suspended(catalog: &CatalogIndex, performance: PerformanceId) -> bool 
 pub(crate) fn is_frozen_return(replica: &Replica, command: &OfficeCommand) -> Result<bool, Failure> {
     let OfficeCommand::Till(
         _,
-        TillCommand::Ring { operation: Operation::Trade(trade) | Operation::Exchange(trade), .. },
+        TillCommand::Ring {
+            operation: Operation::Transact(till_transaction) | Operation::Exchange(till_transaction),
+            ..
+        },
     ) = command
     else {
         return Ok(false);
     };
-    trade.back.as_ref().map_or(Ok(false), |returned| is_refund_frozen(replica, returned.order))
+    till_transaction.back.as_ref().map_or(Ok(false), |returned| is_refund_frozen(replica, returned.order))
 }
 
 pub(crate) fn is_refund_frozen(replica: &Replica, id: OrderId) -> Result<bool, Failure> {
@@ -44,10 +47,13 @@ pub(crate) fn is_refund_frozen(replica: &Replica, id: OrderId) -> Result<bool, F
 pub(crate) fn performance_sold_by(command: &OfficeCommand) -> Option<PerformanceId> {
     if let OfficeCommand::Till(
         _,
-        TillCommand::Ring { operation: Operation::Trade(trade) | Operation::Exchange(trade), .. },
+        TillCommand::Ring {
+            operation: Operation::Transact(till_transaction) | Operation::Exchange(till_transaction),
+            ..
+        },
     ) = command
     {
-        trade.sale.as_ref().map(|sale| sale.performance)
+        till_transaction.sale.as_ref().map(|sale| sale.performance)
     } else if let OfficeCommand::Desk(DeskCommand::Reserve { performance, .. }) = command {
         Some(*performance)
     } else if let OfficeCommand::Branch(BranchCommand::Resell(sale)) = command {

@@ -128,8 +128,8 @@ pub async fn set_logo(
     upload: impl Future<Output = Result<Bytes, Problem>>,
 ) -> Result<Arc<Organization>, Problem> {
     let record = load(context, id, Permission::EditProfile).await?;
-    let master = context.pictures().receive_logo(upload).await?;
-    let logo = context.pictures().store_logo(context.replica(), &record, master).await?;
+    let master = context.images().receive_logo(upload).await?;
+    let logo = context.images().store_logo(context.replica(), &record, master).await?;
     change(context, None, id, Edit::Profile(vec![ProfileField::Logo(Some(logo))])).await
 }
 

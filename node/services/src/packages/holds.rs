@@ -3,7 +3,7 @@
 use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::basket::BasketRefusal;
 use marquee_ledger::command::{HoldRequest, PlacedHold, Secret, Selection};
-use marquee_ledger::packages::{MAX_SERIES_DATES, PackageAction, PackageHoldRequest, PackageRefusal};
+use marquee_ledger::packages::{MAX_FIXED_PACKAGE_DATES, PackageAction, PackageHoldRequest, PackageRefusal};
 use marquee_ledger::{Outcome, PackageId, PerformanceId, RenewalId, RequestKey};
 
 use super::{command, public_package};
@@ -39,13 +39,12 @@ pub async fn hold_package(
     let selling = context.selling();
     let offer = public_package(context.node(), id).await?;
     let (first, selection) = input.dates.first().cloned().ok_or(PackageRefusal::Incomplete)?;
-    if input.dates.len() > MAX_SERIES_DATES {
+    if input.dates.len() > MAX_FIXED_PACKAGE_DATES {
         return Err(BasketRefusal::HoldCount.into());
     }
     let mut dates = offer.dates;
-    dates.retain(|date| {
-        offer.package.is_series() || input.dates.iter().any(|(chosen, _seats)| chosen == date)
-    });
+    dates
+        .retain(|date| offer.package.is_fixed() || input.dates.iter().any(|(chosen, _seats)| chosen == date));
     for date in &dates {
         selling.check_on_sale(key, *date).await?;
     }

@@ -61,7 +61,7 @@ impl CatalogWriter {
     fn edit_of(&self, mut action: Action) -> Option<(PerformanceId, Edit)> {
         if matches!(action, Action::Reschedule { .. }) {
             // At a time with another price list, this turns the action into an update.
-            self.derive_extension(&mut action, None, None).ok()?;
+            self.derive_supplement(&mut action, None, None).ok()?;
         }
         #[allow(clippy::wildcard_enum_match_arm, reason = "the other actions change no existing performance")]
         match action {

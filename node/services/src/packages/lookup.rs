@@ -3,11 +3,11 @@
 use marquee_cluster::queries::ReadQuery as _;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::orders::order::Buyer;
-use marquee_ledger::packages::{MovableSeries, Package, PackageDefinition, PackageOffer, Renewal};
+use marquee_ledger::packages::{MovableSubscription, Package, PackageDefinition, PackageOffer, Renewal};
 use marquee_ledger::{Hold, HoldId, OfficeId, Order, OrderId, PackageId};
 
 use crate::box_office::office_level;
-use crate::packages::queries::SeriesBarcodesQuery;
+use crate::packages::queries::SubscriptionBarcodesQuery;
 use crate::sales::SalesService;
 
 impl SalesService {
@@ -59,17 +59,24 @@ impl SalesService {
     }
 
     /// Returns the seats and remaining dates of an order's subscription, if it can move to other seats at `now_ms`.
-    pub fn movable_series(&self, order: OrderId, now_ms: u64) -> Result<Option<MovableSeries>, Failure> {
-        Ok(self.0.replica.snapshot()?.ledger()?.movable_series(order, now_ms)?)
+    pub fn movable_subscription(
+        &self,
+        order: OrderId,
+        now_ms: u64,
+    ) -> Result<Option<MovableSubscription>, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.movable_subscription(order, now_ms)?)
     }
 
     /// Returns the series barcode that admits the ticket at `index`.
-    pub fn series_barcode(&self, order: &Order, index: u8) -> Result<Option<String>, Failure> {
-        Ok(self.0.replica.snapshot()?.ledger()?.series_barcode(order, index)?)
+    pub fn subscription_barcode(&self, order: &Order, index: u8) -> Result<Option<String>, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.subscription_barcode(order, index)?)
     }
 
     /// Returns the order, ticket index and series barcode of each selected ticket that has one.
-    pub fn series_barcodes(&self, query: SeriesBarcodesQuery) -> Result<Vec<(OrderId, u8, String)>, Failure> {
+    pub fn subscription_barcodes(
+        &self,
+        query: SubscriptionBarcodesQuery,
+    ) -> Result<Vec<(OrderId, u8, String)>, Failure> {
         query.read(&self.0.replica, &self.0.replica.snapshot()?)
     }
 }

@@ -266,7 +266,7 @@ impl From<PackageRefusal> for Problem {
             PackageRefusal::Incomplete => Self::new(kinds::PACKAGE_INCOMPLETE),
             PackageRefusal::InUse => Self::new(kinds::PACKAGE_IN_USE),
             PackageRefusal::RenewalClosed => Self::new(kinds::RENEWAL_CLOSED),
-            PackageRefusal::NoKeptSeats => Self::new(kinds::NO_KEPT_SEATS),
+            PackageRefusal::NoReservedSeats => Self::new(kinds::NO_RESERVED_SEATS),
             PackageRefusal::InvalidName => invalid("/name"),
             PackageRefusal::InvalidDescription => invalid("/description"),
             PackageRefusal::InvalidPerformances

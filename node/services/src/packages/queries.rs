@@ -41,7 +41,7 @@ pub struct SubscriberQuery(EmailAddress);
 
 /// Fetches the order, ticket index and series barcode of each ticket to which such a barcode admits.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct SeriesBarcodesQuery(Vec<OrderId>);
+pub struct SubscriptionBarcodesQuery(Vec<OrderId>);
 
 /// Fetches each venue's [`season_sales`](SalesIndex::season_sales).
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -55,7 +55,7 @@ impl SeasonSalesQuery {
     }
 }
 
-impl SeriesBarcodesQuery {
+impl SubscriptionBarcodesQuery {
     /// Selects orders of one group.
     #[must_use]
     pub const fn new(orders: Vec<OrderId>) -> Self {
@@ -194,9 +194,9 @@ impl IndexQuery for SubscriberQuery {
     }
 }
 
-remote_query!(SeriesBarcodes(SeriesBarcodesQuery));
+remote_query!(SeriesBarcodes(SubscriptionBarcodesQuery));
 
-impl ReadQuery for SeriesBarcodesQuery {
+impl ReadQuery for SubscriptionBarcodesQuery {
     type Answer = Vec<(OrderId, u8, String)>;
 
     fn sold(&self) -> Vec<u32> {
@@ -209,7 +209,8 @@ impl ReadQuery for SeriesBarcodesQuery {
         for id in self.0 {
             let Some(order) = ledger.order(id)? else { continue };
             for index in (0..=u8::MAX).take(order.tickets.len()) {
-                barcodes.extend(ledger.series_barcode(&order, index)?.map(|barcode| (id, index, barcode)));
+                barcodes
+                    .extend(ledger.subscription_barcode(&order, index)?.map(|barcode| (id, index, barcode)));
             }
         }
         Ok(barcodes)

@@ -45,7 +45,7 @@ pub(crate) async fn move_subscriber_as(
 ) -> Result<Result<(), SeatMoveRefusal>, Problem> {
     let selling = node.selling();
     let order = selling.order_with_receipt(id)?.ok_or_else(|| Problem::not_found("order"))?.order;
-    let series = selling.movable_series(id, node.replica().now_ms())?;
+    let series = selling.movable_subscription(id, node.replica().now_ms())?;
     // Without a date to move, the ledger still has the outcome of a retried request.
     let date = series.map_or(order.performance, |series| series.dates[0].performance);
     let performance = selling.performance_or_draft(date).ok_or_else(|| Problem::not_found("performance"))?;

@@ -55,7 +55,7 @@ pub fn find_other_tickets(
     let mut found: BTreeSet<OrderId> = BTreeSet::new();
     let mut emails: BTreeSet<String> = BTreeSet::new();
     try_for_each_order(&ledger, performance, |order| {
-        let sale = ledger.order_extension(order.id)?.package;
+        let sale = ledger.order_supplement(order.id)?.package;
         if order.valid_tickets().next().is_some() && sale.as_ref().is_none_or(|sale| sale.added_to.is_none())
         {
             found.extend(sale.and_then(|sale| sale.orders.first().map(|first| first.1)));

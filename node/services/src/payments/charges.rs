@@ -52,7 +52,7 @@ enum ChargeState {
     /// The order should still be charged.
     Wanted,
     /// The hold has expired or is past its expiry time, or the idempotency key may have expired.
-    Lapsed,
+    Expired,
     /// The payment is settled, or the order no longer exists.
     Decided,
 }
@@ -114,10 +114,12 @@ impl Outbox {
             // The API key may have been replaced since the last attempt.
             gateway = client().unwrap_or(gateway);
             match (standing, &known, in_doubt) {
-                (ChargeState::Wanted, _, _) | (ChargeState::Lapsed, None, Some(_)) => {}
+                (ChargeState::Wanted, _, _) | (ChargeState::Expired, None, Some(_)) => {}
                 (ChargeState::Decided, _, _) => return None,
-                (ChargeState::Lapsed, Some(intent), _) => self.cancel_pending_intent(&*gateway, intent).await,
-                (ChargeState::Lapsed, None, None) => return Some(timeout_decline()),
+                (ChargeState::Expired, Some(intent), _) => {
+                    self.cancel_pending_intent(&*gateway, intent).await
+                }
+                (ChargeState::Expired, None, None) => return Some(timeout_decline()),
             }
             // Once the search lag has passed, any earlier charge is visible to `find`.
             let is_seen = in_doubt.is_none_or(|since| since.elapsed() > gateway.search_lag());
@@ -170,7 +172,7 @@ impl Outbox {
                 Err(error) => match error.outcome() {
                     // The gateway rejects even the search.
                     FailureOutcome::Refused
-                        if known.is_none() && standing == ChargeState::Lapsed && is_seen =>
+                        if known.is_none() && standing == ChargeState::Expired && is_seen =>
                     {
                         return Some(timeout_decline());
                     }
@@ -350,10 +352,10 @@ impl Outbox {
             let hold = ledger.hold(order.hold)?;
             // Paying for a basket that has lost an order could only end in a refund.
             let basket = if order.is_in_basket() { ledger.checkout_orders(&order)? } else { Vec::new() };
-            let has_lapsed = basket.iter().chain([&order]).any(|order| order.status == OrderStatus::Lapsed);
-            Ok(Some((order, hold, has_lapsed)))
+            let has_expired = basket.iter().chain([&order]).any(|order| order.status == OrderStatus::Expired);
+            Ok(Some((order, hold, has_expired)))
         });
-        let (order, hold, has_lapsed) = match read {
+        let (order, hold, has_expired) = match read {
             Ok(Some(read)) => read,
             Ok(None) => return Some(ChargeState::Decided),
             Err(error) => {
@@ -367,8 +369,8 @@ impl Outbox {
         let is_old = now_ms > order.placed_at_ms.saturating_add(IDEMPOTENCY_KEY_TTL_MS);
         Some(if order.charge_task.is_none() {
             ChargeState::Decided
-        } else if has_lapsed || is_over || is_old {
-            ChargeState::Lapsed
+        } else if has_expired || is_over || is_old {
+            ChargeState::Expired
         } else {
             ChargeState::Wanted
         })

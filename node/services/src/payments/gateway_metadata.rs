@@ -7,7 +7,7 @@
 use data_encoding::BASE64URL_NOPAD;
 use marquee_ledger::OrderId;
 use marquee_ledger::command::Secret;
-use marquee_ledger::recovery::lost_payments::{Purchase, PurchaseHistory};
+use marquee_ledger::recovery::lost_payments::{LostPurchase, PurchaseHistory};
 use marquee_ledger::store::record;
 
 /// Maximum length of an encoded purchase. Stripe stores 20,000 characters, including the cluster's tag.
@@ -37,31 +37,31 @@ pub(crate) fn strip_tag<'t>(own: Option<&str>, text: &'t str) -> (&'t str, bool)
 
 /// Encodes a purchase. Without a key, the secret is left out. Order lines that do not fit are left out too if the
 /// seats' prices add up to the total, because an order without lines can still be recovered.
-pub(crate) fn encode_purchase(order: OrderId, purchase: &Purchase, key: Option<&MetadataKey>) -> String {
+pub(crate) fn encode_purchase(order: OrderId, purchase: &LostPurchase, key: Option<&MetadataKey>) -> String {
     let (secret, check) = key.map_or((0, 0), |key| {
         let (pad, check) = keystream(key, order);
         (purchase.secret.0 ^ pad, check)
     });
-    let purchase = Purchase { secret: Secret(secret), ..purchase.clone() };
-    let encode = |purchase: &Purchase| BASE64URL_NOPAD.encode(&record::encode(&(purchase, check)));
+    let purchase = LostPurchase { secret: Secret(secret), ..purchase.clone() };
+    let encode = |purchase: &LostPurchase| BASE64URL_NOPAD.encode(&record::encode(&(purchase, check)));
     let text = encode(&purchase);
     if text.len() > PURCHASE_CHARS_MAX
         && purchase.pricing.as_ref().is_some_and(|pricing| pricing.extras() == 0)
     {
-        return encode(&Purchase { pricing: None, ..purchase });
+        return encode(&LostPurchase { pricing: None, ..purchase });
     }
     text
 }
 
 /// Decodes a purchase. If another key encrypted the secret, the purchase gets a random one.
-pub(crate) fn decode_purchase(order: OrderId, text: &str, key: Option<&MetadataKey>) -> Option<Purchase> {
+pub(crate) fn decode_purchase(order: OrderId, text: &str, key: Option<&MetadataKey>) -> Option<LostPurchase> {
     let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).ok()?;
-    let (purchase, check): (Purchase, u64) = record::decode(&bytes).ok()?;
+    let (purchase, check): (LostPurchase, u64) = record::decode(&bytes).ok()?;
     let secret = match key.map(|key| keystream(key, order)) {
         Some((pad, expected)) if check == expected => purchase.secret.0 ^ pad,
         Some(_) | None => u128::from_be_bytes(marquee_state::keys::random_bytes()),
     };
-    Some(Purchase { secret: Secret(secret), ..purchase })
+    Some(LostPurchase { secret: Secret(secret), ..purchase })
 }
 
 /// Encodes a history. Without a key, its secrets are left out.
@@ -141,7 +141,7 @@ mod tests {
 
     #[test]
     fn only_the_same_key_reveals_the_secret() {
-        let purchase = Purchase {
+        let purchase = LostPurchase {
             performance: PerformanceId(1),
             layout_version: 1,
             hold: HoldId(2),

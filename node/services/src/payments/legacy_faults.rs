@@ -106,7 +106,7 @@ impl Outbox {
         let Some(intent) = intent else { return Ok(None) };
         let stored = self.fetch_order(order).await.ok().flatten().ok_or(LookupError)?;
         let is_mended = !stored.refunds.iter().any(Refund::is_legacy_chargeback);
-        Ok(Some(Discrepancy { order, intent, told: DiscrepancyKind::Disputed, is_mended }))
+        Ok(Some(Discrepancy { order, intent, kind: DiscrepancyKind::Disputed, is_mended }))
     }
 }
 

@@ -126,13 +126,13 @@ impl Outbox {
         let differences = found.iter().map(|finding| Discrepancy {
             order: id,
             intent: intent.clone(),
-            told: finding.0,
+            kind: finding.0,
             is_mended: remaining.as_ref().is_some_and(|remaining| !remaining.contains(finding)),
         });
         let unknown_tickets = has_unknown_tickets.then(|| Discrepancy {
             order: id,
             intent: intent.clone(),
-            told: DiscrepancyKind::TicketsUnknown,
+            kind: DiscrepancyKind::TicketsUnknown,
             is_mended: false,
         });
         Ok(differences.chain(unknown_tickets).collect())

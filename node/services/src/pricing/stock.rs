@@ -44,7 +44,7 @@ impl SalesService {
     /// Returns the names of a performance's sold-out tiers, from the catalog copy.
     #[must_use]
     pub fn sold_out_tiers(&self, id: PerformanceId) -> Vec<String> {
-        self.0.replica.catalog_cache().read().performance_extension(id).sold_out_tiers.clone()
+        self.0.replica.catalog_cache().read().performance_supplement(id).sold_out_tiers.clone()
     }
 
     /// Returns the quantities that each ticket of a hold can choose from. It is empty if nothing is limited.

@@ -291,7 +291,7 @@ fn guest_scopes(order: &Order, email: &EmailAddress) -> Vec<ErasureScope> {
         if known.offered.as_ref().is_some_and(is_guest) {
             scopes.push(ErasureScope::Recipient { ticket, serial });
         }
-        if known.gift.as_ref().is_some_and(|gift| is_guest(&gift.holder)) {
+        if known.transferred.as_ref().is_some_and(|transferred| is_guest(&transferred.holder)) {
             scopes.push(order.holder_erasure_scope(ticket));
         }
     }

@@ -156,7 +156,7 @@ impl PendingErasure {
         // An imported order has its original time of sale, and the id of a branch's order has the allotment's time.
         let created_ms = order.id.millis().max(order.placed_at_ms);
         let has_later_buyer = order.remarks().any(|(at_ms, remark)| {
-            at_ms > self.requested_ms && matches!(remark.deed, OrderAction::BuyerChanged { .. })
+            at_ms > self.requested_ms && matches!(remark.action, OrderAction::BuyerChanged { .. })
         });
         created_ms <= self.requested_ms
             && !has_later_buyer

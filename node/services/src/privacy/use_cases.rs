@@ -138,9 +138,9 @@ pub fn authorize_ticket_erasure(
     let (order, ticket, role) = load_authorized_ticket(node, id, caller)?;
     let known = &order.tickets[usize::from(ticket)];
     let serial = known.serial;
-    let scope = match (role, &known.gift) {
+    let scope = match (role, &known.transferred) {
         (TicketRole::Invited, _) => ErasureScope::Recipient { ticket, serial },
-        (TicketRole::Holder, Some(gift)) if gift.holder.account.is_some() => {
+        (TicketRole::Holder, Some(transferred)) if transferred.holder.account.is_some() => {
             return Err(Problem::forbidden(HAS_ACCOUNT));
         }
         (TicketRole::Holder, Some(_)) => order.holder_erasure_scope(ticket),

@@ -53,8 +53,8 @@ impl From<catalog::Refusal> for Problem {
         let detail = refusal.to_string();
         match refusal {
             Of::UnknownVenue => Self::new(kinds::UNKNOWN_VENUE),
-            Of::UnknownPicture => Self::new(kinds::UNKNOWN_PICTURE),
-            Of::TooManyPictures => Self::new(kinds::TOO_MANY_PICTURES).detail(detail),
+            Of::UnknownImage => Self::new(kinds::UNKNOWN_IMAGE),
+            Of::TooManyImages => Self::new(kinds::TOO_MANY_IMAGES).detail(detail),
             Of::UnknownHall => Self::new(kinds::UNKNOWN_HALL),
             Of::UnknownSeatMap { .. } => Self::new(kinds::UNKNOWN_SEAT_MAP).detail(detail),
             Of::UnknownEvent => Self::new(kinds::UNKNOWN_EVENT),
@@ -254,7 +254,7 @@ impl From<Refusal> for Problem {
             Refusal::TicketLimit { limit } => {
                 Self::new(kinds::TICKET_LIMIT).detail(detail).with_extension("limit", limit)
             }
-            Refusal::UnknownHold => Self::new(kinds::HOLD_LAPSED),
+            Refusal::UnknownHold => Self::new(kinds::HOLD_EXPIRED),
             Refusal::NotExtendable => Self::new(kinds::NOT_EXTENDABLE),
             Refusal::HoldOrdered { order } => {
                 Self::new(kinds::HOLD_ORDERED).with_extension("order", order.to_string())
@@ -343,14 +343,14 @@ impl From<directory::Refusal> for Problem {
             Of::UnknownNode => Self::new(kinds::UNKNOWN_NODE),
             Of::NodeRemoved => Self::new(kinds::NODE_REMOVED),
             Of::UnknownGroup => Self::new(kinds::UNKNOWN_GROUP),
-            Of::UnfitReplicas => Self::new(kinds::UNFIT_REPLICAS),
+            Of::InvalidReplicas => Self::new(kinds::INVALID_REPLICAS),
             Of::UnknownVenue => Self::new(kinds::UNKNOWN_VENUE),
             Of::AlreadyMoving { to } => {
                 Self::new(kinds::VENUE_MOVING).detail(detail).with_extension("to", to.to_string())
             }
             Of::ShardMoving { .. } => Self::new(kinds::SHARD_MOVING).detail(detail),
             Of::InConflict => Self::new(kinds::IN_CONFLICT).detail(detail),
-            Of::HomeStays => Self::new(kinds::UNFIT_REPLICAS).detail(detail),
+            Of::HomeStays => Self::new(kinds::INVALID_REPLICAS).detail(detail),
             Of::UnknownKey => Self::new(kinds::NOT_FOUND).detail(detail),
             Of::KeyInUse => Self::new(kinds::CLUSTER_REFUSES).detail(detail),
             Of::AlreadyFounded
@@ -362,7 +362,7 @@ impl From<directory::Refusal> for Problem {
             | Of::AlreadyThere
             | Of::NotMoving { .. }
             | Of::NotSolo
-            | Of::UnfitSuccessor
+            | Of::InvalidSuccessor
             | Of::InvalidShardMove
             | Of::ShardNotMoving
             | Of::VersionConflict
@@ -404,17 +404,17 @@ impl From<PlanError> for Problem {
                 Self::new(kinds::HOME_ALIVE).detail(detail).with_extension("home", home.to_string())
             }
             PlanError::InConflict(_) => Self::new(kinds::IN_CONFLICT).detail(detail),
-            PlanError::NoCopy(_) | PlanError::UnfitSuccessor { .. } => {
-                Self::new(kinds::UNFIT_SUCCESSOR).detail(detail)
+            PlanError::NoCopy(_) | PlanError::InvalidSuccessor { .. } => {
+                Self::new(kinds::INVALID_SUCCESSOR).detail(detail)
             }
             PlanError::NoReplica { .. } => Self::new(kinds::NO_REPLICA).detail(detail),
             PlanError::NotConfined(_) => Self::new(kinds::NOT_CONFINED).detail(detail),
             PlanError::HomeStays { .. } | PlanError::Confined(_) => {
-                Self::new(kinds::UNFIT_REPLICAS).detail(detail)
+                Self::new(kinds::INVALID_REPLICAS).detail(detail)
             }
-            PlanError::BreaksRule { .. } => Self::new(kinds::UNFIT_REPLICAS).detail(detail),
+            PlanError::BreaksRule { .. } => Self::new(kinds::INVALID_REPLICAS).detail(detail),
             PlanError::LeavesRegion { .. } => Self::new(kinds::CLUSTER_REFUSES).detail(detail),
-            PlanError::Unfit => Self::new(kinds::UNFIT_REPLICAS),
+            PlanError::Invalid => Self::new(kinds::INVALID_REPLICAS),
         }
     }
 }
@@ -436,8 +436,8 @@ impl From<service::Error> for Problem {
         let detail = error.to_string();
         match error {
             Error::Refused(refusal) => refusal.into(),
-            Error::UnfitPassword(unfit) => {
-                Self::new(kinds::PASSWORD_UNFIT).with_field_error("/password", unfit.to_string())
+            Error::InvalidPassword(invalid) => {
+                Self::new(kinds::PASSWORD_INVALID).with_field_error("/password", invalid.to_string())
             }
             Error::CredentialsWrong => Self::new(kinds::CREDENTIALS_WRONG),
             Error::CodeRequired(_) => Self::new(kinds::CODE_REQUIRED),

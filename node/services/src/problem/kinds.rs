@@ -122,7 +122,7 @@ kinds! {
         "Unfollow an event, venue or performer first.";
     EMAIL_TAKEN = 409 "email-taken", "An account with this e-mail address already exists",
         "Sign in, or use another e-mail address.";
-    PASSWORD_UNFIT = 422 "password-unfit", "The password does not meet the requirements",
+    PASSWORD_INVALID = 422 "password-unfit", "The password does not meet the requirements",
         "Choose 8 to 256 characters. Your e-mail address and very common passwords are not allowed.";
     PASSWORD_WRONG = 403 "password-wrong", "The current password is incorrect",
         "Send the account's password as current_password.";
@@ -133,14 +133,14 @@ kinds! {
 
     // Catalog.
     UNKNOWN_VENUE = 404 "unknown-venue", "Venue not found", "Check the id.";
-    UNKNOWN_PICTURE = 404 "unknown-picture", "Image not found", "Check the hash and the width.";
-    PICTURE_UNFIT = 422 "picture-unfit", "Invalid or unsupported image",
+    UNKNOWN_IMAGE = 404 "unknown-picture", "Image not found", "Check the hash and the width.";
+    IMAGE_INVALID = 422 "picture-unfit", "Invalid or unsupported image",
         "Send a JPEG, PNG, WebP or GIF file as the request body, or import one by URL.";
-    PICTURE_UNREACHABLE = 422 "picture-unreachable", "The image could not be downloaded",
+    IMAGE_UNREACHABLE = 422 "picture-unreachable", "The image could not be downloaded",
         "Check the URL, or upload the file.";
-    PICTURE_UNAVAILABLE = 503 "picture-unavailable", "The nodes that store the image are unreachable",
+    IMAGE_UNAVAILABLE = 503 "picture-unavailable", "The nodes that store the image are unreachable",
         "Retry after the time in the Retry-After header.";
-    TOO_MANY_PICTURES = 409 "too-many-pictures", "Image limit reached", "Remove an image first.";
+    TOO_MANY_IMAGES = 409 "too-many-pictures", "Image limit reached", "Remove an image first.";
     UNKNOWN_HALL = 404 "unknown-hall", "Hall not found", "Check the id.";
     UNKNOWN_IMPORT = 404 "unknown-import", "Import not found", "Check the id.";
     UNKNOWN_PRICE_LIST = 404 "unknown-price-list", "Price list not found", "Check the id.";
@@ -245,7 +245,7 @@ kinds! {
         "Choose enough different events with the same ticket types, and buy all of the package's holds in one purchase.";
     PACKAGE_IN_USE = 409 "package-in-use", "The package has subscribers",
         "Keep its kind and its renewal. To stop selling it, end its sales period.";
-    NO_KEPT_SEATS = 409 "no-kept-seats", "No seats are kept for the subscriber",
+    NO_RESERVED_SEATS = 409 "no-kept-seats", "No seats are kept for the subscriber",
         "The subscription has ended, it has a ticket or reservation for the added date, or its seats are taken.";
     RENEWAL_CLOSED = 409 "renewal-closed", "The renewal is closed",
         "The seats were renewed or released, or the package has no future renewal deadline.";
@@ -335,7 +335,7 @@ kinds! {
         "Book the hold as it is, or release it and place a new one.";
     HOLD_TOKEN_NEEDED = 401 "hold-token-needed", "Hold token required",
         "Send the token that was returned with the hold in the X-Hold-Token header.";
-    HOLD_LAPSED = 410 "hold-lapsed", "The hold has expired or does not exist", "Place a new hold.";
+    HOLD_EXPIRED = 410 "hold-lapsed", "The hold has expired or does not exist", "Place a new hold.";
     NOT_EXTENDABLE = 409 "not-extendable", "The hold cannot be extended",
         "Book before the hold expires. A hold can be extended once, and only before it is booked.";
     BASKET_LIMIT = 422 "basket-limit", "The basket is empty or too large",
@@ -488,7 +488,7 @@ kinds! {
         "First add replicas to the groups in \"groups\" with PUT /v1/cluster/groups/{id}/replicas.";
     NEEDED_FOR_QUORUM = 409 "needed-for-quorum", "A group has no quorum without the node",
         "Start the voters that are down, or first move the replicas of the groups in \"groups\" off the node.";
-    UNFIT_REPLICAS = 422 "unfit-replicas", "Invalid replica set",
+    INVALID_REPLICAS = 422 "unfit-replicas", "Invalid replica set",
         "List one to seven distinct nodes that have not been removed.";
     NOT_CONFINED = 409 "not-confined", "The node is not a confined box office",
         "It had all of the cluster's keys. Remove it without stolen=true, and rebuild the cluster with \
@@ -508,7 +508,7 @@ kinds! {
          /v1/cluster/venues/{id}/move.";
     HOME_ALIVE = 409 "home-alive", "The venue's leader is still reachable",
         "Move the venue without data loss using POST /v1/cluster/venues/{id}/move.";
-    UNFIT_SUCCESSOR = 422 "unfit-successor", "The node cannot take over the venue",
+    INVALID_SUCCESSOR = 422 "unfit-successor", "The node cannot take over the venue",
         "Choose a reachable node that has a replica of the venue's group and a shared group of its own.";
     RESTORE_UNCONFIRMED = 409 "restore-unconfirmed", "The restored node is not confirmed to replace the old cluster",
         "Confirm the restore only after the old cluster's full nodes have stopped.";

@@ -187,7 +187,7 @@ impl Problem {
     /// Creates the problem for an expired or unknown hold.
     #[must_use]
     pub fn hold_expired() -> Self {
-        Self::new(kinds::HOLD_LAPSED)
+        Self::new(kinds::HOLD_EXPIRED)
     }
 
     /// The time after which a client may repeat a request that was shed.

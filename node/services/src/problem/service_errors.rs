@@ -102,15 +102,15 @@ impl From<SettingsError> for Problem {
 }
 
 impl From<InvalidImage> for Problem {
-    fn from(unfit: InvalidImage) -> Self {
-        let cause = match unfit {
+    fn from(invalid: InvalidImage) -> Self {
+        let cause = match invalid {
             InvalidImage::Svg => "svg",
             InvalidImage::Heif => "heif",
             InvalidImage::Unknown => "format",
             InvalidImage::TooManyPixels => "pixels",
             InvalidImage::Damaged => "damaged",
         };
-        Self::new(kinds::PICTURE_UNFIT).detail(unfit.to_string()).with_extension("cause", cause)
+        Self::new(kinds::IMAGE_INVALID).detail(invalid.to_string()).with_extension("cause", cause)
     }
 }
 
@@ -118,12 +118,12 @@ impl From<AddImageError> for Problem {
     fn from(error: AddImageError) -> Self {
         let detail = error.to_string();
         match error {
-            AddImageError::Unfit(unfit) => unfit.into(),
+            AddImageError::Invalid(invalid) => invalid.into(),
             AddImageError::Download(_) | AddImageError::NoDownloads => {
-                Self::new(kinds::PICTURE_UNREACHABLE).with_field_error("/url", detail)
+                Self::new(kinds::IMAGE_UNREACHABLE).with_field_error("/url", detail)
             }
             AddImageError::Replicate(ReplicateError::NoMajority { .. }) => {
-                Self::new(kinds::PICTURE_UNAVAILABLE).detail(detail).retry_after(images::RETRY_AFTER)
+                Self::new(kinds::IMAGE_UNAVAILABLE).detail(detail).retry_after(images::RETRY_AFTER)
             }
             AddImageError::Replicate(ReplicateError::Failed(failure)) => failure.into(),
             AddImageError::Write(error) => error.into(),
@@ -157,7 +157,7 @@ impl From<support::Error> for Problem {
             Of::Unknown | Of::Refused(Refusal::Unknown) => Self::new(kinds::UNKNOWN_CONVERSATION),
             Of::UnknownOrder => Self::new(kinds::UNKNOWN_ORDER),
             Of::Forbidden => Self::forbidden("this requires the support role, or an event of your own"),
-            Of::Refused(Refusal::Unfit) => Self::new(kinds::INVALID).detail(detail),
+            Of::Refused(Refusal::Invalid) => Self::new(kinds::INVALID).detail(detail),
             Of::Refused(Refusal::Full) => Self::new(kinds::CONVERSATION_FULL).detail(detail),
             Of::Refused(Refusal::TooMany) => Self::new(kinds::TOO_MANY_CONVERSATIONS).detail(detail),
             Of::Refused(Refusal::Asked) => Self::new(kinds::ASKED_MEANWHILE),

@@ -13,7 +13,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_ledger::recovery::lost_payments::{
-    GatewayRefund, PaymentRecovery, Purchase, PurchaseHistory, RecoveryCommand,
+    GatewayRefund, LostPurchase, PaymentRecovery, PurchaseHistory, RecoveryCommand,
 };
 use marquee_ledger::{Command, Money, Order, OrderId, Outcome, PerformanceId, Refusal, Request};
 use marquee_payments::{
@@ -45,7 +45,7 @@ pub struct LostPayment {
     /// The sum of its paid and pending refunds, in minor units.
     pub refunded: i64,
     /// The buyer and the seats; `None` if a group below feature level 9 made the charge.
-    pub purchase: Option<Purchase>,
+    pub purchase: Option<LostPurchase>,
     refunds: Vec<GatewayRefund>,
     /// The ids of the refunds that followed an exchange.
     later_refunds: Vec<String>,
@@ -189,7 +189,7 @@ impl Outbox {
         let record = client.payment_record(intent).await?;
         let Some(mut lost) = self.describe_payment(merchant, &record).await? else { return Ok(false) };
         self.remove_erased_buyer(&mut lost).await?;
-        let Some(Purchase { buyer, performance, .. }) = &lost.purchase else { return Ok(false) };
+        let Some(LostPurchase { buyer, performance, .. }) = &lost.purchase else { return Ok(false) };
         let Ok(to) = buyer.email.parse::<EmailAddress>() else { return Ok(false) };
         if lost.holds_money() || buyer.language.is_empty() || !self.providers().sends_email {
             return Ok(false);

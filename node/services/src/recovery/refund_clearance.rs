@@ -53,10 +53,9 @@ impl Outbox {
     pub(crate) async fn awaits_ticket_review(&self, order: &Order) -> Result<bool, Failure> {
         let recovered = order.refunds.iter().filter(|refund| refund.status.gateway_state().is_some());
         let booked_ms = recovered.map(|refund| refund.requested_at_ms).max().unwrap_or(0);
-        if order
-            .remarks()
-            .any(|(at_ms, remark)| at_ms > booked_ms && matches!(remark.deed, OrderAction::Cancelled { .. }))
-        {
+        if order.remarks().any(|(at_ms, remark)| {
+            at_ms > booked_ms && matches!(remark.action, OrderAction::Cancelled { .. })
+        }) {
             return Ok(false);
         }
         let context = self.0.replica.context();

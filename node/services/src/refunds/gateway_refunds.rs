@@ -274,7 +274,7 @@ impl Outbox {
     fn is_resumed(&self, task: &RefundTask) -> bool {
         self.read_order_of_refund(task.order).ok().flatten().is_none_or(|order| {
             order.remarks().any(
-                |(_at_ms, remark)| matches!(remark.deed, OrderAction::RefundFailed(id) if id == task.refund),
+                |(_at_ms, remark)| matches!(remark.action, OrderAction::RefundFailed(id) if id == task.refund),
             )
         })
     }

@@ -118,8 +118,8 @@ impl VenueRecords {
     }
 
     /// Returns the series barcode that admits the ticket at `index`.
-    pub fn series_barcode(&self, order: &Order, index: u8) -> Result<Option<String>, Failure> {
-        Ok(self.snapshot.ledger()?.series_barcode(order, index)?)
+    pub fn subscription_barcode(&self, order: &Order, index: u8) -> Result<Option<String>, Failure> {
+        Ok(self.snapshot.ledger()?.subscription_barcode(order, index)?)
     }
 
     /// Removes the donors whose erasure is deferred.

@@ -6,8 +6,8 @@ use jiff::Timestamp;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::document::{
-    Accessibility, Currency, Document, DocumentExtension, DocumentKey, EntityClass, Kind, PriceRange, Rating,
-    VenueLocation,
+    Accessibility, Currency, Document, DocumentKey, DocumentSupplement, EntityClass, Kind, PriceRange,
+    Rating, VenueLocation,
 };
 use marquee_search::fold::fold;
 use marquee_search::places::Point;
@@ -67,23 +67,27 @@ pub(super) fn documents_expiry_ms(catalog: &CatalogIndex, id: EventId, now_ms: u
 }
 
 /// Returns an event's age rating, and the periods in which its performances have started and are still on sale.
-pub(super) fn document_extension(catalog: &CatalogIndex, key: DocumentKey, now_ms: u64) -> DocumentExtension {
-    let mut extension = DocumentExtension::default();
+pub(super) fn document_supplement(
+    catalog: &CatalogIndex,
+    key: DocumentKey,
+    now_ms: u64,
+) -> DocumentSupplement {
+    let mut supplement = DocumentSupplement::default();
     let Some(event) = catalog.event(EventId(key.id)).filter(|_event| key.class == EntityClass::Event) else {
-        return extension;
+        return supplement;
     };
-    extension.age_rating.clone_from(&event.facts.age_rating);
+    supplement.age_rating.clone_from(&event.facts.age_rating);
     let period = |performance: &Performance| {
         let schedule = performance.schedule;
         Some(timestamp_from_ms(schedule.starts_at_ms)?..timestamp_from_ms(schedule.sold_until_ms())?)
     };
-    extension.late_sales = catalog
+    supplement.late_sales = catalog
         .listed_showtimes_at(event.id, VenueId(key.at), now_ms)
         .filter(|performance| performance.status == PerformanceStatus::Scheduled)
         .filter_map(|performance| period(performance))
         .filter(|period| !period.is_empty())
         .collect();
-    extension
+    supplement
 }
 
 fn base_document(event: &Event, key: DocumentKey) -> Document {

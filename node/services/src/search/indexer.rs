@@ -9,7 +9,7 @@ use marquee_cluster::load::{LoadShedder, WorkClass};
 use marquee_cluster::workers::{self, Workers};
 use marquee_ledger::store::rows_read;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
-use marquee_search::document::{Document, DocumentExtension, DocumentKey, EntityClass};
+use marquee_search::document::{Document, DocumentKey, DocumentSupplement, EntityClass};
 use marquee_search::fold::fold;
 use marquee_search::index::IndexError;
 use marquee_search::writer::{IndexRebuild, Writer};
@@ -20,7 +20,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::documents::{
-    document_extension, documents_expiry_ms, event_documents, performer_document, performer_key,
+    document_supplement, documents_expiry_ms, event_documents, performer_document, performer_key,
     venue_document,
 };
 use super::nearby::{GridSquare, grid_square_of};
@@ -204,14 +204,14 @@ impl Indexer {
     }
 
     /// The catalog may have changed since the document was built, but its event is then indexed again.
-    fn extension(&self, document: &Document) -> DocumentExtension {
-        document_extension(&self.finder.copy.read(), document.key, (self.clock)())
+    fn supplement(&self, document: &Document) -> DocumentSupplement {
+        document_supplement(&self.finder.copy.read(), document.key, (self.clock)())
     }
 
     fn put_document(&mut self, document: &Document) -> Result<(), IndexError> {
         self.put.extend(document_grid_square(document));
-        let extension = self.extension(document);
-        self.writer()?.put_with(document, &extension)
+        let supplement = self.supplement(document);
+        self.writer()?.put_with(document, &supplement)
     }
 
     fn commit(&mut self) -> Result<(), IndexError> {
@@ -295,7 +295,7 @@ impl Indexer {
         self.people = PerformerIndex::default();
         self.writer()?;
         self.for_each_document(false, |worker, document| {
-            if held.remove(&document.key) != Some(document.fingerprint_with(&worker.extension(document))) {
+            if held.remove(&document.key) != Some(document.fingerprint_with(&worker.supplement(document))) {
                 changed += 1;
                 worker.put_document(document)?;
             }
@@ -320,7 +320,7 @@ impl Indexer {
         let mut rebuild: IndexRebuild = self.finder.index.rebuild(|_documents| {})?;
         self.for_each_document(true, |worker, document| {
             worker.put.extend(document_grid_square(document));
-            rebuild.put_with(document, &worker.extension(document))
+            rebuild.put_with(document, &worker.supplement(document))
         })?;
         self.writer = Some(rebuild.finish(&[])?);
         self.publish_commit();
@@ -343,7 +343,7 @@ impl Indexer {
         let total = (events.len() + venues.len()) as u64;
         let mut done = 0;
         let finder = Arc::clone(&self.finder);
-        let mut tell = |count: usize| {
+        let mut describe = |count: usize| {
             done += count as u64;
             *finder.progress.lock() = Some(IndexingProgress { is_rebuild, done, total });
         };
@@ -354,7 +354,7 @@ impl Indexer {
                     take(self, document)?;
                 }
             }
-            tell(chunk.len());
+            describe(chunk.len());
         }
         for chunk in venues.chunks(READ_BATCH_SIZE) {
             for document in
@@ -362,7 +362,7 @@ impl Indexer {
             {
                 take(self, &document)?;
             }
-            tell(chunk.len());
+            describe(chunk.len());
         }
         for document in self.people.documents().chain(help::documents()).collect::<Vec<_>>() {
             take(self, &document)?;

@@ -71,8 +71,8 @@ async fn queue_pending_batch(replica: &Replica) -> Result<usize, Failure> {
             Err(failure) => failed = Some(failure),
         }
     }
-    for (shard, letters) in posted {
-        if let Err(refusal) = replica.submit_support(None, Command::Post { shard, letters }).await? {
+    for (shard, emails) in posted {
+        if let Err(refusal) = replica.submit_support(None, Command::Post { shard, emails }).await? {
             tracing::error!(%refusal, "marking support e-mails as queued was rejected");
         }
     }

@@ -64,7 +64,7 @@ impl From<Refusal> for Error {
     fn from(refusal: Refusal) -> Self {
         match refusal {
             Refusal::Unknown => Self::Unknown,
-            other @ (Refusal::Unfit
+            other @ (Refusal::Invalid
             | Refusal::Full
             | Refusal::TooMany
             | Refusal::Asked
@@ -121,7 +121,7 @@ fn may_answer_for(replica: &Replica, by: &Claims, organization: OrganizationId) 
 /// Opens a conversation. If it is about an order, that order's organizer can handle it too.
 ///
 /// # Errors
-/// [`Error::UnknownOrder`]; [`Refusal::Unfit`], [`Refusal::TooMany`], [`Refusal::WrittenEnough`].
+/// [`Error::UnknownOrder`]; [`Refusal::Invalid`], [`Refusal::TooMany`], [`Refusal::WrittenEnough`].
 #[compile_once]
 pub async fn open_conversation(
     replica: &Replica,
@@ -224,7 +224,7 @@ pub async fn requester_email(
 /// Adds a message to a conversation and returns its number. The caller must have checked access.
 ///
 /// # Errors
-/// [`Refusal::Unfit`], [`Refusal::Full`], [`Refusal::WrittenEnough`]; [`Refusal::Asked`] if someone else has
+/// [`Refusal::Invalid`], [`Refusal::Full`], [`Refusal::WrittenEnough`]; [`Refusal::Asked`] if someone else has
 /// already replied.
 pub async fn add_message(
     replica: &Replica,

@@ -120,14 +120,14 @@ impl<'a> NamedPurchase<'a> {
             let used = selling.door_status(&other)?.used;
             orders.push((other, used));
         }
-        let extension = read_ledger(node.replica(), |ledger| ledger.order_extension(order.id))?;
-        let sold = extension.package.into_iter().flat_map(|sale| sale.orders);
+        let supplement = read_ledger(node.replica(), |ledger| ledger.order_supplement(order.id))?;
+        let sold = supplement.package.into_iter().flat_map(|sale| sale.orders);
         let set = sold.map(|(_performance, order)| order).collect();
         Ok(Self {
             selling,
             now_ms: node.replica().now_ms(),
             order,
-            attendees: extension.attendees,
+            attendees: supplement.attendees,
             orders,
             set,
         })

@@ -104,6 +104,6 @@ pub fn tickets_transferred_to(order: &Order, account: AccountId) -> impl Iterato
     // An order has at most 200 tickets, so the cast cannot truncate.
     order
         .tickets_held_by(account)
-        .filter(|(_index, ticket)| ticket.gift.is_some())
+        .filter(|(_index, ticket)| ticket.transferred.is_some())
         .map(|(index, _ticket)| index as u8)
 }

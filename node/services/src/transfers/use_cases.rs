@@ -83,7 +83,7 @@ pub async fn transfer_as_staff(
     if !claims.roles.may_act_as(Role::Support) {
         require_capability_for(context.replica(), claims, Capability::Operate, Resource::sale(&order))?;
         let mut all = (0..=u8::MAX).zip(&order.tickets);
-        if all.any(|(index, ticket)| ticket.gift.is_some() && tickets.contains(&id.ticket(index))) {
+        if all.any(|(index, ticket)| ticket.transferred.is_some() && tickets.contains(&id.ticket(index))) {
             return Err(Problem::forbidden("only its holder and support can transfer a transferred ticket"));
         }
     }
@@ -128,7 +128,7 @@ pub(crate) async fn complete_transfer_from(
     let order = node.selling().order_with_receipt(id.order())?.ok_or_else(unknown)?.order;
     let index = id.index().ok_or_else(unknown)?;
     let ticket = order.tickets.get(usize::from(index)).ok_or_else(unknown)?;
-    if ticket.gift.as_ref().is_some_and(|gift| gift.secret == secret) {
+    if ticket.transferred.as_ref().is_some_and(|transferred| transferred.secret == secret) {
         return Ok(());
     }
     if token.is_none() || token != transfer_token(&order, index) {

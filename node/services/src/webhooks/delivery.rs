@@ -331,7 +331,7 @@ mod tests {
             endpoint: EndpointId(1),
             account: AccountId(1),
             happening,
-            told_ms: 0,
+            queued_ms: 0,
             tried_ms: 0,
             failures: 0,
             attempts: Vec::new(),

@@ -65,16 +65,17 @@ impl Outbox {
                 }
             }
         }
-        let asked = by_account.into_iter().map(|(account, (tasks, told))| {
+        let asked = by_account.into_iter().map(|(account, (tasks, deliveries))| {
             let is_silent = silence.contains(account.partition());
             async move {
-                let telling = tokio::time::timeout(SHARD_TIMEOUT, self.queue_account_webhooks(account, told));
-                let is_told = !is_silent && matches!(telling.await, Ok(Ok(())));
-                (account, tasks, is_told)
+                let notifying =
+                    tokio::time::timeout(SHARD_TIMEOUT, self.queue_account_webhooks(account, deliveries));
+                let is_reported = !is_silent && matches!(notifying.await, Ok(Ok(())));
+                (account, tasks, is_reported)
             }
         });
-        for (account, tasks, is_told) in join_all(asked).await {
-            if !is_told {
+        for (account, tasks, is_reported) in join_all(asked).await {
+            if !is_reported {
                 silence.insert(account.partition());
                 left.extend(tasks);
             }
@@ -108,7 +109,7 @@ impl Outbox {
         let wanted = self.subscribed_event_types(account).await?;
         events.retain(|(id, event)| wanted.has(WebhookEventType::of(*id, event)));
         for batch in events.chunks(DELIVERY_BATCH_MAX) {
-            let command = Command::Tell { account, told: batch.to_vec() };
+            let command = Command::Notify { account, deliveries: batch.to_vec() };
             if let Err(refusal) = self.0.replica.submit_webhooks(command).await? {
                 tracing::error!(%account, %refusal, "queuing an organizer's webhook events was rejected; dropping them");
             }

@@ -152,7 +152,7 @@ impl<'r> WebhookEndpoints<'r> {
             ticket: None,
             amount: None,
         };
-        self.submit(Command::Try { account: self.account, id, told: (delivery, happening) }).await?;
+        self.submit(Command::Try { account: self.account, id, deliveries: (delivery, happening) }).await?;
         Ok(delivery)
     }
 

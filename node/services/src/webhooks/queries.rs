@@ -4,7 +4,7 @@ use marquee_cluster::queries::{ConfinedAccess, ReadQuery};
 use marquee_cluster::remote_query;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::AccountId;
-use marquee_state::webhooks::{Endpoint, EndpointExtension, WebhookEventTypes};
+use marquee_state::webhooks::{Endpoint, EndpointSupplement, WebhookEventTypes};
 use serde::{Deserialize, Serialize};
 
 /// Fetches the event types that any of an account's webhook endpoints subscribes to.
@@ -35,7 +35,7 @@ pub struct EndpointCreatorsQuery(pub AccountId);
 remote_query!(EndpointCreators(EndpointCreatorsQuery));
 
 impl ReadQuery for EndpointCreatorsQuery {
-    type Answer = Vec<(Endpoint, EndpointExtension)>;
+    type Answer = Vec<(Endpoint, EndpointSupplement)>;
 
     fn shards(&self) -> Vec<u32> {
         vec![self.0.partition()]
@@ -46,8 +46,8 @@ impl ReadQuery for EndpointCreatorsQuery {
         let endpoints = webhooks.endpoints(self.0)?.into_iter();
         endpoints
             .map(|endpoint| {
-                let extension = webhooks.extension(self.0, endpoint.id)?;
-                Ok((endpoint, extension))
+                let supplement = webhooks.supplement(self.0, endpoint.id)?;
+                Ok((endpoint, supplement))
             })
             .collect()
     }

@@ -176,7 +176,7 @@ pub fn deliveries(
     let mut deliveries = authorize(context, organization)?.delivery_log(id, before, limit + 1)?;
     let has_more = deliveries.len() > limit;
     deliveries.truncate(limit);
-    let next = deliveries.last().filter(|_last| has_more).map(|last| (last.told_ms, last.id));
+    let next = deliveries.last().filter(|_last| has_more).map(|last| (last.queued_ms, last.id));
     Ok((deliveries, next))
 }
 
@@ -201,7 +201,8 @@ pub(crate) fn validate_url(node: &dyn NodeServices, url: &str) -> Result<String,
     }
     let reach =
         allowed_destinations(node.settings().cluster.webhooks.receivers).unwrap_or(DestinationPolicy::Public);
-    marquee_webhooks::check_url(&url, reach).map_err(|unfit| Problem::invalid("/url", &unfit.to_string()))?;
+    marquee_webhooks::check_url(&url, reach)
+        .map_err(|invalid| Problem::invalid("/url", &invalid.to_string()))?;
     Ok(url)
 }
 

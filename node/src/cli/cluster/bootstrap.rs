@@ -54,9 +54,9 @@ pub(super) fn init(config: &Path, name: &str, json: bool) -> Result<ExitCode, Cl
         settings.cluster.trust.certificate_lifetime,
     )?;
     report_plain_keys(&settings);
-    let told = MembershipOutput::new(&belonging, &settings);
+    let output = MembershipOutput::new(&belonging, &settings);
     if json {
-        output::json(&told);
+        output::json(&output);
         return Ok(ExitCode::SUCCESS);
     }
     let config = config.display();
@@ -67,7 +67,7 @@ pub(super) fn init(config: &Path, name: &str, json: bool) -> Result<ExitCode, Cl
          marquee cluster settings adopt --config {config}   (to replicate its cluster settings)\n  \
          marquee cluster token --config {config}   (for each additional node)\n\n\
          {folder}/cluster contains the key of the cluster's certificate authority. Protect it and keep a copy.\n",
-        node = told.node,
+        node = output.node,
         folder = folder.display(),
     ));
     Ok(ExitCode::SUCCESS)
@@ -95,15 +95,15 @@ pub(in crate::cli) fn join(
     let belonging = build_runtime()?.block_on(joining)?;
     marquee_server::workers::replica_deletion::keep_standalone_data(&settings.storage.data_dir)?;
     report_plain_keys(&settings);
-    let told = MembershipOutput::new(&belonging, &settings);
+    let output = MembershipOutput::new(&belonging, &settings);
     if json {
-        output::json(&told);
+        output::json(&output);
     } else {
         output::text(&format!(
             "Joined as {} of the cluster {:?}{}.\n\nNext step:\n  marquee serve --config {}\n",
-            told.node,
-            told.cluster,
-            if told.confined { ", as a confined box office" } else { "" },
+            output.node,
+            output.cluster,
+            if output.confined { ", as a confined box office" } else { "" },
             config.display()
         ));
     }

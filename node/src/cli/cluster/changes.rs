@@ -60,19 +60,19 @@ pub(super) async fn submit_change(
 ) -> Result<ExitCode, CliError> {
     let and = if path.contains('?') { '&' } else { '?' };
     let path = format!("/v1/cluster/{path}{and}plan={plan}");
-    let told: ChangePlanBody = client.request_json(method, &path, body).await?;
+    let output: ChangePlanBody = client.request_json(method, &path, body).await?;
     if json {
-        output::json(&told);
+        output::json(&output);
     } else {
-        output::text(&client.options.complete(&format_change(&told)));
+        output::text(&client.options.complete(&format_change(&output)));
     }
     Ok(ExitCode::SUCCESS)
 }
 
 /// Formats a change, followed by the operator's next step.
-pub(super) fn format_change(told: &ChangePlanBody) -> String {
-    let mut text = format_steps(told);
-    text.push_str(match (told.decided, told.steps.is_empty()) {
+pub(super) fn format_change(output: &ChangePlanBody) -> String {
+    let mut text = format_steps(output);
+    text.push_str(match (output.decided, output.steps.is_empty()) {
         (true, false) => "Follow the progress with `marquee cluster watch`.\n",
         (false, false) => "Nothing was changed. Run without --plan to apply.\n",
         (_, true) => "",
@@ -81,19 +81,19 @@ pub(super) fn format_change(told: &ChangePlanBody) -> String {
 }
 
 /// Formats a change's steps and warnings.
-pub(super) fn format_steps(told: &ChangePlanBody) -> String {
+pub(super) fn format_steps(output: &ChangePlanBody) -> String {
     let mut text = String::new();
-    if !told.steps.is_empty() {
-        text.push_str(if told.decided {
+    if !output.steps.is_empty() {
+        text.push_str(if output.decided {
             "Accepted. The cluster will make these changes:\n"
         } else {
             "Planned changes:\n"
         });
     }
-    for step in &told.steps {
+    for step in &output.steps {
         text.push_str(&format!("  {}\n", step.words));
     }
-    for warning in &told.warnings {
+    for warning in &output.warnings {
         text.push_str(&format!("! {}\n", warning.words));
     }
     text
@@ -111,24 +111,24 @@ mod tests {
 
     #[test]
     fn output_distinguishes_planned_from_accepted_changes() {
-        let mut told = ChangePlanBody {
+        let mut output = ChangePlanBody {
             decided: false,
             steps: vec![step("Leadership of g2 moves from n2 to n3.")],
             warnings: vec![step("g4 stays on n2.")],
         };
         assert_eq!(
-            format_change(&told),
+            format_change(&output),
             "Planned changes:\n  Leadership of g2 moves from n2 to n3.\n! g4 stays on n2.\n\
              Nothing was changed. Run without --plan to apply.\n"
         );
-        told.decided = true;
+        output.decided = true;
         assert_eq!(
-            format_change(&told),
+            format_change(&output),
             "Accepted. The cluster will make these changes:\n  Leadership of g2 moves from n2 to n3.\n\
              ! g4 stays on n2.\nFollow the progress with `marquee cluster watch`.\n"
         );
-        told.steps.clear();
-        assert_eq!(format_change(&told), "! g4 stays on n2.\n");
+        output.steps.clear();
+        assert_eq!(format_change(&output), "! g4 stays on n2.\n");
     }
 
     #[test]

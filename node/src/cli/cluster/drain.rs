@@ -80,5 +80,5 @@ fn can_leave(cluster: &ClusterStatus, group: &GroupStatusBody, node: &str) -> bo
 
 /// Only the new leader's own report counts, because a replica may name a candidate or an earlier leader.
 fn has_other_leader(group: &GroupStatusBody, node: &str) -> bool {
-    group.told_by == "home" && group.home.as_deref().is_some_and(|home| home != node)
+    group.reported_by == "home" && group.home.as_deref().is_some_and(|home| home != node)
 }

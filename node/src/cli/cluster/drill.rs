@@ -51,7 +51,7 @@ pub(super) async fn simulate_box_office_loss(
     } else {
         output::text("Nothing was changed in the cluster.\n");
     }
-    Ok(if all.iter().all(|told| told.drill.failures.is_empty()) {
+    Ok(if all.iter().all(|output| output.drill.failures.is_empty()) {
         ExitCode::SUCCESS
     } else {
         ExitCode::FAILURE

@@ -31,19 +31,19 @@ pub(super) async fn set(
     let form: Map<String, Value> =
         settings.iter().map(|(name, number)| (name.clone(), Value::from(*number))).collect();
     let path = format!("/v1/cluster/limits?plan={plan}");
-    let told: LimitsChangeBody = client.request_json("PUT", &path, Some(&Value::Object(form))).await?;
+    let output: LimitsChangeBody = client.request_json("PUT", &path, Some(&Value::Object(form))).await?;
     if json {
-        output::json(&told);
+        output::json(&output);
     } else {
-        output::text(&format_limits(&told));
+        output::text(&format_limits(&output));
     }
-    let is_everywhere = told.groups.iter().all(|group| group.limits.is_some());
+    let is_everywhere = output.groups.iter().all(|group| group.limits.is_some());
     Ok(if is_everywhere { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn format_limits(told: &LimitsChangeBody) -> String {
+fn format_limits(output: &LimitsChangeBody) -> String {
     let mut table = Table::new(&["group", "places_per_hold#", "holds_per_buyer#", ""]);
-    for group in &told.groups {
+    for group in &output.groups {
         let numbers = match &group.limits {
             Some(limits) => [limits.places_per_hold.to_string(), limits.holds_per_buyer.to_string()],
             None => ["?".to_owned(), "?".to_owned()],
@@ -53,9 +53,9 @@ fn format_limits(told: &LimitsChangeBody) -> String {
         table.add_row([group.group.clone(), places, holds, why.unwrap_or_default()]);
     }
     let mut text = table.render();
-    if !told.decided {
+    if !output.decided {
         text.push_str("Nothing was changed. Run without --plan to apply.\n");
-    } else if told.groups.iter().any(|group| group.limits.is_none()) {
+    } else if output.groups.iter().any(|group| group.limits.is_none()) {
         text.push_str(
             "Run this command again once those groups have a leader, so that all groups have the same \
          limits.\n",
@@ -77,8 +77,8 @@ mod tests {
         let one = GroupLimitsBody { group: "g1".to_owned(), limits, unchanged_because: None };
         let because = Some("it has no leader".to_owned());
         let other = GroupLimitsBody { group: "g2".to_owned(), limits: None, unchanged_because: because };
-        let told = LimitsChangeBody { decided: true, groups: vec![one.clone(), other] };
-        let text = format_limits(&told);
+        let output = LimitsChangeBody { decided: true, groups: vec![one.clone(), other] };
+        let text = format_limits(&output);
         assert!(
             text.contains("unchanged: it has no leader") && text.contains("Run this command again"),
             "{text}"

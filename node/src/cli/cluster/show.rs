@@ -56,7 +56,8 @@ fn format_heading(cluster: &ClusterStatus) -> String {
     };
     let alive = cluster.nodes.iter().filter(|node| node.liveness == "alive").count();
     // An offline box office is still the last known leader of its group.
-    let homes = cluster.groups.iter().filter(|group| group.home.is_some() && group.told_by == "home").count();
+    let homes =
+        cluster.groups.iter().filter(|group| group.home.is_some() && group.reported_by == "home").count();
     let offices = match cluster.nodes.iter().filter(|node| cluster.is_box_office(&node.id)).count() {
         0 => String::new(),
         count => format!(" (including {})", counted(count, "box office", "box offices")),
@@ -211,7 +212,7 @@ fn format_replica(cluster: &ClusterStatus, replica: &ReplicaStatusBody, group: &
     if liveness != "alive" {
         return format!("{node}({})", liveness.to_uppercase());
     }
-    if replica.parted_since.is_some() || replica.split_since.is_some() {
+    if replica.diverged_since.is_some() || replica.split_since.is_some() {
         return format!("{node}(DIFFERS)");
     }
     let is_home = group.home.as_ref() == Some(node);
@@ -373,7 +374,7 @@ mod tests {
             preferred: text("n1"),
             home: home.map(text),
             term: 4,
-            told_by: text("home"),
+            reported_by: text("home"),
             replicas,
             log_index: 1_200,
             applied_index: 1_199,
@@ -425,10 +426,10 @@ mod tests {
     #[test]
     fn status_lists_problems_and_fails() {
         let mut cluster = sample_cluster();
-        let told = render_status(&cluster);
-        assert!(!told.is_well);
+        let output = render_status(&cluster);
+        assert!(!output.is_well);
         assert_eq!(
-            told.words,
+            output.words,
             "Cluster \"stage\", as reported by n1 us-east at 2026-12-05T19:30:00Z\n\
              2 of 3 nodes alive, 1 of 2 groups with a leader, 2 venues.\n\
              DEGRADED:\n  node-down         n3 is away.\n                    warning\n                    Start it.\n"

@@ -148,9 +148,9 @@ pub(super) async fn resolve_conflicts(
                     tokio::time::sleep(POLL_INTERVAL).await;
                 }
             }
-            let told = fetch_all_conflicts(client, venue).await?;
-            let text = format_conflicts(&told, &fetch_titles(client, performance_ids(&told)).await);
-            (text, json!(told), told.takeover.is_none())
+            let output = fetch_all_conflicts(client, venue).await?;
+            let text = format_conflicts(&output, &fetch_titles(client, performance_ids(&output)).await);
+            (text, json!(output), output.takeover.is_none())
         }
     };
     print(json, &client.options.complete(&words), &value);
@@ -187,13 +187,13 @@ async fn print_unresolved(client: &mut OperatorClient, json: bool) -> Result<Exi
 /// Fetches all pages of a venue's conflicts.
 async fn fetch_all_conflicts(client: &mut OperatorClient, venue: &str) -> Result<ConflictsBody, CliError> {
     let path = format!("/v1/cluster/venues/{}/conflicts", encode_path_segment(venue));
-    let mut told: ConflictsBody = client.request_json("GET", &path, None).await?;
-    while let Some(after) = told.next.take() {
+    let mut output: ConflictsBody = client.request_json("GET", &path, None).await?;
+    while let Some(after) = output.next.take() {
         let more: ConflictsBody = client.request_json("GET", &format!("{path}?after={after}"), None).await?;
-        told.conflicts.extend(more.conflicts);
-        told.next = more.next;
+        output.conflicts.extend(more.conflicts);
+        output.next = more.next;
     }
-    Ok(told)
+    Ok(output)
 }
 
 /// Returns the title and local start time of each of these performances that the catalog has, by id.
@@ -245,8 +245,8 @@ fn format_takeovers(takeovers: &[TakeoverBody]) -> String {
     table.render()
 }
 
-fn format_conflicts(told: &ConflictsBody, titles: &BTreeMap<String, String>) -> String {
-    let Some(takeover) = &told.takeover else {
+fn format_conflicts(output: &ConflictsBody, titles: &BTreeMap<String, String>) -> String {
+    let Some(takeover) = &output.takeover else {
         return "The venue has no open conflicts. `marquee payments list` shows the refunds that you owe. Run \
                 `marquee payments reconcile`, which prints any remaining steps.\n"
             .to_owned();
@@ -258,27 +258,30 @@ fn format_conflicts(told: &ConflictsBody, titles: &BTreeMap<String, String>) -> 
         "unheard" => {
             return format!("{from} has not yet reported its sales for {name} since {since}.\n");
         }
-        _listed if told.conflicts.is_empty() && told.changes.is_empty() => {
+        _listed if output.conflicts.is_empty() && output.changes.is_empty() => {
             return format!("{from} made no sales for {name} after {since}.\n");
         }
-        _listed if told.conflicts.is_empty() => format!("No order of {name} needs a decision.\n"),
+        _listed if output.conflicts.is_empty() => format!("No order of {name} needs a decision.\n"),
         _listed => {
-            format!("Sales by {from} for {name} after {since}:\n{}", conflicts_table(&told.conflicts, titles))
+            format!(
+                "Sales by {from} for {name} after {since}:\n{}",
+                conflicts_table(&output.conflicts, titles)
+            )
         }
     };
-    for change in &told.changes {
+    for change in &output.changes {
         let CatalogChange { kind, id, name, updated_at } = change;
         words.push_str(&format!(
             "Changed at the box office at {updated_at}, but not in {to}: {kind} {id} {name}\n"
         ));
     }
-    words + &format_decisions(told, *venue)
+    words + &format_decisions(output, *venue)
 }
 
 /// Prints the usual decision for each order that needs one, or else the command that ends the takeover.
-fn format_decisions(told: &ConflictsBody, venue: u32) -> String {
+fn format_decisions(output: &ConflictsBody, venue: u32) -> String {
     let command = format!("marquee cluster conflicts {venue}");
-    let open: Vec<_> = told.conflicts.iter().filter(|conflict| conflict.end.is_none()).collect();
+    let open: Vec<_> = output.conflicts.iter().filter(|conflict| conflict.end.is_none()).collect();
     let mut text = String::new();
     for ConflictBody { order, origin, status, refunding, objection, .. } in
         open.iter().filter(|open| open.verdict.is_none())
@@ -301,7 +304,7 @@ fn format_decisions(told: &ConflictsBody, venue: u32) -> String {
         text + &format!(
             "Orders that are still being paid or merged need no decision. Check them with `{command}`.\n"
         )
-    } else if told.changes.is_empty() {
+    } else if output.changes.is_empty() {
         format!("The takeover is ending. Check it with `{command}`.\n")
     } else {
         format!(
@@ -480,35 +483,35 @@ mod tests {
             ..ConflictBody::default()
         };
         let kept = ConflictBody { end: Some("kept".to_owned()), places: Vec::new(), ..late.clone() };
-        let mut told = ConflictsBody {
+        let mut output = ConflictsBody {
             takeover: Some(sample_takeover("listed", Some(1))),
             conflicts: vec![late, kept],
             ..ConflictsBody::default()
         };
-        let words = format_conflicts(&told);
+        let words = format_conflicts(&output);
         assert!(words.starts_with("Sales by g3 for Globe after 2026-12-05T19:30:00Z:\nORDER"), "{words}");
         assert!(words.contains("Ada <ada@example.com>  45.00 USD  booked"), "{words}");
         assert!(words.contains("Stalls, row C, seat 12: booked by ord_2  undecided\n"), "{words}");
         assert!(words.contains("–                                        kept\n"), "{words}");
         assert!(words.contains("ord_1  Hamlet, 2026-12-06 19:30:00"), "{words}");
         assert!(!words.contains("--refund"), "the order can still be merged: {words}");
-        told.conflicts[0].objection = Some("1 of the seats are taken".to_owned());
-        assert!(format_conflicts(&told).contains("`marquee cluster conflicts 7 --refund ord_1`"));
-        assert!(!format_conflicts(&told).contains("not admit"));
-        told.conflicts[1].end = None;
-        told.conflicts[1].verdict = Some("keep".to_owned());
-        assert!(format_conflicts(&told).contains("does not admit until you do"));
-        told.conflicts[0].origin = "changed".to_owned();
-        assert!(format_conflicts(&told).contains("`marquee cluster conflicts 7 --dismiss ord_1`"));
-        told.conflicts.clear();
-        assert!(format_conflicts(&told).starts_with("g3 made no sales for Globe"));
-        told.changes.push(CatalogChange {
+        output.conflicts[0].objection = Some("1 of the seats are taken".to_owned());
+        assert!(format_conflicts(&output).contains("`marquee cluster conflicts 7 --refund ord_1`"));
+        assert!(!format_conflicts(&output).contains("not admit"));
+        output.conflicts[1].end = None;
+        output.conflicts[1].verdict = Some("keep".to_owned());
+        assert!(format_conflicts(&output).contains("does not admit until you do"));
+        output.conflicts[0].origin = "changed".to_owned();
+        assert!(format_conflicts(&output).contains("`marquee cluster conflicts 7 --dismiss ord_1`"));
+        output.conflicts.clear();
+        assert!(format_conflicts(&output).starts_with("g3 made no sales for Globe"));
+        output.changes.push(CatalogChange {
             kind: "hall".to_owned(),
             id: "hal_1".to_owned(),
             name: "Main".to_owned(),
             updated_at: "2026-12-05T19:31:00Z".to_owned(),
         });
-        let words = format_conflicts(&told);
+        let words = format_conflicts(&output);
         assert!(words.contains("at 2026-12-05T19:31:00Z, but not in g2: hall hal_1 Main\n"), "{words}");
         assert!(words.ends_with("`marquee cluster conflicts 7 --dismiss-rest`.\n"), "{words}");
     }

@@ -237,15 +237,15 @@ impl History<'_> {
             seller: SELLER.to_owned(),
             options: None,
         };
-        let trade = TillTransaction { sale: Some(sale), back: None, tender, expected: None };
-        self.ring(Operation::Trade(Box::new(trade))).await
+        let till_transaction = TillTransaction { sale: Some(sale), back: None, tender, expected: None };
+        self.ring(Operation::Transact(Box::new(till_transaction))).await
     }
 
     async fn take_back(&self, order: OrderId, reason: &str) -> Result<(), CliError> {
         let back = Return { order, tickets: None, reason: reason.to_owned(), frees_used_seats: false };
         let tender = Tender::Cash { given: None };
-        let trade = TillTransaction { sale: None, back: Some(back), tender, expected: None };
-        self.ring(Operation::Trade(Box::new(trade))).await
+        let till_transaction = TillTransaction { sale: None, back: Some(back), tender, expected: None };
+        self.ring(Operation::Transact(Box::new(till_transaction))).await
     }
 
     async fn ring(&self, operation: Operation) -> Result<(), CliError> {

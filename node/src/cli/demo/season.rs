@@ -39,7 +39,7 @@ fn definitions(context: &RequestContext, venue: VenueId) -> [PackageDefinition; 
     let dates = last_nights.take(SERIES_DATES).map(|performance| performance.id).collect();
     let mut series = PackageDefinition::new(
         SERIES_NAME.to_owned(),
-        PackageKind::Series,
+        PackageKind::Fixed,
         dates,
         prices(SERIES_DATES as i64),
     );

@@ -43,13 +43,13 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
         create_demo_accounts(&node).await?;
         warn_if_incomplete(add_sample_data(&node, arguments).await);
         marquee_pages::operations::demo::enable_tour(catcher.url(), None);
-        let told = DemoNodeOutput {
+        let output = DemoNodeOutput {
             name: own.name.to_string(),
             region: own.region.to_string(),
             http: format!("http://{address}"),
             pid: std::process::id(),
         };
-        DemoOutput::new(vec![told], sandbox.base_url(), catcher.url())
+        DemoOutput::new(vec![output], sandbox.base_url(), catcher.url())
             .announce(arguments, EdgeUrl::default());
         let status = serve_until_shutdown(node, listener, asked).await;
         sandbox.stop().await;

@@ -214,7 +214,7 @@ async fn send_test_email(post: &Mailer, to: String, returns_to: Option<String>) 
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     let text = "This e-mail was sent by `marquee mail check`. Its headers show whether SPF, DKIM and DMARC \
          passed.\n";
-    let letter = Email {
+    let email = Email {
         to: to.clone(),
         id: format!("check.{}", now.as_nanos()),
         subject: "Test e-mail from Marquee".to_owned(),
@@ -223,7 +223,7 @@ async fn send_test_email(post: &Mailer, to: String, returns_to: Option<String>) 
         returns_to,
         ..Email::default()
     };
-    match post.send(&letter).await {
+    match post.send(&email).await {
         Ok(()) => CheckResult::new(&to, true, "test e-mail sent; check its headers for spf, dkim and dmarc"),
         Err(unsent) => CheckResult::new(&to, false, unsent.to_string()),
     }

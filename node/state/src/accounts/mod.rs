@@ -21,12 +21,12 @@
 //! log line contains personal data.
 
 pub mod command;
+mod component;
 pub mod email;
 pub mod email_state;
 pub mod entity;
 pub mod event_lists;
 pub mod follows;
-mod part;
 pub mod passwords;
 pub mod personal_data;
 pub mod refresh_token;
@@ -40,10 +40,10 @@ pub mod tokens;
 pub mod user_agent;
 
 pub use command::{Change, Command, Outcome, Refusal};
+pub use component::Accounts;
 pub use email::{EmailAddress, shard_of};
 pub use entity::{Account, Session};
 pub use follows::{Follow, FollowTarget, Performer};
-pub use part::Accounts;
 pub use passwords::{Password, PasswordHasher};
 pub use personal_data::{PersonName, ZipCode};
 pub use refresh_token::RefreshToken;

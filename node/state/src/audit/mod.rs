@@ -6,15 +6,15 @@
 //! **Architecture invariant**: entries contain ids, but no secrets, names or e-mail addresses, so erasure need not
 //! visit them.
 
+mod component;
 mod entity;
-mod part;
 mod tables;
 #[cfg(test)]
 mod tests;
 
+pub use component::{Audit, Command, ENTRIES_MAX, Outcome, Refusal, TEXT_BYTES_MAX};
 pub use entity::{AuditCursor, AuditEntry, AuditFilter, AuditPage, Capacity};
 use marquee_ledger::OrganizationId;
-pub use part::{Audit, Command, ENTRIES_MAX, Outcome, Refusal, TEXT_BYTES_MAX};
 pub use tables::Snapshot;
 
 /// The id of the platform's log, which is stored in account shard 0.

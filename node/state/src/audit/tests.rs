@@ -4,8 +4,8 @@ use marquee_ledger::{AccountId, LogPosition};
 use redb::{Database, ReadableDatabase as _};
 
 use super::*;
+use crate::component::{Component, EntryContext, NoDependencies};
 use crate::levels;
-use crate::part::{EntryContext, NoDependencies, Part};
 
 const LOG: OrganizationId = OrganizationId::from_parts(1, 5, 1);
 

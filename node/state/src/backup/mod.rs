@@ -35,7 +35,8 @@ pub enum BackupRecord {
     /// The backup failed, for this reason.
     Failed(String),
     /// A master image. Added in format 2.
-    Picture(Bytes),
+    #[serde(rename = "Picture")]
+    Image(Bytes),
     /// The backup's shortcomings, if any. Added in format 3.
     Coverage(BackupCoverage),
 }
@@ -172,7 +173,7 @@ impl RecordSequence {
             (BackupRecord::GroupEnd(found), Some(summary)) if group.is_some() => {
                 summary.found.extend(group.take().map(|group| (group, found.clone())));
             }
-            (BackupRecord::Picture(_), Some(_)) if group.is_none() => {}
+            (BackupRecord::Image(_), Some(_)) if group.is_none() => {}
             (BackupRecord::Coverage(coverage), Some(summary)) if group.is_none() => {
                 summary.coverage = Some(coverage.clone());
             }
@@ -182,7 +183,7 @@ impl RecordSequence {
                 | BackupRecord::Group(_)
                 | BackupRecord::Rows(_)
                 | BackupRecord::GroupEnd(_)
-                | BackupRecord::Picture(_)
+                | BackupRecord::Image(_)
                 | BackupRecord::Coverage(_)
                 | BackupRecord::End,
                 _,

@@ -18,7 +18,7 @@ use super::migration::CatalogMigrationStep;
 use super::publication::{PROMOTED_EVENTS_MAX, PreviewKey, PublicationAction};
 use super::rules::RuleChange;
 use super::seat_map::SeatMap;
-use super::terms::{RecordExtension, TermsLayer, TicketPolicy};
+use super::terms::{RecordSupplement, TermsLayer, TicketPolicy};
 use crate::quoted::QuotedText;
 use crate::reviews::RatingSummary;
 
@@ -47,7 +47,8 @@ pub enum Command {
         /// A `CreatePerformance` or `UpdatePerformance` with resolved terms. Other actions ignore the extension.
         command: Box<ActionRequest>,
         /// The performance's inheritance and quantity limits.
-        extension: Box<RecordExtension>,
+        #[serde(rename = "extension")]
+        supplement: Box<RecordSupplement>,
     },
     /// Applies the next batch of a [`VenueUpdate`](super::VenueUpdate). The outcome is `Updated` while work remains,
     /// and `Deleted` once the venue has no unfinished update.
@@ -216,7 +217,8 @@ pub enum Action {
     },
     /// Creates or publishes drafts, or promotes an event.
     #[stored(since = 8)]
-    Programme(PublicationAction),
+    #[serde(rename = "Programme")]
+    Publication(PublicationAction),
     /// Replaces an event's descriptive fields.
     #[stored(since = 0, fields = 3)]
     UpdateEvent {
@@ -292,7 +294,8 @@ pub enum Action {
     Transfer(Box<CatalogMigrationStep>),
     /// Edits the images of an event or venue.
     #[stored(since = 8, fields = 2)]
-    EditPictures {
+    #[serde(rename = "EditPictures")]
+    EditImages {
         /// The event or venue.
         of: ImageOwner,
         /// The edit to apply.
@@ -470,11 +473,13 @@ pub enum Refusal {
     /// The event or venue has no image with this hash.
     #[error("there is no such image")]
     #[stored(since = 8)]
-    UnknownPicture,
+    #[serde(rename = "UnknownPicture")]
+    UnknownImage,
     /// The event or venue has reached its limit of images. Remove one and retry.
     #[error("an event or a venue can have at most {IMAGES_MAX} images")]
     #[stored(since = 8)]
-    TooManyPictures,
+    #[serde(rename = "TooManyPictures")]
+    TooManyImages,
 }
 
 impl Refusal {
@@ -487,7 +492,7 @@ impl Refusal {
             Self::UnknownSeatMap { .. } => 3,
             Self::UnknownEvent => 4,
             Self::UnknownPerformance => 5,
-            Self::UnknownPicture => 6,
+            Self::UnknownImage => 6,
             Self::NotYours => 10,
             Self::Stale { .. } => 11,
             Self::HasPerformances => 12,
@@ -496,7 +501,7 @@ impl Refusal {
             Self::UnknownCategory { .. } => 20,
             Self::UnknownConcession { .. } => 21,
             Self::Invalid(_) => 22,
-            Self::TooManyPictures => 23,
+            Self::TooManyImages => 23,
             Self::Sale(refusal) => 1_000 + refusal.code(),
         }
     }
@@ -511,7 +516,7 @@ impl Action {
             Self::CreateVenue { number: Some(number), .. } => *number,
             Self::CreateVenue { number: None, .. } => return None,
             Self::UpdateVenue { venue, .. } | Self::DeleteVenue { venue, .. } => venue.partition(),
-            Self::EditPictures { of, .. } => of.partition(),
+            Self::EditImages { of, .. } => of.partition(),
             Self::CreateHall { venue, .. } => venue.partition(),
             Self::RenameHall { hall, .. }
             | Self::PutSeatMap { hall, .. }
@@ -519,7 +524,7 @@ impl Action {
             | Self::CreatePerformance { hall, .. } => hall.partition(),
             // Events belong to no venue.
             Self::CreateEvents { .. }
-            | Self::Programme(_)
+            | Self::Publication(_)
             | Self::UpdateEvent { .. }
             | Self::DeleteEvent { .. } => 0,
             Self::UpdatePerformance { performance, .. }
@@ -579,7 +584,7 @@ pub enum Change {
 }
 
 impl Change {
-    /// Returns the id and version of the stored record if it can have a [`RecordExtension`](super::terms::RecordExtension).
+    /// Returns the id and version of the stored record if it can have a [`RecordSupplement`](super::terms::RecordSupplement).
     #[must_use]
     pub fn extensible_record(&self) -> Option<(u128, u64)> {
         if let Self::Event(event) = self {

@@ -53,7 +53,8 @@ pub struct Venue {
     /// The venue's images, in gallery order. Added in feature level 8.
     #[stored(since = 8)]
     #[serde(default)]
-    pub pictures: Vec<CatalogImage>,
+    #[serde(rename = "pictures")]
+    pub images: Vec<CatalogImage>,
     /// When the street address or time zone last changed, in Unix milliseconds. Added in feature level 9.
     #[stored(since = 9)]
     #[serde(default)]
@@ -316,8 +317,8 @@ impl Schedule {
     /// Returns the time until which the hall is occupied.
     #[must_use]
     pub fn occupied_until_ms(&self) -> u64 {
-        let usual_ms = self.starts_at_ms.saturating_add(DEFAULT_DURATION_MS);
-        self.occupancy.map_or(usual_ms, |occupancy| occupancy.until_ms)
+        let typical_ms = self.starts_at_ms.saturating_add(DEFAULT_DURATION_MS);
+        self.occupancy.map_or(typical_ms, |occupancy| occupancy.until_ms)
     }
 }
 

@@ -93,43 +93,42 @@ impl ImageEdit {
     /// Returns the list with this edit applied.
     pub(super) fn apply_to(&self, before: &[CatalogImage]) -> Result<Vec<CatalogImage>, Refusal> {
         let place = |hash: &ImageHash| {
-            before.iter().position(|picture| picture.hash == *hash).ok_or(Refusal::UnknownPicture)
+            before.iter().position(|image| image.hash == *hash).ok_or(Refusal::UnknownImage)
         };
-        let mut pictures = before.to_vec();
+        let mut images = before.to_vec();
         match self {
-            Self::Add(picture) if place(&picture.hash).is_ok() => {}
-            Self::Add(_) if before.len() >= IMAGES_MAX => return Err(Refusal::TooManyPictures),
-            Self::Add(picture) => {
-                unassign_role(&mut pictures, &picture.role);
-                pictures.push(picture.clone());
+            Self::Add(image) if place(&image.hash).is_ok() => {}
+            Self::Add(_) if before.len() >= IMAGES_MAX => return Err(Refusal::TooManyImages),
+            Self::Add(image) => {
+                unassign_role(&mut images, &image.role);
+                images.push(image.clone());
             }
             Self::Describe(hash, ImageMetadataEdit { role, alt, focus }) => {
                 let place = place(hash)?;
                 if let Some(role) = role {
-                    unassign_role(&mut pictures, role);
-                    pictures[place].role = role.clone();
+                    unassign_role(&mut images, role);
+                    images[place].role = role.clone();
                 }
                 if let Some(alt) = alt {
-                    pictures[place].alt.clone_from(alt);
+                    images[place].alt.clone_from(alt);
                 }
                 if let Some(focus) = focus {
-                    pictures[place].focus = *focus;
+                    images[place].focus = *focus;
                 }
             }
             Self::Order(hashes) => {
                 hashes.iter().try_for_each(|hash| place(hash).map(drop))?;
-                pictures
-                    .sort_by_key(|picture| hashes.iter().take_while(|hash| **hash != picture.hash).count());
+                images.sort_by_key(|image| hashes.iter().take_while(|hash| **hash != image.hash).count());
             }
-            Self::Remove(hash) => _ = pictures.remove(place(hash)?),
+            Self::Remove(hash) => _ = images.remove(place(hash)?),
         }
-        Ok(pictures)
+        Ok(images)
     }
 }
 
-fn unassign_role(pictures: &mut [CatalogImage], role: &ImageRole) {
-    for picture in pictures.iter_mut().filter(|picture| picture.role == *role) {
-        picture.role = ImageRole::Gallery;
+fn unassign_role(images: &mut [CatalogImage], role: &ImageRole) {
+    for image in images.iter_mut().filter(|image| image.role == *role) {
+        image.role = ImageRole::Gallery;
     }
 }
 
@@ -171,9 +170,9 @@ impl ImageIndex {
     }
 
     pub(super) fn apply_change(&mut self, change: &Change) {
-        let (user, pictures): (_, &[CatalogImage]) = match change {
-            Change::Event(event) => (ImageOwner::Event(event.id), &event.showcase.pictures),
-            Change::Venue(venue) => (ImageOwner::Venue(venue.id), &venue.pictures),
+        let (user, images): (_, &[CatalogImage]) = match change {
+            Change::Event(event) => (ImageOwner::Event(event.id), &event.showcase.images),
+            Change::Venue(venue) => (ImageOwner::Venue(venue.id), &venue.images),
             Change::EventGone(id) => (ImageOwner::Event(*id), &[]),
             Change::VenueGone(id) => (ImageOwner::Venue(*id), &[]),
             Change::Organization(record) => {
@@ -189,7 +188,7 @@ impl ImageIndex {
             | Change::Rating(..) => return,
         };
         let before = self.hashes.remove(&user).unwrap_or_default();
-        let hashes: Vec<_> = pictures.iter().map(|picture| picture.hash).collect();
+        let hashes: Vec<_> = images.iter().map(|image| image.hash).collect();
         self.generation += u64::from(before != hashes);
         for hash in before {
             self.uses.remove(&(hash, user));

@@ -20,7 +20,8 @@ pub const IMAGE_WIDTHS: [u32; 7] = [160, 320, 480, 640, 960, 1280, 1920];
 #[stored(since = 8, fields = 4)]
 pub struct EventPresentation {
     /// The event's images, in gallery order.
-    pub pictures: Vec<CatalogImage>,
+    #[serde(rename = "pictures")]
+    pub images: Vec<CatalogImage>,
     /// Whether the organizer promotes the event. Lists mark promoted events.
     pub is_promoted: bool,
     /// The draft state; `None` once the event is published.

@@ -54,7 +54,7 @@ impl CatalogIndex {
     #[must_use]
     pub fn with_open_tiers<'p>(&self, performance: &'p Performance) -> Cow<'p, Performance> {
         performance.without_tiers(&|tier| {
-            self.performance_extension(performance.id).sold_out_tiers.contains(&tier.name)
+            self.performance_supplement(performance.id).sold_out_tiers.contains(&tier.name)
         })
     }
 }

@@ -77,7 +77,7 @@ impl Action {
     #[must_use]
     pub fn create_events(events: Vec<(Option<String>, EventDetails)>, as_drafts: bool) -> Self {
         if as_drafts {
-            Self::Programme(PublicationAction::Draft { events, seed: random_bytes() })
+            Self::Publication(PublicationAction::Draft { events, seed: random_bytes() })
         } else {
             Self::CreateEvents { events }
         }

@@ -1,7 +1,7 @@
 //! The catalog's tables.
 //!
 //! Ids of all kinds come from one counter and never collide, so one table of children serves every kind. The row of a
-//! venue, event or performance can have a [`RecordExtension`] as its trailer.
+//! venue, event or performance can have a [`RecordSupplement`] as its trailer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,8 +19,8 @@ use super::entity::{Hall, Performance, Venue};
 use super::migration::{ChangedRecord, MigrationStatus, RecordId, RecordKind, hash_record, venue_number_of};
 use super::seat_map::SeatMap;
 use super::shared_terms::SharedTerms;
-use super::terms::RecordExtension;
-use crate::machine::{PublicChange, PublicExtensions};
+use super::terms::RecordSupplement;
+use crate::machine::{PublicChange, PublicSupplements};
 use crate::tables::{RecordBytes, TableName, tables};
 
 type ExternalKeyIndexKey = (u128, u8, &'static str);
@@ -78,29 +78,29 @@ impl<'t> Tables<'t> {
     /// Visits all performances and their extensions in id order. Equal extensions are decoded once, and shared.
     pub(super) fn for_each_performance(
         &self,
-        mut visit: impl FnMut(Arc<Performance>, Option<Arc<RecordExtension>>),
+        mut visit: impl FnMut(Arc<Performance>, Option<Arc<RecordSupplement>>),
     ) -> Result<(), FatalError> {
         let mut terms = SharedTerms::default();
-        let mut extensions: BTreeMap<Vec<u8>, Arc<RecordExtension>> = BTreeMap::new();
+        let mut supplements: BTreeMap<Vec<u8>, Arc<RecordSupplement>> = BTreeMap::new();
         for row in self.performances.0.range::<u128>(..)? {
             let (_id, record) = row?;
             let (_entity, trailer) = split_trailer(record.value())?;
-            if !trailer.is_empty() && !extensions.contains_key(trailer) {
-                extensions.insert(trailer.to_vec(), Arc::new(decode_prefixed(trailer)?));
+            if !trailer.is_empty() && !supplements.contains_key(trailer) {
+                supplements.insert(trailer.to_vec(), Arc::new(decode_prefixed(trailer)?));
             }
-            visit(terms.share(decode(record.value())?), extensions.get(trailer).cloned());
+            visit(terms.share(decode(record.value())?), supplements.get(trailer).cloned());
         }
         Ok(())
     }
 
     /// Adds the extensions of the records in `changes`.
-    pub(super) fn collect_extensions(
+    pub(super) fn collect_supplements(
         &self,
         changes: &[Change],
-        extensions: &mut PublicExtensions,
+        supplements: &mut PublicSupplements,
     ) -> Result<(), FatalError> {
         changes.iter().try_for_each(|change| {
-            collect_extension(&self.events.0, &self.performances.0, change, extensions)
+            collect_supplement(&self.events.0, &self.performances.0, change, supplements)
         })
     }
 
@@ -324,14 +324,18 @@ impl EntityTable<'_> {
         self.put_raw(id, Some(&join_trailer(&encode_without_checksum(entity), trailer)))
     }
 
-    pub(super) fn extension(&self, id: u128) -> Result<Option<RecordExtension>, FatalError> {
-        self.0.get(id)?.map_or(Ok(None), |record| read_extension(record.value()))
+    pub(super) fn supplement(&self, id: u128) -> Result<Option<RecordSupplement>, FatalError> {
+        self.0.get(id)?.map_or(Ok(None), |record| read_supplement(record.value()))
     }
 
     /// Replaces the extension of a stored entity.
-    pub(super) fn put_extension(&mut self, id: u128, extension: &RecordExtension) -> Result<(), FatalError> {
+    pub(super) fn put_supplement(
+        &mut self,
+        id: u128,
+        supplement: &RecordSupplement,
+    ) -> Result<(), FatalError> {
         let Some(before) = self.get_raw(id)? else { return Ok(()) };
-        let trailer = if extension.is_empty() { Vec::new() } else { encode_prefixed(extension) };
+        let trailer = if supplement.is_empty() { Vec::new() } else { encode_prefixed(supplement) };
         self.put_raw(id, Some(&join_trailer(split_trailer(&before)?.0, &trailer)))
     }
 
@@ -357,24 +361,24 @@ impl EntityTable<'_> {
     }
 }
 
-fn read_extension(record: &[u8]) -> Result<Option<RecordExtension>, FatalError> {
+fn read_supplement(record: &[u8]) -> Result<Option<RecordSupplement>, FatalError> {
     let (_entity, trailer) = split_trailer(record)?;
     (!trailer.is_empty()).then(|| decode_prefixed(trailer)).transpose()
 }
 
 /// Adds the stored extension of the event or performance in `change`.
-fn collect_extension<T: ReadableTable<u128, RecordBytes>>(
+fn collect_supplement<T: ReadableTable<u128, RecordBytes>>(
     events: &T,
     performances: &T,
     change: &Change,
-    extensions: &mut PublicExtensions,
+    supplements: &mut PublicSupplements,
 ) -> Result<(), FatalError> {
     let table = if matches!(change, Change::Event(_)) { events } else { performances };
     if let Some((id, _version)) = change.extensible_record()
         && let Some(record) = table.get(id)?
-        && let Some(extension) = read_extension(record.value())?
+        && let Some(supplement) = read_supplement(record.value())?
     {
-        extensions.set_record(change, extension);
+        supplements.set_record(change, supplement);
     }
     Ok(())
 }
@@ -557,17 +561,17 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn collect_extensions(
+    pub fn collect_supplements(
         &self,
         changes: &[PublicChange],
-        extensions: &mut PublicExtensions,
+        supplements: &mut PublicSupplements,
     ) -> Result<(), FatalError> {
         let events = self.names.events.read(self.state)?;
         let performances = self.names.performances.read(self.state)?;
         let Some((events, performances)) = events.zip(performances) else { return Ok(()) };
         for change in changes {
             if let PublicChange::Catalog(change) = change {
-                collect_extension(&events, &performances, change, extensions)?;
+                collect_supplement(&events, &performances, change, supplements)?;
             }
         }
         Ok(())
@@ -601,7 +605,8 @@ impl<'t> Snapshot<'t> {
         for row in venues.range::<u128>(..)?.inspect(count_key) {
             let (id, record) = row?;
             if !away.contains(&venue_number_of(id.value()))
-                && read_extension(record.value())?.is_some_and(|extension| extension.venue_update.is_some())
+                && read_supplement(record.value())?
+                    .is_some_and(|supplement| supplement.venue_update.is_some())
             {
                 updating.push(marquee_ledger::VenueId(id.value()));
             }

@@ -444,7 +444,8 @@ pub enum Refusal {
     /// The replica list is invalid: it needs one to seven distinct, eligible nodes. Not retryable.
     #[error("a group needs one to seven replicas, each on a different node that has not been removed")]
     #[stored(since = 0)]
-    UnfitReplicas,
+    #[serde(rename = "UnfitReplicas")]
+    InvalidReplicas,
     /// The venue does not exist. Not retryable.
     #[error("there is no such venue")]
     #[stored(since = 0)]
@@ -476,7 +477,8 @@ pub enum Refusal {
         "a takeover needs a follower of the venue's group as the successor and a shared group as the target"
     )]
     #[stored(since = 0)]
-    UnfitSuccessor,
+    #[serde(rename = "UnfitSuccessor")]
+    InvalidSuccessor,
     /// Sales from an earlier takeover still have unresolved conflicts. Retry later.
     #[error("the venue still has unresolved order conflicts from its last takeover")]
     #[stored(since = 0)]
@@ -556,7 +558,7 @@ impl Refusal {
             Self::UnknownNode => 20,
             Self::NodeRemoved => 21,
             Self::UnknownGroup => 30,
-            Self::UnfitReplicas => 31,
+            Self::InvalidReplicas => 31,
             Self::HomeStays => 32,
             Self::GroupInUse => 33,
             Self::UnknownVenue => 40,
@@ -564,7 +566,7 @@ impl Refusal {
             Self::AlreadyThere => 42,
             Self::NotMoving { .. } => 43,
             Self::NotSolo => 44,
-            Self::UnfitSuccessor => 45,
+            Self::InvalidSuccessor => 45,
             Self::InConflict => 46,
             Self::OtherBase { .. } => 47,
             Self::InvalidShardMove => 50,

@@ -16,10 +16,10 @@
 //! **Architecture invariant**: this module takes network addresses only from its records, and never blocks.
 
 pub mod command;
+mod component;
 pub mod entity;
 mod named_record;
 mod office_claims;
-mod part;
 mod rules;
 mod signing_keys;
 mod tables;
@@ -28,6 +28,8 @@ mod tests;
 mod view;
 
 pub use command::{Change, Command, Outcome, Refusal};
+pub use component::Directory;
+pub(crate) use component::ShardOccupancy;
 pub use entity::{
     ConfinedOffice, EdgeCredentialRecord, ForcedTakeover, GroupKind, GroupRecord, JoiningNodeKey,
     NodeDescription, NodeRecord, NodeStatus, OfficeKeys, Placement, Point, SHARD_COUNT, ShardMap, ShardMove,
@@ -36,8 +38,6 @@ pub use entity::{
 use marquee_replication::GroupId;
 pub use named_record::NamedRecord;
 pub use office_claims::{OfficeClaims, VenueClaim};
-pub use part::Directory;
-pub(crate) use part::ShardOccupancy;
 pub use rules::{PlacementRule, PlacementRules, RegionRule};
 pub use signing_keys::{KeyKind, SigningKeyRecord};
 pub use tables::Snapshot;

@@ -11,8 +11,8 @@ use redb::Database;
 use redb::backends::InMemoryBackend;
 
 use super::*;
+use crate::component::{Component, EntryContext, NoDependencies};
 use crate::levels;
-use crate::part::{EntryContext, NoDependencies, Part};
 
 /// A fixed set of occupied shards.
 struct FixedOccupancy(BTreeSet<u32>);
@@ -306,8 +306,8 @@ fn replicas_must_be_distinct_existing_nodes() {
         group: DIRECTORY_GROUP,
         replicas: replicas.iter().copied().map(NodeId).collect(),
     };
-    for unfit in [&[][..], &[1, 1], &[1, 2, 1]] {
-        assert_eq!(office.apply_command(set(unfit)), Err(Refusal::UnfitReplicas), "{unfit:?}");
+    for invalid in [&[][..], &[1, 1], &[1, 2, 1]] {
+        assert_eq!(office.apply_command(set(invalid)), Err(Refusal::InvalidReplicas), "{invalid:?}");
     }
     assert_eq!(office.apply_command(set(&[1, 9])), Err(Refusal::UnknownNode));
     assert_eq!(office.apply_command(set(&[2, 1])), Ok(Outcome::Done));
@@ -432,9 +432,9 @@ fn takeover_needs_a_solo_group_and_one_of_its_replicas() {
         (seize(9, 2, 1), Refusal::UnknownVenue),
         (seize(2, 1, 1), Refusal::NotSolo),
         (seize(1, 9, 1), Refusal::UnknownGroup),
-        (seize(1, 3, 1), Refusal::UnfitSuccessor),
-        (seize(1, 2, 3), Refusal::UnfitSuccessor),
-        (seize(1, 2, 4), Refusal::UnfitSuccessor),
+        (seize(1, 3, 1), Refusal::InvalidSuccessor),
+        (seize(1, 2, 3), Refusal::InvalidSuccessor),
+        (seize(1, 2, 4), Refusal::InvalidSuccessor),
     ] {
         assert_eq!(office.apply_command(&command), Err(refusal), "{command:?}");
     }
@@ -506,7 +506,7 @@ fn takeover_respects_an_earlier_move_or_takeover() {
     let mut office = box_office_fixture();
     office.join_with_group_kind("kiosk", GroupKind::Solo).unwrap();
     let to_kiosk = Command::Seize { venue: 1, to: GroupId(4), by: NodeId(2) };
-    assert_eq!(office.apply_command(&to_kiosk), Err(Refusal::UnfitSuccessor));
+    assert_eq!(office.apply_command(&to_kiosk), Err(Refusal::InvalidSuccessor));
     office.apply_command(Command::BeginMove { venue: 1, to: GroupId(4) }).unwrap();
     assert!(office.apply_command(&to_kiosk).is_ok());
 

@@ -59,7 +59,7 @@
 //!    command, leave the addition out on a group below `N`.
 //! 4. **Check the level where the command is applied.** If an existing command gets a different answer or writes
 //!    different records, including a newly set field, compare `N` with `LedgerEntry::level` in the ledger or with
-//!    [`EntryContext::level`](crate::part::EntryContext::level) in other parts. Keep the old behavior, because old logs are replayed.
+//!    [`EntryContext::level`](crate::component::EntryContext::level) in other parts. Keep the old behavior, because old logs are replayed.
 //!    A rule for money does not test the level itself: list it in the ledger's `apply/legacy/steps.rs`.
 //!    Do not infer the level from an unrelated field. Some rules do, such as those that test `Terms::occupancy`; they
 //!    must stay that way for replay.
@@ -188,7 +188,7 @@ pub(crate) const UNCLAIMED_ACCOUNTS: Level = Level(13);
 pub const ORDER_LINES: Level = marquee_ledger::levels::ORDER_LINES;
 
 /// Credentials record their creators, and organizations have a second record.
-pub const EXTENSIONS: Level = marquee_ledger::levels::EXTENSIONS;
+pub const SUPPLEMENTS: Level = marquee_ledger::levels::SUPPLEMENTS;
 /// Limits count people instead of e-mail addresses, and an erasure is per person and field.
 pub const PEOPLE: Level = marquee_ledger::levels::PEOPLE;
 /// A confined box office receives access tokens that only it accepts. Nothing is stored, but older nodes reject them.

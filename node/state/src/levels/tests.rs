@@ -135,11 +135,11 @@ fn missed_migration_level(step: &MigrationStep) -> Level {
 
 /// Returns the level of the order fields that `reference_order_level` ignores. Only a group at that level sets them.
 fn missed_order_level(order: &Order) -> Level {
-    let mut gifts = order.tickets.iter().filter_map(|ticket| ticket.gift.as_ref());
+    let mut gifts = order.tickets.iter().filter_map(|ticket| ticket.transferred.as_ref());
     max_level([
         level_if(order.refunds.iter().any(|refund| refund.by.is_some()), REFUND_ISSUERS),
         level_if(order.whole_until_ms > 0, HALL_OCCUPANCY),
-        level_if(gifts.any(|gift| !gift.from.language.is_empty()), EMAIL_MESSAGES),
+        level_if(gifts.any(|transferred| !transferred.from.language.is_empty()), EMAIL_MESSAGES),
     ])
 }
 
@@ -172,7 +172,7 @@ fn reference_command_level(command: &Command) -> Level {
 fn reference_catalog_level(action: &Action) -> Level {
     match action {
         Action::CreateEvents { events } => max_level(events.iter().map(|(_key, facts)| facts.level())),
-        Action::Programme(_) | Action::EditPictures { .. } => IMAGES_AND_DRAFTS,
+        Action::Publication(_) | Action::EditImages { .. } => IMAGES_AND_DRAFTS,
         Action::UpdateEvent { facts, .. } => facts.level(),
         Action::CreatePerformance { offer, .. } | Action::UpdatePerformance { offer, .. } => {
             if offer.formats.is_some() { IMAGES_AND_DRAFTS } else { offer.schedule.level() }
@@ -223,7 +223,7 @@ fn reference_messages_level(command: &messages::Command) -> Level {
             _ => EMAIL_MESSAGES,
         })),
         Of::Forget { .. } => EMAIL_MESSAGES,
-        Of::Tell { notes, .. } => {
+        Of::Notify { notes, .. } => {
             max_level(notes.iter().map(|note| reference_subject_level(&note.noted.about))).max(REMINDERS)
         }
         Of::Choose { unwanted, .. } if unwanted.has(Topic::Returns) => SCHEDULED_MESSAGES,
@@ -346,7 +346,7 @@ fn reference_ledger_level(command: &marquee_ledger::Command) -> Level {
 }
 
 fn has_language(ticket: &Ticket) -> bool {
-    let holder = ticket.gift.as_ref().map(|gift| &gift.holder);
+    let holder = ticket.transferred.as_ref().map(|transferred| &transferred.holder);
     holder.into_iter().chain(&ticket.offered).any(|who| !who.language.is_empty())
 }
 

@@ -8,14 +8,7 @@ use std::mem::take;
 
 use super::{Answer, Command, GroupStateMachine};
 use crate::accounts::second_factor::SecondFactorAction;
-use crate::accounts;
-use crate::catalog;
-use crate::directory;
-use crate::messages;
-use crate::sales_index;
-use crate::shards;
-use crate::wallets;
-use crate::webhooks;
+use crate::{accounts, catalog, directory, messages, sales_index, shards, wallets, webhooks};
 
 /// Prefixes of table names, without the group's namespace.
 type Prefixes = &'static [&'static str];
@@ -138,7 +131,7 @@ fn erased_from_messages(command: &messages::Command) -> Prefixes {
         Command::PutTimed { .. } | Command::RemoveTimed { .. } => &["messages_timed"],
         Command::Write { .. }
         | Command::Settle { .. }
-        | Command::Tell { .. }
+        | Command::Notify { .. }
         | Command::Read { .. }
         | Command::Choose { .. }
         | Command::Refuse { .. }
@@ -161,8 +154,8 @@ fn erased_from_catalog(action: &catalog::Action) -> Prefixes {
     match action {
         Action::UpdateVenue { .. } | Action::DeleteVenue { .. } => &["catalog_venues"],
         Action::UpdateEvent { .. } | Action::DeleteEvent { .. } => &["catalog_events"],
-        Action::Transfer(_) | Action::EditPictures { .. } => &["catalog_venues", "catalog_events"],
-        Action::Programme(_)
+        Action::Transfer(_) | Action::EditImages { .. } => &["catalog_venues", "catalog_events"],
+        Action::Publication(_)
         | Action::CreateVenue { .. }
         | Action::CreateHall { .. }
         | Action::RenameHall { .. }

@@ -8,7 +8,7 @@ use super::codec::check_journal_answer;
 use crate::catalog::entity::{Hall, Performance, Venue};
 use crate::catalog::migration::{CatalogMigrationStep, CatalogRecord, RecordKind};
 use crate::catalog::seat_map::SeatMap;
-use crate::catalog::terms::RecordExtension;
+use crate::catalog::terms::RecordSupplement;
 
 /// Checks that the step's rows, catalog records and stored responses are well-formed and refer only to its venue.
 ///
@@ -53,7 +53,7 @@ fn check_record(venue: u32, item: &CatalogRecord) -> Result<(), FatalError> {
     }
     let (_entity, trailer) = record::split_trailer(bytes)?;
     if !trailer.is_empty() {
-        codec::decode_prefixed::<RecordExtension>(trailer)?;
+        codec::decode_prefixed::<RecordSupplement>(trailer)?;
     }
     Ok(())
 }

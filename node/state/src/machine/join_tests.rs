@@ -7,15 +7,15 @@ use marquee_replication::{EntryPosition, Machine as _, NodeId};
 use redb::Database;
 use redb::backends::InMemoryBackend;
 
-use super::{GroupStateMachine, RegisteredPart as _, ShardedParts, Subscribers};
+use super::{GroupStateMachine, RegisteredComponent as _, ShardedParts, Subscribers};
 use crate::accounts::command::CreateAccount;
 use crate::accounts::passwords::PasswordHash;
 use crate::accounts::{self, Accounts, Password, Roles};
+use crate::component::{Component as _, EntryContext, NoDependencies};
 use crate::directory::{
     Change, Command, DIRECTORY_GROUP, Directory, GroupKind, NodeDescription, SHARD_COUNT,
 };
 use crate::levels;
-use crate::part::{EntryContext, NoDependencies, Part as _};
 
 fn node_description(name: &str) -> NodeDescription {
     NodeDescription {
@@ -81,7 +81,7 @@ fn join_third_node(count: u32, first_shard: u32) -> (u64, Vec<u32>) {
 
     let residents = ShardedParts {
         accounts: &machine.residents,
-        messages: &machine.letters,
+        messages: &machine.messages,
         conversations: &machine.conversations,
         endpoints: &machine.endpoints,
         audit: &machine.audit,

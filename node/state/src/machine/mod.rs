@@ -10,15 +10,15 @@
 //! [`CommitListener`]s are notified of an entry's changes after it is committed, never before. Changes that are
 //! shared with every node go to the [`ChangePublisher`].
 //!
-//! **Architecture invariant**: [parts](crate::part) cannot access each other, and the ledger cannot access
+//! **Architecture invariant**: [parts](crate::component) cannot access each other, and the ledger cannot access
 //! them.
 
 mod codec;
+mod components;
 mod erased_tables;
 mod handover_check;
 #[cfg(test)]
 mod join_tests;
-mod parts;
 mod placements;
 mod row_counters;
 mod subscribers;
@@ -28,6 +28,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
+use components::Components;
+pub use components::{Answer, Command, RegisteredCommand, RegisteredComponent, accepted_answer, news};
 pub use handover_check::check_untrusted_step;
 use marquee_ledger::holds::category_counts::SeatCounter;
 use marquee_ledger::store::command_log;
@@ -37,22 +39,20 @@ use marquee_ledger::{
     Request,
 };
 use marquee_replication::{Digest, DigestLookup, GroupId, Level, MachineError, TableSet, TableVisitor};
-use parts::Parts;
-pub use parts::{Answer, Command, RegisteredCommand, RegisteredPart, accepted_answer, news};
 use placements::PlacementTracker;
 use redb::WriteTransaction;
 pub use subscribers::{
-    ChangePublisher, CommitListener, PublicChange, PublicExtensions, PublicSnapshot, Subscribers,
+    ChangePublisher, CommitListener, PublicChange, PublicSnapshot, PublicSupplements, Subscribers,
 };
 
 use crate::accounts::Accounts;
 use crate::audit::Audit;
 use crate::catalog::entity::Venue;
 use crate::catalog::{Catalog, LedgerAccess};
+use crate::component::EntryContext;
 use crate::directory::{Directory, SHARD_COUNT, ShardOccupancy};
 use crate::messages::Messages;
 use crate::organizations::Organizations;
-use crate::part::EntryContext;
 use crate::partition::Partition;
 use crate::reviews::Reviews;
 use crate::sales_index::IndexWriter;
@@ -71,11 +71,11 @@ pub struct GroupStateMachine {
     level_max: Level,
     ledger: Ledger,
     sales_index: IndexWriter,
-    parts: Parts,
+    parts: Components,
     /// A second handle to the accounts, so that the directory can check which shards are in use.
     residents: Accounts,
     /// A second handle to the messages, so that the directory can check which shards are in use.
-    letters: Messages,
+    messages: Messages,
     /// A second handle to the support conversations, so that the directory can check which shards are in use.
     conversations: Support,
     /// A second handle to the webhooks, so that the directory can check which shards are in use.
@@ -111,7 +111,7 @@ impl GroupStateMachine {
             level_max: levels::LATEST,
             ledger: Ledger::new(&namespace, options),
             sales_index: IndexWriter::new(&namespace, Arc::clone(&publisher)),
-            parts: Parts {
+            parts: Components {
                 catalog: Catalog::new(&namespace).into(),
                 accounts: Accounts::new(&namespace, revocations).into(),
                 audit: Audit::new(&namespace).into(),
@@ -125,7 +125,7 @@ impl GroupStateMachine {
                 webhooks: Webhooks::new(&namespace).into(),
             },
             residents: Accounts::new(&namespace, Arc::default()),
-            letters: Messages::new(&namespace),
+            messages: Messages::new(&namespace),
             conversations: Support::new(&namespace),
             endpoints: Webhooks::new(&namespace),
             audit: Audit::new(&namespace),
@@ -200,7 +200,7 @@ impl GroupStateMachine {
         self.placed.clear();
         self.placed.apply_changes(&self.parts.directory.changes);
         let mut all = Vec::new();
-        self.parts.tell(0, |news| all.push(news));
+        self.parts.publish(0, |news| all.push(news));
         // The buffer held the whole catalog.
         self.parts.catalog.changes.shrink_to_fit();
         // The journal has an entry for every change to the parts, so its last index dates the public data.
@@ -208,17 +208,17 @@ impl GroupStateMachine {
         let catalog = &self.parts.catalog.part;
         let stamp = index + catalog.change_stamp_offset();
         let away = catalog.venues_elsewhere();
-        let extensions = self.take_extensions();
-        self.publisher.opened(self.group, PublicSnapshot { index, stamp, all, away }, &extensions);
+        let supplements = self.take_supplements();
+        self.publisher.opened(self.group, PublicSnapshot { index, stamp, all, away }, &supplements);
         Ok(())
     }
 
-    fn take_extensions(&mut self) -> PublicExtensions {
+    fn take_supplements(&mut self) -> PublicSupplements {
         self.parts
             .organizations
             .part
-            .take_extensions()
-            .with_records_of(self.parts.catalog.part.take_extensions())
+            .take_supplements()
+            .with_records_of(self.parts.catalog.part.take_supplements())
     }
 
     fn apply_entry(
@@ -239,7 +239,7 @@ impl GroupStateMachine {
             marquee_ledger::LogPosition { now_ms: parts_at.now_ms.saturating_sub(ahead_ms), ..parts_at };
         let residents = ShardedParts {
             accounts: &self.residents,
-            messages: &self.letters,
+            messages: &self.messages,
             conversations: &self.conversations,
             endpoints: &self.endpoints,
             audit: &self.audit,
@@ -304,13 +304,13 @@ impl GroupStateMachine {
         self.is_written |= has_new_shard || !self.parts.messages.changes.is_empty();
         self.is_answered |= has_new_shard || !self.parts.support.changes.is_empty();
         self.is_reported |= has_new_shard || !self.parts.webhooks.changes.is_empty();
-        self.parts.tell(parts_at.now_ms, |news| self.public.push((stamp, news)));
+        self.parts.publish(parts_at.now_ms, |news| self.public.push((stamp, news)));
         if is_recovery {
             // The complete state deletes lost records from the feed. The changes replace lost versions that only
             // another node has.
             self.publish_opened_parts(state)?;
             self.parts.open(state)?;
-            self.parts.tell(0, |news| self.public.push((stamp, news)));
+            self.parts.publish(0, |news| self.public.push((stamp, news)));
         }
         Ok(())
     }
@@ -385,8 +385,8 @@ impl marquee_replication::Machine for GroupStateMachine {
     fn committed(&mut self) {
         let _attribution = row_counters::for_step("commit").enter();
         if !self.public.is_empty() {
-            let extensions = self.take_extensions();
-            self.publisher.committed(self.group, std::mem::take(&mut self.public), &extensions);
+            let supplements = self.take_supplements();
+            self.publisher.committed(self.group, std::mem::take(&mut self.public), &supplements);
         }
         if !self.ledger_changes.is_empty() {
             for listener in &self.listeners {

@@ -78,10 +78,10 @@ mod tests {
     #[test]
     fn shard_map_applies_only_in_directory_group_until_cleared() {
         let given = ShardMap { groups: vec![GroupId(2)], ..ShardMap::default() };
-        for (group, is_given_away) in [(DIRECTORY_GROUP, true), (GroupId(2), false)] {
+        for (group, is_complimentary) in [(DIRECTORY_GROUP, true), (GroupId(2), false)] {
             let mut placed = PlacementTracker::for_group(group);
             placed.apply_changes(&[Change::Shards(Arc::new(given.clone()))]);
-            assert_eq!(placed.is_owned_elsewhere(Partition::Shard(0)), is_given_away, "{group}");
+            assert_eq!(placed.is_owned_elsewhere(Partition::Shard(0)), is_complimentary, "{group}");
             placed.clear();
             assert!(!placed.is_owned_elsewhere(Partition::Shard(0)), "{group}");
         }

@@ -7,8 +7,8 @@ use marquee_ledger::{EventId, OrganizationId, PerformanceId};
 use marquee_replication::GroupId;
 
 use crate::accounts::{self, Revocations};
-use crate::catalog::terms::RecordExtension;
-use crate::organizations::{Organization, OrganizationExtension};
+use crate::catalog::terms::RecordSupplement;
+use crate::organizations::{Organization, OrganizationSupplement};
 use crate::{catalog, directory};
 
 /// Receives notifications of commits. Called on the commit thread, so it must not block.
@@ -31,10 +31,10 @@ pub trait CommitListener: Send + Sync {
 pub trait ChangePublisher: Send + Sync {
     /// Called with a group's complete public data when the group is opened, or when its state is replaced by
     /// another replica's snapshot.
-    fn opened(&self, group: GroupId, opened: PublicSnapshot, extensions: &PublicExtensions);
+    fn opened(&self, group: GroupId, opened: PublicSnapshot, supplements: &PublicSupplements);
 
     /// Called with committed changes in order, each with the sequence number of the log entry that caused it.
-    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>, extensions: &PublicExtensions);
+    fn committed(&self, group: GroupId, changes: Vec<(u64, PublicChange)>, supplements: &PublicSupplements);
 
     /// Returns a performance's event, if any group has published it. Only the local sales index may depend on this.
     fn event_of(&self, _performance: PerformanceId) -> Option<EventId> {
@@ -49,16 +49,16 @@ pub trait ChangePublisher: Send + Sync {
 
 /// The separately stored rows of the records in a list of [`PublicChange`]s.
 #[derive(Debug, Clone, Default)]
-pub struct PublicExtensions {
+pub struct PublicSupplements {
     /// By id and version, because a list can have several versions of an organization.
-    organizations: BTreeMap<(OrganizationId, u64), Arc<OrganizationExtension>>,
+    organizations: BTreeMap<(OrganizationId, u64), Arc<OrganizationSupplement>>,
     /// The extensions of events and performances, also by id and version.
-    records: BTreeMap<(u128, u64), Arc<RecordExtension>>,
+    records: BTreeMap<(u128, u64), Arc<RecordSupplement>>,
 }
 
-impl PublicExtensions {
+impl PublicSupplements {
     /// Sets the extension of the event or performance that `change` stores.
-    pub fn set_record(&mut self, change: &catalog::Change, extension: RecordExtension) {
+    pub fn set_record(&mut self, change: &catalog::Change, supplement: RecordSupplement) {
         let Some(key) = change.extensible_record() else { return };
         // A whole catalog passes through here at startup, and most neighbors are equal.
         let equal = self
@@ -66,20 +66,20 @@ impl PublicExtensions {
             .range(..key)
             .next_back()
             .map(|(_key, previous)| Arc::clone(previous))
-            .filter(|previous| **previous == extension);
-        self.records.insert(key, equal.unwrap_or_else(|| Arc::new(extension)));
+            .filter(|previous| **previous == supplement);
+        self.records.insert(key, equal.unwrap_or_else(|| Arc::new(supplement)));
     }
 
     /// Like [`set_record`](Self::set_record), for a caller that shares equal extensions itself.
-    pub(crate) fn set_shared_record(&mut self, change: &catalog::Change, extension: Arc<RecordExtension>) {
+    pub(crate) fn set_shared_record(&mut self, change: &catalog::Change, supplement: Arc<RecordSupplement>) {
         if let Some(key) = change.extensible_record() {
-            self.records.insert(key, extension);
+            self.records.insert(key, supplement);
         }
     }
 
     /// Returns the extension of the event or performance that `change` stores.
     #[must_use]
-    pub fn record(&self, change: &catalog::Change) -> Option<&Arc<RecordExtension>> {
+    pub fn record(&self, change: &catalog::Change) -> Option<&Arc<RecordSupplement>> {
         self.records.get(&change.extensible_record()?)
     }
 
@@ -88,15 +88,15 @@ impl PublicExtensions {
     }
 
     /// Sets the extension of this version of an organization.
-    pub fn set_organization(&mut self, record: &Organization, extension: OrganizationExtension) {
-        self.organizations.insert((record.id, record.version), Arc::new(extension));
+    pub fn set_organization(&mut self, record: &Organization, supplement: OrganizationSupplement) {
+        self.organizations.insert((record.id, record.version), Arc::new(supplement));
     }
 
     /// Returns the extension of the organization that `change` stores, unless it is empty.
     #[must_use]
-    pub fn organization(&self, change: &catalog::Change) -> Option<&Arc<OrganizationExtension>> {
+    pub fn organization(&self, change: &catalog::Change) -> Option<&Arc<OrganizationSupplement>> {
         let catalog::Change::Organization(record) = change else { return None };
-        self.organizations.get(&(record.id, record.version)).filter(|extension| !extension.is_empty())
+        self.organizations.get(&(record.id, record.version)).filter(|supplement| !supplement.is_empty())
     }
 }
 
@@ -153,7 +153,12 @@ impl Subscribers {
 struct NoopPublisher;
 
 impl ChangePublisher for NoopPublisher {
-    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicExtensions) {}
-    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>, _extensions: &PublicExtensions) {
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _supplements: &PublicSupplements) {}
+    fn committed(
+        &self,
+        _group: GroupId,
+        _changes: Vec<(u64, PublicChange)>,
+        _supplements: &PublicSupplements,
+    ) {
     }
 }

@@ -8,9 +8,9 @@ use marquee_ledger::FatalError;
 use marquee_schema::Level;
 
 use super::command::DeliveryFeedback;
+use super::component::truncate_reason;
 use super::entity::{MessageId, MessageStatus};
 use super::opt_outs::{MailboxId, OptOutTable, Topic};
-use super::part::truncate_reason;
 use super::stored::StoredMessage;
 use super::tables::Tables;
 use crate::accounts::EmailAddress;

@@ -60,7 +60,8 @@ pub enum Command {
     /// Adds in-app notifications for messages that were sent to e-mail addresses in other shards. Requires
     /// feature level 5.
     #[stored(since = 5, fields = 2)]
-    Tell {
+    #[serde(rename = "Tell")]
+    Notify {
         /// The accounts' shard.
         shard: u32,
         /// The notifications, at most [`MESSAGE_BATCH_MAX`].
@@ -310,7 +311,7 @@ impl Command {
         match self {
             Self::Write { shard, .. }
             | Self::Settle { shard, .. }
-            | Self::Tell { shard, .. }
+            | Self::Notify { shard, .. }
             | Self::ForgetRecipient { shard, .. }
             | Self::Return { shard, .. } => *shard,
             Self::Forget { to, .. } | Self::RegisterOrder { to, .. } => crate::accounts::shard_of(to),

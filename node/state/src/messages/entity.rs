@@ -242,7 +242,8 @@ pub struct HeldTickets {
     /// The order that contains the tickets.
     pub order: OrderId,
     /// If the recipient got a ticket by transfer, that ticket's index within the order; `None` for the buyer.
-    pub given: Option<u8>,
+    #[serde(rename = "given")]
+    pub transferred: Option<u8>,
 }
 
 impl MessageSubject {

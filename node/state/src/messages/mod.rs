@@ -30,11 +30,11 @@
 pub mod announcements;
 mod bounces;
 pub mod command;
+mod component;
 mod direct;
 pub mod entity;
 pub mod notifications;
 pub mod opt_outs;
-mod part;
 pub mod phone;
 pub mod preferences;
 pub mod quotas;
@@ -51,11 +51,11 @@ pub mod waitlist_notice;
 
 pub use announcements::{Announcement, AnnouncementContent};
 pub use command::{Change, Command, DeliveryFeedback, Outcome, Refusal};
+pub use component::Messages;
 pub use direct::{BoxOfficeNotice, DirectEmail, DirectSubject, HostNotice};
 pub use entity::{HeldTickets, Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
 pub use notifications::{NewNotification, Notification, NotificationContent};
 pub use opt_outs::{MailboxId, OptOutScope, OptOuts, Topic};
-pub use part::Messages;
 pub use recipients::{
     Recipient, announcement_recipients, buyer_recipient, has_email, order_recipients, receives_announcements,
     receives_reminders, recipients_for_tickets, reminder_recipients, transfer_recipient,

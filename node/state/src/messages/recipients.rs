@@ -35,7 +35,7 @@ pub fn buyer_recipient(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Option
     let Buyer { account, email, language, .. } = &order.buyer;
     let is_written = !language.is_empty() && order.valid_tickets().any(|(_index, ticket)| meant(ticket));
     let to = email.parse::<EmailAddress>().ok().filter(|_to| is_written)?;
-    let held = HeldTickets { order: order.id, given: None };
+    let held = HeldTickets { order: order.id, transferred: None };
     Some(Recipient { to, account: *account, language: language.clone(), held })
 }
 
@@ -44,13 +44,13 @@ pub fn buyer_recipient(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Option
 #[must_use]
 pub fn transfer_recipient(order: &Order, index: u8, is_offered: bool) -> Option<Recipient> {
     let ticket = order.tickets.get(usize::from(index))?;
-    let accepted = ticket.gift.as_ref().map(|gift| &gift.holder);
+    let accepted = ticket.transferred.as_ref().map(|transferred| &transferred.holder);
     let who = if is_offered { ticket.offered.as_ref() } else { accepted }?;
     let said = [&who.language, &order.buyer.language].into_iter().find(|said| !said.is_empty());
     let is_buyer_gone = order.buyer.email.is_empty();
     let language =
         said.map(String::as_str).or_else(|| is_buyer_gone.then_some(FALLBACK_LANGUAGE))?.to_owned();
-    let held = HeldTickets { order: order.id, given: Some(index) };
+    let held = HeldTickets { order: order.id, transferred: Some(index) };
     Some(Recipient { to: who.email.parse().ok()?, account: who.account, language, held })
 }
 
@@ -95,8 +95,8 @@ pub fn receives_reminders(order: &Order, index: usize) -> bool {
 fn ticket_holders(order: &Order, meant: impl Fn(usize, &Ticket) -> bool) -> Vec<Recipient> {
     let mut recipients: Vec<Recipient> = Vec::new();
     for (index, ticket) in order.tickets.iter().enumerate().filter(|(index, ticket)| meant(*index, ticket)) {
-        let (holder, given): (&Buyer, _) = match &ticket.gift {
-            Some(gift) => (&gift.holder, u8::try_from(index).ok()),
+        let (holder, transferred): (&Buyer, _) = match &ticket.transferred {
+            Some(transferred) => (&transferred.holder, u8::try_from(index).ok()),
             None if order.buyer.language.is_empty() => continue,
             None => (&order.buyer, None),
         };
@@ -106,7 +106,7 @@ fn ticket_holders(order: &Order, meant: impl Fn(usize, &Ticket) -> bool) -> Vec<
         }
         let said = [&holder.language, &order.buyer.language].into_iter().find(|said| !said.is_empty());
         let language = said.map_or_else(|| FALLBACK_LANGUAGE.to_owned(), String::clone);
-        let held = HeldTickets { order: order.id, given };
+        let held = HeldTickets { order: order.id, transferred };
         recipients.push(Recipient { to, account: holder.account, language, held });
     }
     recipients

@@ -11,9 +11,9 @@ use redb::{ReadTransaction, ReadableTable};
 use serde::Deserialize;
 
 use super::command::SendResult;
+use super::component::status_after_attempt;
 use super::entity::MessageStatus;
 use super::notifications::{NewNotification, NotificationContent};
-use super::part::status_after_attempt;
 use super::phone::{PhoneNumber, PhoneState};
 use super::preferences::{Channel, NotificationKind, Preferences};
 use crate::shards::ShardStates;

@@ -724,8 +724,11 @@ impl<'t> Snapshot<'t> {
             is_booked && of == Some(performance) && at_ms >= since_ms
         };
         if let Some(account) = account {
-            let told = self.notifications(account, None, notifications::RETAINED_PER_ACCOUNT_MAX)?;
-            if told.iter().any(|told| is_booking(&told.noted.about, told.noted.performance, told.at_ms)) {
+            let reported = self.notifications(account, None, notifications::RETAINED_PER_ACCOUNT_MAX)?;
+            if reported
+                .iter()
+                .any(|reported| is_booking(&reported.noted.about, reported.noted.performance, reported.at_ms))
+            {
                 return Ok(true);
             }
         }

@@ -11,8 +11,8 @@ use super::preferences::{Channel, NotificationKind, Preferences};
 use super::quotas::{QuotaCharge, QuotaKind};
 use super::*;
 use crate::accounts::{EmailAddress, UserAgent, shard_of};
+use crate::component::{Component, EntryContext, NoDependencies};
 use crate::levels;
-use crate::part::{EntryContext, NoDependencies, Part};
 
 struct Fixture {
     state: Database,
@@ -92,8 +92,8 @@ impl Fixture {
     /// Returns the order id and read status of each of an account's notifications, newest first.
     fn notifications(&self, account: AccountId) -> Vec<(u128, bool)> {
         let read = self.state.begin_read().unwrap();
-        let told = Snapshot::new(&read, "g1").notifications(account, None, 10).unwrap();
-        told.iter().map(|told| (told.noted.about.order().unwrap().0, told.is_read)).collect()
+        let reported = Snapshot::new(&read, "g1").notifications(account, None, 10).unwrap();
+        reported.iter().map(|reported| (reported.noted.about.order().unwrap().0, reported.is_read)).collect()
     }
 
     fn apply_ok(&mut self, command: &Command) {
@@ -303,7 +303,7 @@ fn account_in_same_shard(name: &str) -> AccountId {
 
 fn reminder_draft(name: &str, order: u128) -> MessageDraft {
     let to = email_for(name);
-    let about = MessageSubject::Reminder(HeldTickets { order: OrderId(order), given: None });
+    let about = MessageSubject::Reminder(HeldTickets { order: OrderId(order), transferred: None });
     MessageDraft {
         id: MessageId::from_cause(&to, &[b"reminder", &order.to_be_bytes()]),
         about,
@@ -335,7 +335,7 @@ fn notifications_belong_only_to_their_account() {
         NewNotification::from_draft(&MessageDraft { account: Some(ann), ..booking_draft("bob", 6) }).unwrap();
     for _again in 0..2 {
         bench.now_ms += 1;
-        bench.apply_ok(&Command::Tell { shard: ann.partition(), notes: vec![elsewhere.clone()] });
+        bench.apply_ok(&Command::Notify { shard: ann.partition(), notes: vec![elsewhere.clone()] });
     }
     assert_eq!(bench.notifications(ann), [(6, false), (4, false), (3, true)]);
     bench.apply_ok(&Command::ForgetAccount { account: ann });
@@ -362,7 +362,7 @@ fn tables_and_commands_respect_the_feature_level() {
     assert_eq!(level(&write(reminder_draft("ann", 1))), levels::REMINDERS);
     let named = MessageDraft { performance: Some(PerformanceId(1)), ..booking_draft("ann", 1) };
     assert_eq!(level(&write(named)), levels::REMINDERS);
-    let held = HeldTickets { order: OrderId(1), given: None };
+    let held = HeldTickets { order: OrderId(1), transferred: None };
     let said = |to_buyer| {
         let about =
             MessageSubject::Announcement { held, text: "x".to_owned(), reply_to: email_for("bob"), to_buyer };
@@ -380,7 +380,7 @@ fn tables_and_commands_respect_the_feature_level() {
     let note =
         NewNotification::from_draft(&MessageDraft { account: Some(ann), ..transfer_offer_draft("ann", 1) })
             .unwrap();
-    assert_eq!(level(&Command::Tell { shard: 1, notes: vec![note] }), levels::HOLDER_NOTIFICATIONS);
+    assert_eq!(level(&Command::Notify { shard: 1, notes: vec![note] }), levels::HOLDER_NOTIFICATIONS);
     let forget = Command::ForgetAccount { account: ann };
     bench.level = levels::REMINDERS;
     bench.apply_ok(&forget);
@@ -730,7 +730,7 @@ fn booking_is_found_by_email_address_or_account() {
         ..booking_draft("eve", 4)
     })
     .unwrap();
-    bench.apply_ok(&Command::Tell { shard: ann.partition(), notes: vec![note] });
+    bench.apply_ok(&Command::Notify { shard: ann.partition(), notes: vec![note] });
     let read = bench.state.begin_read().unwrap();
     let has = |name: &str, account, performance, since_ms| {
         let who = (&email_for(name), account);
@@ -752,7 +752,7 @@ fn audience_notices_wait_for_confirmations_but_not_for_reminders() {
     let moved = notice_draft(3, OrderNotice::Moved { from_ms: 0 });
     let reminder = reminder_draft("eve", 4);
     let tickets = booking_draft("bob", 5);
-    fixture.level = levels::EXTENSIONS;
+    fixture.level = levels::SUPPLEMENTS;
     fixture.queue_message(&before_upgrade);
     fixture.level = levels::BOUNDED_WORK;
     for draft in [&reminder, &canceled, &moved, &tickets] {
@@ -832,13 +832,13 @@ fn short_messages_are_deduplicated_rate_limited_and_deleted_with_the_account() {
         [(Channel::Push, NotificationKind::Bookings), (Channel::Push, NotificationKind::Returns)].into();
     let change = ProfileChange::Prefer(Preferences { wanted, ..Preferences::default() });
     bench.apply_ok(&Command::Profile { account, change });
-    let tell = |bench: &mut Fixture, id: u128, about: MessageSubject| {
+    let publish = |bench: &mut Fixture, id: u128, about: MessageSubject| {
         let notes = vec![NewNotification {
             account,
             id: MessageId(id),
             noted: NotificationContent { about, performance: None },
         }];
-        bench.apply_command(&Command::Tell { shard: account.partition(), notes }).1
+        bench.apply_command(&Command::Notify { shard: account.partition(), notes }).1
     };
     let due = |bench: &Fixture| -> Vec<u64> {
         let read = bench.state.begin_read().unwrap();
@@ -846,14 +846,14 @@ fn short_messages_are_deduplicated_rate_limited_and_deleted_with_the_account() {
             Snapshot::new(&read, "g1").phone_messages().due_messages(bench.now_ms, 99).unwrap();
         due.iter().map(|message| message.serial).collect()
     };
-    assert_eq!((0..15).filter(|id| tell(&mut bench, *id, MessageSubject::Returned)).count(), 10);
+    assert_eq!((0..15).filter(|id| publish(&mut bench, *id, MessageSubject::Returned)).count(), 10);
     assert!(
-        tell(&mut bench, 20, booking_draft("ann", 1).about),
+        publish(&mut bench, 20, booking_draft("ann", 1).about),
         "optional messages do not use up the limit for bookings"
     );
-    assert!(!tell(&mut bench, 20, booking_draft("ann", 1).about), "a duplicate is not sent");
+    assert!(!publish(&mut bench, 20, booking_draft("ann", 1).about), "a duplicate is not sent");
     assert!(
-        !tell(&mut bench, 21, MessageSubject::News { performances: Vec::new() }),
+        !publish(&mut bench, 21, MessageSubject::News { performances: Vec::new() }),
         "the account has not enabled this kind"
     );
     assert_eq!(due(&bench)[..3], [10, 0, 1]);
@@ -863,11 +863,11 @@ fn short_messages_are_deduplicated_rate_limited_and_deleted_with_the_account() {
     }
     for id in 100..190 {
         bench.now_ms += 24 * 3_600_000;
-        assert!(tell(&mut bench, id, MessageSubject::Returned));
+        assert!(publish(&mut bench, id, MessageSubject::Returned));
     }
     assert_eq!(due(&bench).len(), 80);
     bench.apply_ok(&Command::ForgetAccount { account });
-    assert!(!tell(&mut bench, 200, MessageSubject::Returned) && due(&bench).is_empty());
+    assert!(!publish(&mut bench, 200, MessageSubject::Returned) && due(&bench).is_empty());
 }
 
 #[test]

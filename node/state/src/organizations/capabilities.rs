@@ -151,16 +151,16 @@ impl CatalogIndex {
     #[must_use]
     pub fn restriction(&self, capability: Capability, resource: Resource) -> Option<Restriction> {
         let id = resource.organization(self)?;
-        let extension = self.organizations().extension(id);
+        let supplement = self.organizations().supplement(id);
         self.organizations().status(id).restriction(capability).or_else(|| match capability {
-            Capability::Refund => extension.controls.refunds_frozen.then_some(Restriction::RefundsFrozen),
-            Capability::Export => extension.controls.exports_frozen.then_some(Restriction::ExportsFrozen),
+            Capability::Refund => supplement.controls.refunds_frozen.then_some(Restriction::RefundsFrozen),
+            Capability::Export => supplement.controls.exports_frozen.then_some(Restriction::ExportsFrozen),
             Capability::BePublic
             | Capability::BeListed
             | Capability::Publish
             | Capability::Sell
             | Capability::Announce => {
-                extension.taken_down.contains(&resource.event(self)?).then_some(Restriction::TakenDown)
+                supplement.taken_down.contains(&resource.event(self)?).then_some(Restriction::TakenDown)
             }
             Capability::Administer
             | Capability::EditProfile

@@ -9,12 +9,12 @@ use serde::Deserialize;
 
 use super::account_mapping::AccountMapping;
 use super::entity::{Membership, OrganizationStatus, PayoutAccount, PlatformFee, SecurityPolicy, VenueShare};
-use super::extension::OperatorControls;
 use super::host_name::HostCheck;
 use super::payment_block::PaymentBlock;
 use super::permissions::Permission;
 use super::profile::ProfileField;
 use super::shares::TillConsent;
+use super::supplement::OperatorControls;
 use crate::accounts::EmailAddress;
 use crate::catalog::terms::{TermsLayer, TermsRefusal, TermsScope};
 use crate::directory::TokenHash;

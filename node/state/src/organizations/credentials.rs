@@ -11,8 +11,8 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::entity::{Organization, PayoutAccount};
-use super::extension::OrganizationExtension;
 use super::permissions::Permission;
+use super::supplement::OrganizationSupplement;
 
 /// The number of revocations that an organization keeps. Each removal or demotion also deletes the revoked members of
 /// all reachable offices, so an old revocation matters only to an office that missed all later ones.
@@ -80,7 +80,7 @@ impl Organization {
     }
 }
 
-impl OrganizationExtension {
+impl OrganizationSupplement {
     /// Returns whether a member of an office of `venue` has lost its access. `creator` enrolled it when the
     /// organization had `team_version`.
     #[must_use]
@@ -91,7 +91,7 @@ impl OrganizationExtension {
         creator: AccountId,
         team_version: u64,
     ) -> bool {
-        let (linked_account, has_password) = match &member.duty {
+        let (linked_account, has_password) = match &member.role {
             OfficeRole::Clerk { account, password } => (*account, password.is_some()),
             OfficeRole::Scanner { .. } | OfficeRole::Reseller => (None, false),
         };

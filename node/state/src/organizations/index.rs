@@ -7,16 +7,16 @@ use marquee_ledger::{AccountId, OrganizationId};
 
 use super::capabilities::Capability;
 use super::entity::{ApiKey, Membership, Organization, OrganizationStatus};
-use super::extension::OrganizationExtension;
 use super::host_name::HostClaim;
 use super::payment_block::PaymentBlock;
+use super::supplement::OrganizationSupplement;
 
 /// All stored organizations, indexed by id and by member.
 #[derive(Debug, Default)]
 pub struct OrganizationIndex {
     by_id: BTreeMap<OrganizationId, Arc<Organization>>,
     /// The extensions that are not empty.
-    extensions: BTreeMap<OrganizationId, Arc<OrganizationExtension>>,
+    supplements: BTreeMap<OrganizationId, Arc<OrganizationSupplement>>,
     /// The organizations of each member and API key.
     by_member: BTreeSet<(AccountId, OrganizationId)>,
     /// The owners of current and former stored slugs.
@@ -40,9 +40,9 @@ impl OrganizationIndex {
 
     /// Returns an organization's extension, which is empty if none is stored.
     #[must_use]
-    pub fn extension(&self, id: OrganizationId) -> &OrganizationExtension {
-        static EMPTY: LazyLock<OrganizationExtension> = LazyLock::new(OrganizationExtension::default);
-        self.extensions.get(&id).map_or(&*EMPTY, Arc::as_ref)
+    pub fn supplement(&self, id: OrganizationId) -> &OrganizationSupplement {
+        static EMPTY: LazyLock<OrganizationSupplement> = LazyLock::new(OrganizationSupplement::default);
+        self.supplements.get(&id).map_or(&*EMPTY, Arc::as_ref)
     }
 
     pub(crate) fn slug_owner(&self, slug: &str) -> Option<OrganizationId> {
@@ -100,7 +100,7 @@ impl OrganizationIndex {
     /// Returns an organization's claim to a host name, unless the organization is suspended.
     #[must_use]
     pub fn host_claim(&self, id: OrganizationId) -> Option<&HostClaim> {
-        self.extension(id)
+        self.supplement(id)
             .host_names
             .claim
             .as_ref()
@@ -119,14 +119,14 @@ impl OrganizationIndex {
 
     /// Iterates over the stored payment blocks.
     pub fn payment_blocks(&self) -> impl Iterator<Item = &PaymentBlock> {
-        self.blocked.iter().filter_map(|(_is_shared, id)| self.extension(*id).payment_block.as_ref())
+        self.blocked.iter().filter_map(|(_is_shared, id)| self.supplement(*id).payment_block.as_ref())
     }
 
     /// Returns the block on a seller's payments. That of the operator's account is stored with the sellers whose payments
     /// revealed it, and the oldest one counts.
     #[must_use]
     pub fn payment_block(&self, id: OrganizationId) -> Option<&PaymentBlock> {
-        let stored = |id: OrganizationId| self.extension(id).payment_block.as_ref();
+        let stored = |id: OrganizationId| self.supplement(id).payment_block.as_ref();
         let shared =
             self.blocked.range((true, OrganizationId(0))..).filter_map(|(_is_shared, id)| stored(*id));
         let shared = shared.filter(|block| block.is_account_of(self.get(id).map(Arc::as_ref)));
@@ -144,43 +144,44 @@ impl OrganizationIndex {
         self.by_id.insert(id, organization);
     }
 
-    pub(crate) fn set_extension(
+    pub(crate) fn set_supplement(
         &mut self,
         id: OrganizationId,
-        extension: Option<Arc<OrganizationExtension>>,
+        supplement: Option<Arc<OrganizationSupplement>>,
     ) {
-        if extension.as_ref().is_some_and(|extension| !extension.taken_down.is_empty()) {
+        if supplement.as_ref().is_some_and(|supplement| !supplement.taken_down.is_empty()) {
             self.with_takedowns.insert(id);
         } else {
             self.with_takedowns.remove(&id);
         }
-        for slug in self.extensions.get(&id).into_iter().flat_map(|previous| &previous.slugs) {
+        for slug in self.supplements.get(&id).into_iter().flat_map(|previous| &previous.slugs) {
             // After a restore, the slug's new owner can arrive first.
             if self.by_slug.get(slug) == Some(&id) {
                 self.by_slug.remove(slug);
             }
         }
-        self.by_slug
-            .extend(extension.iter().flat_map(|extension| &extension.slugs).map(|slug| (slug.clone(), id)));
+        self.by_slug.extend(
+            supplement.iter().flat_map(|supplement| &supplement.slugs).map(|slug| (slug.clone(), id)),
+        );
         self.host_claimants.remove(&id);
-        if let Some(extension) = &extension {
-            self.host_claimants.extend(extension.host_names.claim.is_some().then_some(id));
-            for name in &extension.host_names.used {
+        if let Some(supplement) = &supplement {
+            self.host_claimants.extend(supplement.host_names.claim.is_some().then_some(id));
+            for name in &supplement.host_names.used {
                 self.by_host.entry(name.clone()).or_default().insert(id);
             }
         }
         self.blocked.remove(&(false, id));
         self.blocked.remove(&(true, id));
-        let block = extension.as_ref().and_then(|extension| extension.payment_block.as_ref());
+        let block = supplement.as_ref().and_then(|supplement| supplement.payment_block.as_ref());
         self.blocked.extend(block.map(|block| (block.is_shared(), id)));
-        match extension {
-            Some(extension) => self.extensions.insert(id, extension),
-            None => self.extensions.remove(&id),
+        match supplement {
+            Some(supplement) => self.supplements.insert(id, supplement),
+            None => self.supplements.remove(&id),
         };
     }
 
     pub(crate) fn remove(&mut self, id: OrganizationId) {
-        self.set_extension(id, None);
+        self.set_supplement(id, None);
         self.remove_record(id);
     }
 

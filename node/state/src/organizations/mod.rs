@@ -8,18 +8,18 @@ mod access;
 mod account_mapping;
 mod capabilities;
 pub mod command;
+mod component;
 mod credentials;
 mod entity;
 mod erasure;
-mod extension;
 mod host_name;
 mod index;
-mod part;
 mod payment_block;
 mod permissions;
 mod profile;
 mod shares;
 mod slugs;
+mod supplement;
 mod tables;
 #[cfg(test)]
 mod tests;
@@ -31,19 +31,19 @@ pub use access::{
 pub use account_mapping::{AccountMapping, AccountingProgram, DatevClient, RateMapping};
 pub use capabilities::{Capability, Restriction};
 pub use command::{Command, Edit, Invitation, Outcome, Refusal};
+pub use component::Organizations;
 pub use credentials::PayoutOrigin;
 pub use entity::{
     ApiKey, Member, Membership, Organization, OrganizationProfile, OrganizationStatus, PayoutAccount,
     PlatformFee, SecurityPolicy, VenueShare,
 };
 pub use erasure::erases_data;
-pub use extension::{OperatorControls, OrganizationExtension};
 pub use host_name::{HostCheck, HostClaim, HostNames};
 pub(crate) use index::OrganizationIndex;
-pub use part::Organizations;
 pub use payment_block::{PaymentBlock, PaymentBlockReason};
 pub use permissions::{MemberRole, Permission};
 pub use profile::ProfileField;
 pub use shares::{ShareTerms, TillConsent, share_terms};
 pub use slugs::SLUGS_MAX;
+pub use supplement::{OperatorControls, OrganizationSupplement};
 pub use tables::Snapshot;

@@ -95,7 +95,7 @@ mod tests {
 
     use marquee_ledger::OrganizationId;
 
-    use super::super::{OrganizationExtension, OrganizationIndex, PayoutAccount};
+    use super::super::{OrganizationIndex, OrganizationSupplement, PayoutAccount};
     use super::*;
 
     #[test]
@@ -110,8 +110,8 @@ mod tests {
         });
         index.insert(Arc::new(connected));
         let mut affected = |payment_block: Option<PaymentBlock>| {
-            let extension = OrganizationExtension { payment_block, ..OrganizationExtension::default() };
-            index.set_extension(sellers[0], Some(Arc::new(extension)));
+            let supplement = OrganizationSupplement { payment_block, ..OrganizationSupplement::default() };
+            index.set_supplement(sellers[0], Some(Arc::new(supplement)));
             sellers.map(|id| index.payment_block(id).is_some())
         };
         let mut block = PaymentBlock::new("stripe", None, PaymentBlockReason::Disabled);

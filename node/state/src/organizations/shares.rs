@@ -7,7 +7,7 @@ use serde::Deserialize;
 use super::access::Resource;
 use super::command::{Refusal, SHARES_MAX};
 use super::entity::VenueShare;
-use super::extension::OrganizationExtension;
+use super::supplement::OrganizationSupplement;
 use crate::catalog::cache::CatalogIndex;
 
 /// The most current and former shares for which an organization stores terms, as a host and as a guest.
@@ -52,8 +52,8 @@ pub fn share_terms(catalog: &CatalogIndex, share: VenueShare) -> ShareTerms {
         .is_some_and(|host| host != share.guest && (index.is_missing(host) || index.is_missing(share.guest)));
     let host = host.and_then(|host| index.get(host));
     let overlap =
-        host.and_then(|host| index.extension(host.id).overlaps.get(&(share.venue, share.guest)).copied());
-    let consent = index.extension(share.guest).till_consents.get(&share.venue).copied();
+        host.and_then(|host| index.supplement(host.id).overlaps.get(&(share.venue, share.guest)).copied());
+    let consent = index.supplement(share.guest).till_consents.get(&share.venue).copied();
     let is_unlimited = overlap.is_none() && !is_unknown;
     ShareTerms {
         has_ended: overlap.is_some() && host.is_some_and(|host| !host.shares.contains(&share)),
@@ -62,7 +62,7 @@ pub fn share_terms(catalog: &CatalogIndex, share: VenueShare) -> ShareTerms {
     }
 }
 
-impl OrganizationExtension {
+impl OrganizationSupplement {
     /// Gives the default terms to each share that starts or ends.
     pub(super) fn reset_share_terms(
         &mut self,

@@ -4,7 +4,7 @@ use marquee_ledger::{FatalError, OrganizationId};
 
 use super::command::Refusal;
 use super::entity::{Organization, OrganizationProfile};
-use super::extension::OrganizationExtension;
+use super::supplement::OrganizationSupplement;
 use super::tables::Tables;
 use crate::slugs::{self, SlugCode};
 
@@ -22,7 +22,7 @@ impl Organization {
     }
 }
 
-impl OrganizationExtension {
+impl OrganizationSupplement {
     /// Makes a well-formed slug the current one, or returns the refusal. Storing the extension reserves it.
     pub(super) fn set_slug(
         &mut self,

@@ -12,8 +12,8 @@ use redb::{ReadTransaction, ReadableTable, WriteTransaction};
 
 use super::command::Invitation;
 use super::entity::{Organization, PayoutAccount};
-use super::extension::OrganizationExtension;
-use crate::machine::PublicExtensions;
+use super::supplement::OrganizationSupplement;
+use crate::machine::PublicSupplements;
 use crate::tables::{RecordBytes, TableName, tables};
 
 type PayoutKey = (&'static str, &'static str);
@@ -43,8 +43,8 @@ tables! {
     hosts: "organizations_hosts", &'static str => u128, since STOREFRONTS;
     /// The number of ids issued.
     counter: "organizations_counter", () => u64;
-    /// Organization id → [`OrganizationExtension`], unless it is empty; a row without a record is a tombstone.
-    extensions: "organizations_extensions", u128 => RecordBytes, since EXTENSIONS;
+    /// Organization id → [`OrganizationSupplement`], unless it is empty; a row without a record is a tombstone.
+    supplements: "organizations_extensions", u128 => RecordBytes, since SUPPLEMENTS;
 }
 
 impl TableNames {
@@ -57,29 +57,29 @@ impl TableNames {
     }
 
     /// Reads the extensions of `records` without creating a table.
-    pub(super) fn load_extensions(
+    pub(super) fn load_supplements(
         &self,
         state: &WriteTransaction,
         records: &[Arc<Organization>],
-    ) -> Result<PublicExtensions, FatalError> {
-        if !self.extensions.exists(state)? {
-            return Ok(PublicExtensions::default());
+    ) -> Result<PublicSupplements, FatalError> {
+        if !self.supplements.exists(state)? {
+            return Ok(PublicSupplements::default());
         }
-        read_extensions(&self.extensions.open(state)?, records)
+        read_supplements(&self.supplements.open(state)?, records)
     }
 }
 
-fn read_extensions(
+fn read_supplements(
     table: &impl ReadableTable<u128, RecordBytes>,
     records: &[Arc<Organization>],
-) -> Result<PublicExtensions, FatalError> {
-    let mut extensions = PublicExtensions::default();
+) -> Result<PublicSupplements, FatalError> {
+    let mut supplements = PublicSupplements::default();
     for record in records {
         if let Some(row) = table.get(record.id.0)? {
-            extensions.set_organization(record, decode(row.value())?);
+            supplements.set_organization(record, decode(row.value())?);
         }
     }
-    Ok(extensions)
+    Ok(supplements)
 }
 
 fn decode_all(records: &impl ReadableTable<u128, RecordBytes>) -> Result<Vec<Arc<Organization>>, FatalError> {
@@ -91,20 +91,20 @@ impl Tables<'_> {
         self.records.get(id.0)?.map(|record| decode(record.value())).transpose()
     }
 
-    pub(super) fn extension(&self, id: OrganizationId) -> Result<OrganizationExtension, FatalError> {
-        let row = self.extensions.as_ref().map(|table| table.get(id.0)).transpose()?.flatten();
+    pub(super) fn supplement(&self, id: OrganizationId) -> Result<OrganizationSupplement, FatalError> {
+        let row = self.supplements.as_ref().map(|table| table.get(id.0)).transpose()?.flatten();
         Ok(row.map(|row| decode(row.value())).transpose()?.unwrap_or_default())
     }
 
-    pub(super) fn put_extension(
+    pub(super) fn put_supplement(
         &mut self,
         id: OrganizationId,
-        extension: &OrganizationExtension,
+        supplement: &OrganizationSupplement,
     ) -> Result<(), FatalError> {
-        match &mut self.extensions {
-            Some(table) if extension.is_empty() => _ = table.remove(id.0)?,
-            Some(table) => _ = table.insert(id.0, encode(extension).as_slice())?,
-            None => debug_assert!(extension.is_empty(), "an extension was set below its feature level"),
+        match &mut self.supplements {
+            Some(table) if supplement.is_empty() => _ = table.remove(id.0)?,
+            Some(table) => _ = table.insert(id.0, encode(supplement).as_slice())?,
+            None => debug_assert!(supplement.is_empty(), "an extension was set below its feature level"),
         }
         Ok(())
     }
@@ -136,8 +136,8 @@ impl Tables<'_> {
         }
         self.records.remove(record.id.0)?;
         self.put_invitations(record.id, &[])?;
-        if let Some(table) = &mut self.extensions {
-            table.insert(record.id.0, encode(&OrganizationExtension::default()).as_slice())?;
+        if let Some(table) = &mut self.supplements {
+            table.insert(record.id.0, encode(&OrganizationSupplement::default()).as_slice())?;
         }
         Ok(())
     }
@@ -254,10 +254,10 @@ impl<'s> Snapshot<'s> {
     }
 
     /// Returns the extensions of [`all`](Self::all) records.
-    pub fn extensions(&self) -> Result<PublicExtensions, FatalError> {
-        match self.names.extensions.read(self.state)? {
-            Some(table) => read_extensions(&table, &self.all()?),
-            None => Ok(PublicExtensions::default()),
+    pub fn supplements(&self) -> Result<PublicSupplements, FatalError> {
+        match self.names.supplements.read(self.state)? {
+            Some(table) => read_supplements(&table, &self.all()?),
+            None => Ok(PublicSupplements::default()),
         }
     }
 
@@ -267,7 +267,7 @@ impl<'s> Snapshot<'s> {
             let Some(table) = name.read(self.state)? else { return Ok(false) };
             Ok(table.get(id.0)?.is_some())
         };
-        Ok(has_row(&self.names.extensions)? && !has_row(&self.names.records)?)
+        Ok(has_row(&self.names.supplements)? && !has_row(&self.names.records)?)
     }
 
     /// Returns an organization's invitations that are open at `now_ms`, oldest first.

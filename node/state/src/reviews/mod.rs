@@ -18,13 +18,13 @@
 //! permissions; this part only keeps reviews and summaries consistent.
 
 pub mod command;
+mod component;
 pub mod entity;
-mod part;
 mod tables;
 #[cfg(test)]
 mod tests;
 
 pub use command::{Command, Outcome, Refusal};
+pub use component::Reviews;
 pub use entity::{RatingSummary, Review, Stars};
-pub use part::Reviews;
 pub use tables::Snapshot;

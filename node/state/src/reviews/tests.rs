@@ -6,7 +6,7 @@ use redb::{Database, ReadableDatabase as _};
 
 use super::command::Change;
 use super::*;
-use crate::part::{EntryContext, NoDependencies, Part};
+use crate::component::{Component, EntryContext, NoDependencies};
 
 const EVENT: EventId = EventId(7);
 const ANN: AccountId = AccountId(1);

@@ -26,7 +26,7 @@ use super::{
 };
 use crate::levels;
 use crate::machine::{
-    self, Answer, ChangePublisher, GroupStateMachine, PublicChange, PublicExtensions, PublicSnapshot,
+    self, Answer, ChangePublisher, GroupStateMachine, PublicChange, PublicSnapshot, PublicSupplements,
     Subscribers,
 };
 
@@ -42,9 +42,14 @@ struct TestCatalog {
 }
 
 impl ChangePublisher for TestCatalog {
-    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicExtensions) {}
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _supplements: &PublicSupplements) {}
 
-    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>, _extensions: &PublicExtensions) {
+    fn committed(
+        &self,
+        _group: GroupId,
+        _changes: Vec<(u64, PublicChange)>,
+        _supplements: &PublicSupplements,
+    ) {
     }
 
     fn owner_of(&self, _event: EventId) -> Option<OrganizationId> {

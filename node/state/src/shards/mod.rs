@@ -21,7 +21,7 @@
 //! `rows` lists the tables that move, and a test fails if a table is missing there.
 
 mod command;
-mod part;
+mod component;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -29,9 +29,9 @@ mod tests;
 use std::collections::BTreeMap;
 
 pub use command::{Command, Refusal, ShardBatch, ShardPhase, ShardState, Step};
+pub use component::Shards;
 use marquee_ledger::FatalError;
 use marquee_ledger::store::record::decode;
-pub use part::Shards;
 use redb::{ReadTransaction, ReadableTable};
 pub use rows::RowReader;
 pub(crate) use rows::ShardTables;

@@ -17,10 +17,10 @@ use redb::{Key, ReadTransaction, ReadableTable, TableDefinition, TableHandle, Va
 use super::command::ShardBatch;
 use crate::accounts::{Account, Accounts};
 use crate::audit::Audit;
+use crate::component::Component;
 use crate::levels;
 use crate::messages::Messages;
 use crate::messages::quotas::{FIRST_RECIPIENT_KIND, QUOTA_SHARD};
-use crate::part::Part;
 use crate::support::Support;
 use crate::tables::TableName;
 use crate::webhooks::Webhooks;
@@ -112,7 +112,7 @@ pub(super) const TABLES: &[(&str, Owner)] = &[
 /// destination has checked it.
 pub(super) fn table_level(table: &str) -> Level {
     match table {
-        "webhooks_extensions" => levels::EXTENSIONS,
+        "webhooks_extensions" => levels::SUPPLEMENTS,
         _ => Level::FIRST,
     }
 }

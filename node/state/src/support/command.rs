@@ -59,7 +59,8 @@ pub enum Command {
         /// The shard that stores the e-mails' conversations.
         shard: u32,
         /// At most [`EMAIL_BATCH_MAX`] e-mails, each identified by conversation and message number.
-        letters: Vec<(ConversationId, u16)>,
+        #[serde(rename = "letters")]
+        emails: Vec<(ConversationId, u16)>,
     },
     /// Deletes all conversations of an account.
     #[stored(since = 5, fields = 1)]
@@ -152,7 +153,8 @@ pub enum Refusal {
         "a subject has 1 to {SUBJECT_CHARS_MAX} characters on one line, and a message 1 to {TEXT_CHARS_MAX}"
     )]
     #[stored(since = 5)]
-    Unfit,
+    #[serde(rename = "Unfit")]
+    Invalid,
     /// The conversation has reached its message limit.
     #[error(
         "a conversation has at most {CONVERSATION_LENGTH_MAX} messages, and a customer can no longer write once it has {REQUESTER_MESSAGES_MAX}"

@@ -14,13 +14,13 @@
 //! submits a command.
 
 pub mod command;
+mod component;
 pub mod entity;
-mod part;
 mod tables;
 #[cfg(test)]
 mod tests;
 
 pub use command::{Change, Command, Outcome, Refusal};
+pub use component::Support;
 pub use entity::{Author, Conversation, ConversationStatus, Requester, SupportMessage};
-pub use part::Support;
 pub use tables::{QueueCursor, Snapshot};

@@ -37,7 +37,7 @@ tables! {
     /// Shard, account id or e-mail address hash, conversation id. Indexes conversations by requester.
     people: "support_people", RequesterIndexKey => ();
     /// Shard, conversation id, message number. The messages that still need an e-mail.
-    letters: "support_letters", PendingEmailKey => ();
+    emails: "support_letters", PendingEmailKey => ();
 }
 
 impl Tables<'_> {
@@ -86,12 +86,12 @@ impl Tables<'_> {
     }
 
     pub(super) fn queue_email(&mut self, (id, line): (ConversationId, u16)) -> Result<(), FatalError> {
-        self.letters.insert((id.partition(), id.0, line), ())?;
+        self.emails.insert((id.partition(), id.0, line), ())?;
         Ok(())
     }
 
     pub(super) fn dequeue_email(&mut self, (id, line): (ConversationId, u16)) -> Result<(), FatalError> {
-        self.letters.remove((id.partition(), id.0, line))?;
+        self.emails.remove((id.partition(), id.0, line))?;
         Ok(())
     }
 
@@ -101,7 +101,7 @@ impl Tables<'_> {
         self.people.remove(requester_index_key(&known))?;
         self.lines.retain_in((id.0, 0)..=(id.0, u16::MAX), |_line, _text| false)?;
         let shard = id.partition();
-        self.letters.retain_in((shard, id.0, 0)..=(shard, id.0, u16::MAX), |_letter, ()| false)?;
+        self.emails.retain_in((shard, id.0, 0)..=(shard, id.0, u16::MAX), |_letter, ()| false)?;
         self.conversations.remove(id.0)?;
         Ok(())
     }
@@ -275,12 +275,12 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn pending_emails(&self, limit: usize) -> Result<Vec<(Conversation, u16)>, FatalError> {
-        let Some(letters) = self.names.letters.read(self.state)? else {
+        let Some(emails) = self.names.emails.read(self.state)? else {
             return Ok(Vec::new());
         };
         let mut due = Vec::new();
         let shards = ShardStates::read(self.state, &self.namespace)?;
-        for row in letters.iter()? {
+        for row in emails.iter()? {
             let (shard, id, line) = row?.0.value();
             if due.len() == limit {
                 break;

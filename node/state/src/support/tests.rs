@@ -11,8 +11,8 @@ use super::entity::{
     SUBJECT_CHARS_MAX, TEXT_CHARS_MAX,
 };
 use super::*;
+use crate::component::{Component, EntryContext, NoDependencies};
 use crate::levels;
-use crate::part::{EntryContext, NoDependencies, Part};
 
 const DAY_MS: u64 = 86_400_000;
 const BEN: AccountId = AccountId::from_parts(1, 3, 1);
@@ -175,39 +175,39 @@ fn email_stays_queued_until_dequeued() {
     bench.add_message(id, Author::Requester, 0).unwrap();
     bench.add_message(id, Author::Note(CLEO), 0).unwrap();
     bench.add_message(id, Author::Agent(CLEO), 2).unwrap();
-    let letters = |bench: &Fixture| {
+    let emails = |bench: &Fixture| {
         let due = bench.with_snapshot(|state| state.pending_emails(9).unwrap());
         due.into_iter().map(|(_conversation, line)| line).collect::<Vec<_>>()
     };
-    assert_eq!((letters(&bench), bench.due), (vec![1, 4], 2));
-    let posted = Command::Post { shard: id.partition(), letters: vec![(id, 1)] };
-    assert_eq!((bench.apply_command(&posted), letters(&bench)), (Ok(Outcome::Noted), vec![4]));
+    assert_eq!((emails(&bench), bench.due), (vec![1, 4], 2));
+    let posted = Command::Post { shard: id.partition(), emails: vec![(id, 1)] };
+    assert_eq!((bench.apply_command(&posted), emails(&bench)), (Ok(Outcome::Noted), vec![4]));
     bench.apply_command(&Command::Forget { account: BEN }).unwrap();
-    assert_eq!((letters(&bench), bench.shard_count()), (vec![], 0));
+    assert_eq!((emails(&bench), bench.shard_count()), (vec![], 0));
 }
 
 #[test]
 fn agent_is_notified_of_follow_up_questions() {
     let mut bench = Fixture::new();
-    let letters = |bench: &Fixture| {
+    let emails = |bench: &Fixture| {
         let due = bench.with_snapshot(|state| state.pending_emails(9).unwrap());
         due.into_iter().map(|(_conversation, line)| line).collect::<Vec<_>>()
     };
     let own = bench
         .open_conversation(OpenConversation { event: Some(EventId(1)), ..new_conversation("ann", None) });
     bench.add_message(own, Author::Requester, 0).unwrap();
-    assert_eq!(letters(&bench), [1], "earlier feature levels notify no agent");
+    assert_eq!(emails(&bench), [1], "earlier feature levels notify no agent");
     bench.level = levels::AGENT_NOTIFICATIONS;
     bench.add_message(own, Author::Requester, 0).unwrap();
-    assert_eq!(letters(&bench), [1, 3]);
+    assert_eq!(emails(&bench), [1, 3]);
     bench.apply_command(&Command::Remove { conversation: own }).unwrap();
 
     let of_support = bench.open_conversation(new_conversation("bob", None));
     bench.add_message(of_support, Author::Requester, 0).unwrap();
-    assert_eq!(letters(&bench), [1], "there is no assignee to notify");
+    assert_eq!(emails(&bench), [1], "there is no assignee to notify");
     bench.add_message(of_support, Author::Agent(BEN), 2).unwrap();
     bench.add_message(of_support, Author::Requester, 0).unwrap();
-    assert_eq!(letters(&bench), [1, 3, 4], "Ben is the assignee");
+    assert_eq!(emails(&bench), [1, 3, 4], "Ben is the assignee");
     let line = bench.with_snapshot(|state| state.conversation_message(of_support, 3).unwrap());
     assert_eq!(line.map(|line| line.by), Some(Author::Agent(BEN)));
 }
@@ -241,7 +241,7 @@ fn length_count_and_retention_limits_are_enforced() {
         OpenConversation { text: " \n".to_owned(), ..new_conversation("ann", None) },
         OpenConversation { text: "ä".repeat(TEXT_CHARS_MAX + 1), ..new_conversation("ann", None) },
     ] {
-        assert_eq!(bench.apply_command(&Command::Open(opening.into())), Err(Refusal::Unfit));
+        assert_eq!(bench.apply_command(&Command::Open(opening.into())), Err(Refusal::Invalid));
     }
     for _nth in 1..CONVERSATIONS_PER_DAY_MAX {
         bench.open_conversation(new_conversation("ann", None));

@@ -7,7 +7,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 /// Marks the `serial` of a series pass. No ticket is transferred often enough to reach it.
-const SERIES_FLAG: u32 = 1 << 31;
+const SUBSCRIPTION_FLAG: u32 = 1 << 31;
 
 /// Identifies one holder's pass for a ticket, written as `tkt_…-0-en`. After a transfer, the new holder gets
 /// a different pass.
@@ -16,7 +16,7 @@ const SERIES_FLAG: u32 = 1 << 31;
 pub struct PassId {
     /// The ticket.
     pub ticket: TicketId,
-    /// The ticket's serial number when the pass was issued. See [`Self::for_series`] for a series pass.
+    /// The ticket's serial number when the pass was issued. See [`Self::for_subscription`] for a series pass.
     pub serial: u32,
     /// The language of the pass and all its updates, as a BCP 47 tag.
     pub language: String,
@@ -26,15 +26,19 @@ impl PassId {
     /// Returns the id of the pass for a seat in a series, given the seat's first ticket. The serial is a digest of the
     /// barcode, so the pass survives the transfer of one ticket, and becomes void when the buyer changes.
     #[must_use]
-    pub fn for_series(ticket: TicketId, barcode: &str, language: &str) -> Self {
+    pub fn for_subscription(ticket: TicketId, barcode: &str, language: &str) -> Self {
         let [a, b, c, d, ..] = blake3::derive_key("marquee 2027 series pass", barcode.as_bytes());
-        Self { ticket, serial: SERIES_FLAG | u32::from_be_bytes([a, b, c, d]), language: language.to_owned() }
+        Self {
+            ticket,
+            serial: SUBSCRIPTION_FLAG | u32::from_be_bytes([a, b, c, d]),
+            language: language.to_owned(),
+        }
     }
 
     /// Returns whether the pass admits to a whole series.
     #[must_use]
-    pub const fn is_for_series(&self) -> bool {
-        self.serial & SERIES_FLAG != 0
+    pub const fn is_for_subscription(&self) -> bool {
+        self.serial & SUBSCRIPTION_FLAG != 0
     }
 
     /// Parses the `Display` format.

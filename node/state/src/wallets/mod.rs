@@ -10,11 +10,11 @@
 //! **Architecture invariant**: no ticket codes or personal names are stored here.
 
 mod command;
+mod component;
 mod entity;
-mod part;
 mod tables;
 
 pub use command::{Command, DEVICES_MAX, Outcome, Refusal};
+pub use component::Wallets;
 pub use entity::{Device, PassId, Registration, RegistrationKey};
-pub use part::Wallets;
 pub use tables::Snapshot;

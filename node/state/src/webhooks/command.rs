@@ -81,11 +81,13 @@ pub enum Command {
     },
     /// Queues deliveries for an account's subscribed endpoints. Existing deliveries are left unchanged.
     #[stored(since = 6, fields = 2)]
-    Tell {
+    #[serde(rename = "Tell")]
+    Notify {
         /// The account that owns the endpoints.
         account: AccountId,
         /// The delivery ids and payloads, at most [`DELIVERY_BATCH_MAX`].
-        told: Vec<(DeliveryId, WebhookEvent)>,
+        #[serde(rename = "told")]
+        deliveries: Vec<(DeliveryId, WebhookEvent)>,
     },
     /// Queues a test delivery for a single endpoint.
     #[stored(since = 6, fields = 3)]
@@ -95,7 +97,8 @@ pub enum Command {
         /// The endpoint to test.
         id: EndpointId,
         /// The delivery id and payload.
-        told: (DeliveryId, WebhookEvent),
+        #[serde(rename = "told")]
+        deliveries: (DeliveryId, WebhookEvent),
     },
     /// Resends a delivery.
     #[stored(since = 6, fields = 3)]
@@ -175,7 +178,7 @@ impl Command {
             | Self::Roll { account, .. }
             | Self::Remove { account, .. }
             | Self::Forget { account }
-            | Self::Tell { account, .. }
+            | Self::Notify { account, .. }
             | Self::Try { account, .. }
             | Self::Replay { account, .. }
             | Self::ReplayAfter { account, .. }

@@ -279,7 +279,7 @@ pub struct Endpoint {
 /// More fields of an [`Endpoint`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 13, fields = 1)]
-pub struct EndpointExtension {
+pub struct EndpointSupplement {
     /// The account or API key that added the endpoint, or `None` if it is unknown.
     pub creator: Option<AccountId>,
     /// The account or API key that last changed the URL.
@@ -369,7 +369,8 @@ pub struct Delivery {
     /// The payload.
     pub happening: WebhookEvent,
     /// The time the delivery was first queued, in Unix milliseconds.
-    pub told_ms: u64,
+    #[serde(rename = "told_ms")]
+    pub queued_ms: u64,
     /// The start of the current series of attempts, in Unix milliseconds. A replay resets it.
     pub tried_ms: u64,
     /// The number of failed attempts in the current series.

@@ -21,17 +21,17 @@
 //! **Architecture invariant**: this module does not deal with HTTP or the payload format.
 
 pub mod command;
+mod component;
 pub mod entity;
 mod event_types;
-mod part;
 mod tables;
 #[cfg(test)]
 mod tests;
 
 pub use command::{AttemptResult, Change, Command, Outcome, Refusal, ReplayProgress};
+pub use component::Webhooks;
 pub use entity::{
-    Attempt, Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointExtension, EndpointId, EndpointStatus,
+    Attempt, Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, EndpointSupplement,
     Secret, WebhookEvent, WebhookEventType, WebhookEventTypes,
 };
-pub use part::Webhooks;
 pub use tables::{DeliveryCursor, Snapshot};

@@ -11,7 +11,7 @@ use marquee_schema::Level;
 use redb::{ReadTransaction, ReadableTable};
 
 use super::entity::{
-    Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointExtension, EndpointId, EndpointStatus,
+    Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, EndpointSupplement,
 };
 use crate::shards::ShardStates;
 use crate::tables::{RecordBytes, tables};
@@ -41,8 +41,8 @@ tables! {
     log: "webhooks_log", EndpointTimeKey => ();
     /// Creation time, endpoint id, delivery id. Indexes all deliveries by age, for expiry.
     ages: "webhooks_ages", AgeIndexKey => ();
-    /// Shard, account id, endpoint id → [`EndpointExtension`].
-    extensions: "webhooks_extensions", EndpointKey => RecordBytes, since EXTENSIONS;
+    /// Shard, account id, endpoint id → [`EndpointSupplement`].
+    supplements: "webhooks_extensions", EndpointKey => RecordBytes, since SUPPLEMENTS;
 }
 
 impl Tables<'_> {
@@ -63,24 +63,28 @@ impl Tables<'_> {
         Ok(())
     }
 
-    pub(super) fn extension(
+    pub(super) fn supplement(
         &self,
         account: AccountId,
         id: EndpointId,
-    ) -> Result<EndpointExtension, FatalError> {
-        let row =
-            self.extensions.as_ref().map(|table| table.get(endpoint_key(account, id))).transpose()?.flatten();
+    ) -> Result<EndpointSupplement, FatalError> {
+        let row = self
+            .supplements
+            .as_ref()
+            .map(|table| table.get(endpoint_key(account, id)))
+            .transpose()?
+            .flatten();
         Ok(row.map(|row| decode(row.value())).transpose()?.unwrap_or_default())
     }
 
-    pub(super) fn put_extension(
+    pub(super) fn put_supplement(
         &mut self,
         account: AccountId,
         id: EndpointId,
-        extension: &EndpointExtension,
+        supplement: &EndpointSupplement,
     ) -> Result<(), FatalError> {
-        if let Some(table) = &mut self.extensions {
-            table.insert(endpoint_key(account, id), encode(extension).as_slice())?;
+        if let Some(table) = &mut self.supplements {
+            table.insert(endpoint_key(account, id), encode(supplement).as_slice())?;
         }
         Ok(())
     }
@@ -89,14 +93,14 @@ impl Tables<'_> {
     pub(super) fn remove_endpoint(&mut self, endpoint: &Endpoint) -> Result<(), FatalError> {
         let id = endpoint.id.0;
         for row in self.log.range((id, 0, 0)..=(id, u64::MAX, u128::MAX))? {
-            let (_endpoint, told_ms, delivery) = row?.0.value();
-            self.ages.remove((told_ms, id, delivery))?;
+            let (_endpoint, queued_ms, delivery) = row?.0.value();
+            self.ages.remove((queued_ms, id, delivery))?;
         }
         self.log.retain_in((id, 0, 0)..=(id, u64::MAX, u128::MAX), |_key, ()| false)?;
         self.waiting.retain_in((id, 0, 0)..=(id, u64::MAX, u128::MAX), |_key, _account| false)?;
         self.deliveries.retain_in((id, 0)..=(id, u128::MAX), |_key, _record| false)?;
         self.endpoints.remove(endpoint_key(endpoint.account, endpoint.id))?;
-        if let Some(table) = &mut self.extensions {
+        if let Some(table) = &mut self.supplements {
             table.remove(endpoint_key(endpoint.account, endpoint.id))?;
         }
         Ok(())
@@ -121,8 +125,8 @@ impl Tables<'_> {
         match before {
             Some(before) => self.dequeue_delivery(before)?,
             None => {
-                self.log.insert((endpoint, delivery.told_ms, id), ())?;
-                self.ages.insert((delivery.told_ms, endpoint, id), ())?;
+                self.log.insert((endpoint, delivery.queued_ms, id), ())?;
+                self.ages.insert((delivery.queued_ms, endpoint, id), ())?;
             }
         }
         if let DeliveryStatus::Waiting(next_ms) = delivery.state {
@@ -143,8 +147,8 @@ impl Tables<'_> {
         let endpoint = delivery.endpoint.0;
         let id = delivery.id.0;
         self.dequeue_delivery(delivery)?;
-        self.log.remove((endpoint, delivery.told_ms, id))?;
-        self.ages.remove((delivery.told_ms, endpoint, id))?;
+        self.log.remove((endpoint, delivery.queued_ms, id))?;
+        self.ages.remove((delivery.queued_ms, endpoint, id))?;
         self.deliveries.remove((endpoint, id))?;
         Ok(())
     }
@@ -153,7 +157,7 @@ impl Tables<'_> {
     pub(super) fn sweep_expired(&mut self, before_ms: u64, max: usize) -> Result<(), FatalError> {
         let mut old = Vec::new();
         for row in self.ages.range(..(before_ms, 0, 0))?.take(max) {
-            let (_told_ms, endpoint, id) = row?.0.value();
+            let (_queued_ms, endpoint, id) = row?.0.value();
             old.extend(self.delivery(EndpointId(endpoint), DeliveryId(id))?);
         }
         for delivery in old {
@@ -178,14 +182,14 @@ impl Tables<'_> {
     pub(super) fn deliveries_after(
         &self,
         endpoint: EndpointId,
-        (told_ms, id): DeliveryCursor,
+        (queued_ms, id): DeliveryCursor,
         limit: usize,
     ) -> Result<Vec<Delivery>, FatalError> {
-        let all = (endpoint.0, told_ms, id.0)..=(endpoint.0, u64::MAX, u128::MAX);
+        let all = (endpoint.0, queued_ms, id.0)..=(endpoint.0, u64::MAX, u128::MAX);
         let mut found = Vec::new();
         for row in self.log.range(all)? {
             let (_endpoint, at_ms, known) = row?.0.value();
-            if (at_ms, known) == (told_ms, id.0) {
+            if (at_ms, known) == (queued_ms, id.0) {
                 continue;
             }
             if found.len() == limit {
@@ -264,9 +268,9 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn extension(&self, account: AccountId, id: EndpointId) -> Result<EndpointExtension, FatalError> {
-        let Some(table) = self.names.extensions.read(self.state)? else {
-            return Ok(EndpointExtension::default());
+    pub fn supplement(&self, account: AccountId, id: EndpointId) -> Result<EndpointSupplement, FatalError> {
+        let Some(table) = self.names.supplements.read(self.state)? else {
+            return Ok(EndpointSupplement::default());
         };
         Ok(table
             .get(endpoint_key(account, id))?
@@ -350,9 +354,9 @@ impl<'t> Snapshot<'t> {
         let Some(log) = self.names.log.read(self.state)? else {
             return Ok(Vec::new());
         };
-        let (told_ms, id) = before.unwrap_or((u64::MAX, DeliveryId(u128::MAX)));
+        let (queued_ms, id) = before.unwrap_or((u64::MAX, DeliveryId(u128::MAX)));
         let mut found = Vec::new();
-        for row in log.range((endpoint.0, 0, 0)..(endpoint.0, told_ms, id.0))?.rev().take(limit) {
+        for row in log.range((endpoint.0, 0, 0)..(endpoint.0, queued_ms, id.0))?.rev().take(limit) {
             found.extend(self.delivery(endpoint, DeliveryId(row?.0.value().2))?);
         }
         Ok(found)

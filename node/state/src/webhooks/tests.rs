@@ -5,8 +5,8 @@ use redb::{Database, ReadableDatabase as _};
 
 use super::command::{DELIVERY_BATCH_MAX, ENDPOINTS_MAX, RETAINED_ATTEMPTS_MAX, URL_BYTES_MAX};
 use super::*;
+use crate::component::{Component, EntryContext, NoDependencies};
 use crate::levels;
-use crate::part::{EntryContext, NoDependencies, Part};
 
 const ANN: AccountId = AccountId::from_parts(1, 5, 1);
 const BOB: AccountId = AccountId::from_parts(1, 5, 2);
@@ -54,8 +54,8 @@ impl Fixture {
         self.apply_command(&Command::Add { account, id: EndpointId(id), url, kinds, secret: Secret([1; 32]) })
     }
 
-    fn queue_deliveries(&mut self, account: AccountId, told: Vec<(DeliveryId, WebhookEvent)>) {
-        assert_eq!(self.apply_command(&Command::Tell { account, told }), Ok(Outcome::Noted));
+    fn queue_deliveries(&mut self, account: AccountId, deliveries: Vec<(DeliveryId, WebhookEvent)>) {
+        assert_eq!(self.apply_command(&Command::Notify { account, deliveries }), Ok(Outcome::Noted));
     }
 
     fn with_snapshot<T>(&self, read: impl FnOnce(Snapshot<'_>) -> T) -> T {
@@ -269,10 +269,10 @@ fn endpoints_are_limited_and_scoped_to_their_account() {
     let change = Command::Change { account: ANN, id: EndpointId(0), url, kinds: None, is_on: None };
     assert_eq!(bench.apply_command(&change), Err(Refusal::TooMuch));
     let test = (DeliveryId(1), webhook_event(WebhookEventType::Test));
-    let of_other = Command::Try { account: BOB, id: EndpointId(0), told: test };
+    let of_other = Command::Try { account: BOB, id: EndpointId(0), deliveries: test };
     assert_eq!(bench.apply_command(&of_other), Err(Refusal::UnknownEndpoint));
     bench.apply_command(&Command::Remove { account: BOB, id: EndpointId(0) }).unwrap();
-    bench.apply_command(&Command::Try { account: ANN, id: EndpointId(0), told: test }).unwrap();
+    bench.apply_command(&Command::Try { account: ANN, id: EndpointId(0), deliveries: test }).unwrap();
     assert_eq!((bench.due_deliveries(0).0, bench.due_deliveries(1).0), (vec![1], vec![]));
     bench.apply_command(&Command::Forget { account: ANN }).unwrap();
     assert_eq!((bench.due_deliveries(0), bench.delivery_log(0)), ((vec![], None), vec![]));

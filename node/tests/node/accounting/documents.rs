@@ -198,14 +198,14 @@ async fn invalid_plan_is_rejected_with_line_numbers_and_not_saved() {
     seats[3]["category"] = json!("<script>🎭");
     let text = format!("{wrong:#}");
     let refused = put(text.clone()).await.assert_problem(422, "invalid");
-    let told = refused["errors"].as_array().unwrap();
-    let pointers: Vec<_> = told.iter().map(|told| told["pointer"].as_str().unwrap()).collect();
+    let messages = refused["errors"].as_array().unwrap();
+    let pointers: Vec<_> = messages.iter().map(|messages| messages["pointer"].as_str().unwrap()).collect();
     let seat = "/zones/0/rows/0/seats";
     let expected = [format!("{seat}/3/category"), "/size/width".to_owned(), format!("{seat}/2/position")];
     assert_eq!(pointers, expected);
-    for (told, word) in told.iter().zip(["<script>", "-3", "position"]) {
-        let line = told["line"].as_u64().unwrap() as usize;
-        assert!(text.lines().nth(line - 1).unwrap().contains(word), "{told}");
+    for (messages, word) in messages.iter().zip(["<script>", "-3", "position"]) {
+        let line = messages["line"].as_u64().unwrap() as usize;
+        assert!(text.lines().nth(line - 1).unwrap().contains(word), "{messages}");
     }
     let broken = put(format!("{{\n\"zones\": [{}", "x")).await.assert_problem(400, "malformed-json");
     assert_eq!(broken["line"], 2);
@@ -311,7 +311,7 @@ async fn csv_import_is_idempotent() {
          {event},{hall},2199-12-07T19:30,USD,best=cheap,200\n{event},{hall}\n\
          \"<b>🎭\",{hall},2199-12-07T19:30,USD,best=4,\n"
     );
-    let told = error_messages(parse_import(&show.house, "dates.csv", &wrong, &ImportParams::default()));
+    let messages = error_messages(parse_import(&show.house, "dates.csv", &wrong, &ImportParams::default()));
     let expected = [
         "dates.csv:3:1: starts_at: there is no 2030-03-10T02:30:00 in America/Los_Angeles: the clocks go forward",
         "dates.csv:4:1: event: there is no event \"hamlet\"",
@@ -323,11 +323,15 @@ async fn csv_import_is_idempotent() {
         "dates.csv:8:1: event: there is no event \"<b>🎭\"",
     ];
     for words in expected {
-        assert!(told.iter().any(|told| told.starts_with(words)), "{words}: {told:#?}");
+        assert!(messages.iter().any(|messages| messages.starts_with(words)), "{words}: {messages:#?}");
     }
     let smoke = format!("{header},accessibility\n{event},{hall},2199-12-05T19:30,USD,best=45.00,,smoke\n");
-    let told_of = error_messages(parse_import(&show.house, "dates.csv", &smoke, &ImportParams::default()));
-    assert!(told_of[0].starts_with("dates.csv:2:1: accessibility: write one of: captions "), "{told_of:?}");
+    let notified_of =
+        error_messages(parse_import(&show.house, "dates.csv", &smoke, &ImportParams::default()));
+    assert!(
+        notified_of[0].starts_with("dates.csv:2:1: accessibility: write one of: captions "),
+        "{notified_of:?}"
+    );
     // The hall is taken at 19:30 by an existing performance and at noon by another row of the file.
     let line = |time: &str| format!("{event},{hall},2199-12-05T{time},USD,best=45.00,");
     let twice = format!(
@@ -337,17 +341,18 @@ async fn csv_import_is_idempotent() {
         line("13:00"),
         line("20:30")
     );
-    let told_of = error_messages(parse_import(&show.house, "dates.csv", &twice, &ImportParams::default()));
-    assert_eq!(told_of.len(), 2, "{told_of:?}");
-    for (told, at) in told_of.iter().zip([
+    let notified_of =
+        error_messages(parse_import(&show.house, "dates.csv", &twice, &ImportParams::default()));
+    assert_eq!(notified_of.len(), 2, "{notified_of:?}");
+    for (messages, at) in notified_of.iter().zip([
         "dates.csv:2:1: starts_at: the hall is in use by",
         "dates.csv:4:1: starts_at: the hall is in use by",
     ]) {
-        assert!(told.starts_with(at), "{told}");
+        assert!(messages.starts_with(at), "{messages}");
     }
     let unknown = format!("{header}\n{event},{hall},2199-12-05T19:30,XXQ,best=45.00,\n");
-    let told = error_messages(parse_import(&show.house, "dates.csv", &unknown, &ImportParams::default()));
-    assert_eq!(told, ["dates.csv:2:1: currency: XXQ is not an ISO 4217 currency"]);
+    let messages = error_messages(parse_import(&show.house, "dates.csv", &unknown, &ImportParams::default()));
+    assert_eq!(messages, ["dates.csv:2:1: currency: XXQ is not an ISO 4217 currency"]);
     let header =
         error_messages(parse_import(&show.house, "dates.csv", "colour,size\n", &ImportParams::default()));
     assert!(
@@ -404,8 +409,8 @@ async fn calendars_and_json_ld_become_performances() {
         ("DTSTART:21991205T193000\r\nRRULE:FREQ=DAILY;COUNT=9999", 6, "RRULE: repeats"),
         ("SUMMARY:x", 3, "DTSTART: the entry has no start time"),
     ] {
-        let told = error_messages(parse_import(&show.house, "d.ics", &entry(inner), &given));
-        assert!(told[0].starts_with(&format!("d.ics:{line}:1: {words}")), "{told:?}");
+        let messages = error_messages(parse_import(&show.house, "d.ics", &entry(inner), &given));
+        assert!(messages[0].starts_with(&format!("d.ics:{line}:1: {words}")), "{messages:?}");
     }
 
     let event = |change: JsonMutation<'_>| {
@@ -463,9 +468,9 @@ async fn calendars_and_json_ld_become_performances() {
         (&|event| event["@type"] = json!("Recipe"), "no schema.org event found"),
     ];
     for (change, words) in wrong {
-        let told =
+        let messages =
             error_messages(parse_import(&show.house, "h.json", &event(change), &ImportParams::default()));
-        assert!(told.iter().any(|told| told.contains(words)), "{words}: {told:?}");
+        assert!(messages.iter().any(|messages| messages.contains(words)), "{words}: {messages:?}");
     }
     show.close().await;
 }
@@ -487,8 +492,8 @@ async fn a_plan_is_imported_into_a_venue() {
         parse_import(&show.house, "plan.json", &plan, &ImportParams { hall: None, ..given }).unwrap();
     let export = run_import(&show.house, &checked).await;
     assert_eq!((export.created.halls, export.unchanged.halls), (0, 1), "the plan is the studio's export");
-    let told = error_messages(parse_import(&show.house, "plan.json", &plan, &ImportParams::default()));
-    assert!(told[0].contains("needs a venue"), "{told:?}");
+    let messages = error_messages(parse_import(&show.house, "plan.json", &plan, &ImportParams::default()));
+    assert!(messages[0].contains("needs a venue"), "{messages:?}");
     show.close().await;
 }
 
@@ -510,14 +515,20 @@ async fn account_export_has_all_personal_data_and_is_private() {
     let follow = format!("/v1/accounts/me/follows/event/{}", show.event);
     assert_eq!(show.send("PUT", &follow, &headers, &Value::Null).await.status, 204);
 
-    let told = show.get("/v1/accounts/me/export", &headers).await;
-    assert_eq!((told.status.as_u16(), told.header("cache-control")), (200, "private, no-store"));
-    assert!(told.header("content-disposition").contains("marquee-account.json"));
-    let told = told.json();
-    assert_eq!((&told["account"]["name"], &told["bookings"][0]["id"]), (&person["name"], &booked["id"]));
-    assert_eq!(told["follows"][0]["id"], show.event.to_string());
-    assert_eq!((told["sessions"].as_array().unwrap().len(), &told["reviews"]), (1, &json!([])));
-    assert!(!told.to_string().contains("argon2") && !told.to_string().contains("refresh"), "{told}");
+    let messages = show.get("/v1/accounts/me/export", &headers).await;
+    assert_eq!((messages.status.as_u16(), messages.header("cache-control")), (200, "private, no-store"));
+    assert!(messages.header("content-disposition").contains("marquee-account.json"));
+    let messages = messages.json();
+    assert_eq!(
+        (&messages["account"]["name"], &messages["bookings"][0]["id"]),
+        (&person["name"], &booked["id"])
+    );
+    assert_eq!(messages["follows"][0]["id"], show.event.to_string());
+    assert_eq!((messages["sessions"].as_array().unwrap().len(), &messages["reviews"]), (1, &json!([])));
+    assert!(
+        !messages.to_string().contains("argon2") && !messages.to_string().contains("refresh"),
+        "{messages}"
+    );
     // Other users can only export their own account, and guests nothing.
     let other = show.bearer(STRANGER, &[Role::Customer]);
     show.get("/v1/accounts/me/export", &[("authorization", &other)])
@@ -562,10 +573,10 @@ fn sign_in_body(person: &Value) -> Value {
 async fn link_previews_have_an_image() {
     let show = SalesFixture::open().await;
     for path in [format!("/events/{}/picture.png", show.event), "/picture.png".to_owned()] {
-        let picture = show.get(&path, &[]).await;
-        assert_eq!((picture.status.as_u16(), picture.header("content-type")), (200, "image/png"), "{path}");
-        assert_eq!(picture.body[16..24], [0, 0, 4, 176, 0, 0, 2, 118], "1200 by 630");
-        let again = show.get(&path, &[("if-none-match", picture.header("etag"))]).await;
+        let image = show.get(&path, &[]).await;
+        assert_eq!((image.status.as_u16(), image.header("content-type")), (200, "image/png"), "{path}");
+        assert_eq!(image.body[16..24], [0, 0, 4, 176, 0, 0, 2, 118], "1200 by 630");
+        let again = show.get(&path, &[("if-none-match", image.header("etag"))]).await;
         assert_eq!(again.status, 304);
     }
     show.get("/events/evt_01kc0000000000000000000000/picture.png", &[])
@@ -578,7 +589,7 @@ async fn link_previews_have_an_image() {
 struct ImportCase {
     name: &'static str,
     text: String,
-    told: &'static str,
+    messages: &'static str,
     is_read: bool,
 }
 
@@ -608,63 +619,63 @@ async fn risky_imports_are_rejected_or_flagged() {
         ImportCase {
             name: "least.json",
             text: event_of(json!({"offers": {"lowPrice": "20", "priceCurrency": "USD"}})),
-            told: "a price range cannot be mapped",
+            messages: "a price range cannot be mapped",
             is_read: false,
         },
         ImportCase {
             name: "a.csv",
             text: table("2199-05-01T19:30,COP,best=15.000"),
-            told: "without a thousands separator",
+            messages: "without a thousands separator",
             is_read: false,
         },
         ImportCase {
             name: "b.csv",
             text: table("2199-05-01,USD,best=15"),
-            told: "needs a time of day",
+            messages: "needs a time of day",
             is_read: false,
         },
         ImportCase {
             name: "c.csv",
             text: table("2019-05-01T19:30,USD,best=15"),
-            told: "skipped 1 performance in the past",
+            messages: "skipped 1 performance in the past",
             is_read: true,
         },
         ImportCase {
             name: "d.ics",
             text: calendar(&["UID:1\nSUMMARY:Harbour Lights", "UID:2\nSUMMARY:Staff meeting"]),
-            told: "\"Staff meeting\" is a different event",
+            messages: "\"Staff meeting\" is a different event",
             is_read: true,
         },
         ImportCase {
             name: "e.ics",
             text: calendar(&["UID:1\nSUMMARY:Harbour Lights\nSTATUS:CANCELLED"]),
-            told: "is cancelled",
+            messages: "is cancelled",
             is_read: true,
         },
         ImportCase {
             name: "f.jsonld",
             text: event_of(json!({"eventStatus": "https://schema.org/EventPostponed"})),
-            told: "postponed",
+            messages: "postponed",
             is_read: true,
         },
         ImportCase {
             name: "g.jsonld",
             text: event_of(json!({"offers": offers})),
-            told: "has a single currency",
+            messages: "has a single currency",
             is_read: false,
         },
         ImportCase {
             name: "h.jsonld",
             text: event_of(json!({"subEvent": [{"@type": "MusicEvent", "name": "Encore"}]})),
-            told: "\"Encore\" is a part",
+            messages: "\"Encore\" is a part",
             is_read: true,
         },
     ];
-    for ImportCase { name, text, told, is_read } in cases {
+    for ImportCase { name, text, messages, is_read } in cases {
         let read = parse_import(&show.house, name, &text, &given);
         assert_eq!(read.is_ok(), is_read, "{name}: {read:?}");
         let said = read.map_or_else(|mistakes| mistakes, |checked| checked.notes().to_vec());
-        assert!(said.iter().any(|said| said.to_string().contains(told)), "{name}: {said:?}");
+        assert!(said.iter().any(|said| said.to_string().contains(messages)), "{name}: {said:?}");
     }
 
     // An update keeps the terms that the file omits: sale start, ticket limit and refund policy.

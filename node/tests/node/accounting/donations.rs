@@ -168,8 +168,8 @@ async fn open_balances_download_with_the_sign_of_their_debtor() {
     let (office, _seller, clerk) = Box::pin(open_till(&show)).await;
     let selection = json!({"best_available": {"quantity": 1}});
     let sale = json!({"performance_id": show.performance, "selection": selection, "name": "Ada"});
-    let trade = json!({"sale": sale, "tender": "invoice", "note": "Example School"});
-    let order = clerk.post(&till_path(office, "/trades"), trade).await["booking"].take();
+    let till_transaction = json!({"sale": sale, "tender": "invoice", "note": "Example School"});
+    let order = clerk.post(&till_path(office, "/trades"), till_transaction).await["booking"].take();
     let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
     let file = format!("/organizer/venues/{venue}/balances.csv");
     let columns = ["buyer", "event_title", "kind", "amount"];

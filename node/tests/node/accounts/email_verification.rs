@@ -42,7 +42,7 @@ async fn get_account(show: &SalesFixture, bearer: &str) -> Value {
 }
 
 fn count_emails(catcher: &MailCatcher, subject: &str) -> usize {
-    catcher.messages().iter().filter(|letter| letter.subject == subject).count()
+    catcher.messages().iter().filter(|email| email.subject == subject).count()
 }
 
 #[tokio::test]
@@ -205,9 +205,9 @@ async fn sign_in_alert_is_sent_once_per_device_and_not_after_sign_up() {
     assert_eq!(first.submit(&form, "/sign-up", &facts).await.status, 303);
 
     let mut second = sign_in_browser(&show, "ann@example.com").await;
-    let told = wait_for_email(&catcher, "ann@example.com", SUBJECT).await;
-    assert!(told.contains("Firefox, Linux") && told.contains("UTC"), "{told}");
-    assert!(told.contains("/account#sessions") && told.contains("/forgotten-password"), "{told}");
+    let email = wait_for_email(&catcher, "ann@example.com", SUBJECT).await;
+    assert!(email.contains("Firefox, Linux") && email.contains("UTC"), "{email}");
+    assert!(email.contains("/account#sessions") && email.contains("/forgotten-password"), "{email}");
     for browser in [&mut first, &mut second] {
         let page = browser.get("/account").await;
         browser.submit(&page, "/sign-out", &[]).await;
@@ -221,7 +221,7 @@ async fn sign_in_alert_is_sent_once_per_device_and_not_after_sign_up() {
         assert_eq!(show.post("/v1/sessions", &[("user-agent", name)], &session).await.status, 201);
     }
     let last = async {
-        while !catcher.messages().iter().any(|letter| letter.text.contains("scanner")) {
+        while !catcher.messages().iter().any(|email| email.text.contains("scanner")) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };

@@ -139,7 +139,7 @@ async fn conversion_keeps_balances_tickets_documents_and_the_closed_period() {
     };
     with_timeout("the sellers of existing performances", sellers_are_recorded).await;
     let token = sign_in(node.address).await;
-    assert_permanent_records(node.address, &token, &recording.told).await;
+    assert_permanent_records(node.address, &token, &recording.expected).await;
     let mut converted = 0;
     for (index, before) in purchases().iter().enumerate() {
         // The node expires the recorded bank transfer, because its due date has passed. The next test covers it.
@@ -157,7 +157,7 @@ async fn conversion_keeps_balances_tickets_documents_and_the_closed_period() {
         converted += 1;
     }
     assert_eq!(converted, 14);
-    assert_permanent_records(node.address, &token, &recording.told).await;
+    assert_permanent_records(node.address, &token, &recording.expected).await;
     node.close().await;
 }
 

@@ -35,7 +35,7 @@ use marquee_replication::{
 use marquee_server::node::{Node, confirm_clock};
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::machine::{
-    ChangePublisher, GroupStateMachine, PublicChange, PublicExtensions, PublicSnapshot, Subscribers,
+    ChangePublisher, GroupStateMachine, PublicChange, PublicSnapshot, PublicSupplements, Subscribers,
 };
 use marquee_state::sales_index::SalesIndex;
 use redb::backends::InMemoryBackend;
@@ -57,7 +57,7 @@ struct Recording {
     name: String,
     folder: TempDir,
     /// Orders, other responses and ledger heads as reported by the release that made the recording.
-    told: Value,
+    expected: Value,
 }
 
 impl Recording {
@@ -85,17 +85,17 @@ impl Recording {
         let folder = tempfile::tempdir().unwrap();
         let archive = File::open(format.join(format!("{name}.tar.zst"))).unwrap();
         unpack_tar(zstd::Decoder::new(archive).unwrap(), folder.path());
-        let told = fs::read_to_string(format.join(format!("{name}.json"))).unwrap();
+        let expected = fs::read_to_string(format.join(format!("{name}.json"))).unwrap();
         let number = format.file_name().unwrap().to_string_lossy();
-        Self { name: format!("{name} of format {number}"), folder, told: told.parse().unwrap() }
+        Self { name: format!("{name} of format {number}"), folder, expected: expected.parse().unwrap() }
     }
 
     fn nodes(&self) -> impl Iterator<Item = &String> {
-        self.told["ledger_heads"].as_object().unwrap().keys()
+        self.expected["ledger_heads"].as_object().unwrap().keys()
     }
 
     fn orders(&self) -> Vec<&Value> {
-        self.told["orders"].as_array().unwrap().iter().collect()
+        self.expected["orders"].as_array().unwrap().iter().collect()
     }
 
     /// Loads a node's recorded settings. Their limits affect the results of the logged commands.
@@ -187,8 +187,13 @@ fn assert_index_matches_ledger(of: &str, group: GroupId, state: &ReadTransaction
 struct NoopPublisher;
 
 impl ChangePublisher for NoopPublisher {
-    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicExtensions) {}
-    fn committed(&self, _group: GroupId, _changes: Vec<(u64, PublicChange)>, _extensions: &PublicExtensions) {
+    fn opened(&self, _group: GroupId, _opened: PublicSnapshot, _extensions: &PublicSupplements) {}
+    fn committed(
+        &self,
+        _group: GroupId,
+        _changes: Vec<(u64, PublicChange)>,
+        _extensions: &PublicSupplements,
+    ) {
     }
 }
 
@@ -246,12 +251,12 @@ fn recorded_logs_replay_to_the_same_hashes() {
                 assert_journals_equal(&of, group, last, &recorded, &found);
                 assert_index_matches_ledger(&of, group, &found);
                 // Also compare with the ledger head that the release reported.
-                let told = &recording.told["ledger_heads"][node][group.to_string()];
+                let expected = &recording.expected["ledger_heads"][node][group.to_string()];
                 let head = Reader::open(&found, &group.table_prefix()).unwrap().chain_head().unwrap();
                 let head = head.map(
                     |head| json!({"index": head.index, "hash": data_encoding::HEXLOWER.encode(&head.hash)}),
                 );
-                assert_eq!(&head.unwrap_or_default(), told, "{of}, {group}");
+                assert_eq!(&head.unwrap_or_default(), expected, "{of}, {group}");
             }
         }
         assert_eq!(whole, all, "{}: some groups have no complete log on any node", recording.name);
@@ -390,8 +395,8 @@ async fn assert_recovers(recording: &Recording, committed: &BTreeMap<GroupId, u6
     }
     let address = survivors[0].address;
     let token = sign_in(address).await;
-    for told in recording.orders() {
-        assert_same_order(recording, address, &token, told).await;
+    for expected in recording.orders() {
+        assert_same_order(recording, address, &token, expected).await;
     }
     assert_same_responses(recording, address, &token).await;
     let seller = Seller { recording, address, token: &token };
@@ -416,15 +421,15 @@ async fn wait_for_leader(nodes: &[RecoveredNode], group: GroupId) {
     assert!(is_elected, "{group} has stopped");
 }
 
-async fn assert_same_order(recording: &Recording, address: SocketAddr, token: &str, told: &Value) {
-    let path = format!("/v1/bookings/{}", told["id"].as_str().unwrap());
+async fn assert_same_order(recording: &Recording, address: SocketAddr, token: &str, expected: &Value) {
+    let path = format!("/v1/bookings/{}", expected["id"].as_str().unwrap());
     let read = get(address, token, &path).await.json();
-    assert_json_contains(&format!("{}, {path}", recording.name), &correct_refund(told, &read), &read);
+    assert_json_contains(&format!("{}, {path}", recording.name), &correct_refund(expected, &read), &read);
 }
 
 /// Repeats the requests for records other than orders. Only stories from feature level 22 on have them.
 async fn assert_same_responses(recording: &Recording, address: SocketAddr, token: &str) {
-    let Some(responses) = recording.told["responses"].as_object() else { return };
+    let Some(responses) = recording.expected["responses"].as_object() else { return };
     for (path, recorded) in responses {
         let current = get(address, token, path).await.json();
         assert_json_contains(&format!("{}, {path}", recording.name), recorded, &current);

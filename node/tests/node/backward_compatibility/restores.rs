@@ -69,8 +69,8 @@ async fn archives_of_earlier_releases_are_restored_to_their_end_and_to_a_point_i
         assert_restores(&whole, &[], &whole.orders()).await;
 
         let mut earlier = part.orders();
-        earlier.retain(|order| part.told["orders_until"].as_array().unwrap().contains(&order["id"]));
-        assert_restores(&part, &["--until", part.told["until"].as_str().unwrap()], &earlier).await;
+        earlier.retain(|order| part.expected["orders_until"].as_array().unwrap().contains(&order["id"]));
+        assert_restores(&part, &["--until", part.expected["until"].as_str().unwrap()], &earlier).await;
     }
     drop(turn);
 }

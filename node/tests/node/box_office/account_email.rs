@@ -74,9 +74,11 @@ async fn add_records(show: &SalesFixture, clerk: &OfficeClient, order: &str) -> 
     clerk.post(&format!("performances/{}/reservations", show.performance), reservation).await;
     let sale =
         json!({"performance_id": show.performance, "selection": selection, "name": "Mum", "customer": order});
-    let trades = till_path(show.performance.office(), "/trades");
-    expect_str(&clerk.post(&trades, json!({"sale": sale, "tender": "cash"})).await["booking"]["id"])
-        .to_owned()
+    let till_transactions = till_path(show.performance.office(), "/trades");
+    expect_str(
+        &clerk.post(&till_transactions, json!({"sale": sale, "tender": "cash"})).await["booking"]["id"],
+    )
+    .to_owned()
 }
 
 #[tokio::test]

@@ -113,7 +113,7 @@ async fn the_customer_of_a_box_offices_order_includes_the_sellers_other_venues()
 
     host.send_ok("PATCH", &path, json!({"note": ""})).await;
     let stored = read_ledger(&fair.trio.town.app(1).replica, |ledger| {
-        ledger.order_extension(elsewhere.parse().unwrap())
+        ledger.order_supplement(elsewhere.parse().unwrap())
     });
     assert_eq!(stored.unwrap().contact.note.text, "");
     let log = audit_log(&host, HOST, "bookings.customer.update").await;

@@ -24,14 +24,16 @@ async fn a_cards_code_prints_only_from_its_payment_until_the_closing() {
     let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
     let product = offer(&show, &gift_card()).await;
     clerk.poll_until(&till_path(office, "/products"), "/cards/0/id", json!(product)).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let tickets = json!([best_seats_sale(show.performance, 1)]);
     let sale = json!({"tickets": tickets, "cards": [{"product_id": product, "amount": 20_000}]});
     let request = json!({"basket": {"sale": sale}, "tender": "card"});
     let quote = clerk.post(&till_path(office, "/quotes"), request.clone()).await;
     for _attempt in 0..2 {
-        let receipt =
-            clerk.send_with_key(Some("a-basket-is-sold-once"), "POST", &trades, request.clone()).await.json();
+        let receipt = clerk
+            .send_with_key(Some("a-basket-is-sold-once"), "POST", &till_transactions, request.clone())
+            .await
+            .json();
         assert_eq!((&receipt["number"], &receipt["card_due"]), (&json!(3), &quote["amount"]), "{receipt}");
         assert_eq!(receipt["basket"]["amount"], quote["amount"]);
         assert_eq!(receipt["booking"]["card_product"], "Gift card");
@@ -43,10 +45,10 @@ async fn a_cards_code_prints_only_from_its_payment_until_the_closing() {
     let code = printed_code(&paper).unwrap();
 
     let pay = |code: &str| json!({"basket": {"sale": {"tickets": tickets, "gift_cards": [code]}}, "tender": "cash"});
-    let wrong = clerk.send("POST", &trades, pay("NO-SUCH-CARD")).await;
+    let wrong = clerk.send("POST", &till_transactions, pay("NO-SUCH-CARD")).await;
     assert_eq!(wrong.json()["code"], "gift-card-unknown");
     let price = quote["ticket_prices"][0].as_i64().unwrap();
-    let paid = clerk.post(&trades, pay(code)).await;
+    let paid = clerk.post(&till_transactions, pay(code)).await;
     assert_eq!((&paid["amount"], &paid["gift_cards"]), (&json!(0), &json!(price)));
     let balance = clerk.post(&till_path(office, "/balance-checks"), json!({"code": code})).await;
     assert_eq!(balance["balance"], 20_000 - price);

@@ -115,17 +115,18 @@ async fn recalled_branch_stops_selling_but_can_void_a_declined_card_sale() {
     organizer.add_clerk(branch).await;
     let clerk = organizer.begin_shift(branch).await;
     let stock = format!("offices/{branch}/stock");
-    let trades = till_path(branch, "/trades");
+    let till_transactions = till_path(branch, "/trades");
     clerk.poll_until(&stock, "/items/0/free", json!(5)).await;
-    let sold =
-        clerk.post(&trades, json!({"sale": best_seats_sale(show.performance, 1), "tender": "card"})).await;
+    let sold = clerk
+        .post(&till_transactions, json!({"sale": best_seats_sale(show.performance, 1), "tender": "card"}))
+        .await;
 
     let allotments = format!("performances/{}/allotments", show.performance);
     let id = organizer.get(&allotments).await["items"][0]["id"].take();
     organizer.post(&format!("allotments/{}/recall", expect_str(&id)), json!({})).await;
     clerk.poll_until(&stock, "/items/0/free", json!(0)).await;
     let back = json!({"booking_id": sold["booking"]["id"], "reason": "Declined"});
-    clerk.post(&trades, json!({"return": back, "tender": "card"})).await;
+    clerk.post(&till_transactions, json!({"return": back, "tender": "card"})).await;
     organizer.poll_until(&allotments, "/items/0/status", json!("reclaimed")).await;
     assert_eq!(show.seat_statuses().await.0, "ffffffffff");
     show.close().await;

@@ -99,14 +99,14 @@ async fn ticket_waits_for_card_payment_after_a_partial_return() {
     let (show, office, _organizer, clerk) =
         set_up_box_office(Settings { tills: vec![devices], ..Settings::default() }).await;
     let state = till_path(office, "");
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let sold = clerk
-        .post(&trades, json!({"sale": best_seats_sale(show.performance, 2), "tender": "card"}))
+        .post(&till_transactions, json!({"sale": best_seats_sale(show.performance, 2), "tender": "card"}))
         .await["booking"]
         .take();
     let back =
         json!({"booking_id": sold["id"], "ticket_ids": [sold["tickets"][0]["id"]], "reason": "One less"});
-    clerk.post(&trades, json!({"return": back, "tender": "card"})).await;
+    clerk.post(&till_transactions, json!({"return": back, "tender": "card"})).await;
     // Print jobs run in order, so once this one is done, the earlier ones have been checked.
     clerk.sell(office, show.performance, 1).await;
     clerk.poll_until(&state, "/unprinted", json!([2, 3])).await;

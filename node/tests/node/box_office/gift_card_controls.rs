@@ -26,20 +26,22 @@ fn card_sale(product: &str, amount: i64, code: Option<&str>) -> Value {
 async fn voids_returns_and_payouts_without_seats_reach_the_report_and_the_closing() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let product = offer_at_till(&show, &clerk, office).await;
-    let trades = till_path(office, "/trades");
-    let earlier = clerk.post(&trades, card_sale(&product, 3_000, None)).await;
+    let till_transactions = till_path(office, "/trades");
+    let earlier = clerk.post(&till_transactions, card_sale(&product, 3_000, None)).await;
     let booking = clerk.sell(office, show.performance, 1).await;
     let closing = clerk.post(&till_path(office, "/closing"), json!({"counted": 17_500})).await;
     assert_eq!(closing["reversals"], Value::Null);
 
     clerk.post(&till_path(office, "/opening"), json!({"currency": "USD", "float": 10_000})).await;
-    let sale = clerk.post(&trades, card_sale(&product, 20_000, None)).await;
+    let sale = clerk.post(&till_transactions, card_sale(&product, 20_000, None)).await;
     let void = json!({"void": {"receipt": sale["number"], "reason": "Mistake"}});
-    clerk.post(&trades, json!({"basket": void, "tender": "cash"})).await;
+    clerk.post(&till_transactions, json!({"basket": void, "tender": "cash"})).await;
     let back = |booking: &Value| json!({"booking_id": booking["id"], "reason": "Unwanted"});
-    clerk.post(&trades, json!({"basket": {"credit": back(&earlier["booking"])}, "tender": "cash"})).await;
+    clerk
+        .post(&till_transactions, json!({"basket": {"credit": back(&earlier["booking"])}, "tender": "cash"}))
+        .await;
     organizer.post(&format!("bookings/{}/cancellation", expect_str(&booking["id"])), json!({})).await;
-    clerk.post(&trades, json!({"return": back(&booking), "tender": "cash"})).await;
+    clerk.post(&till_transactions, json!({"return": back(&booking), "tender": "cash"})).await;
     let closing = clerk.post(&till_path(office, "/closing"), json!({"counted": 5_500})).await;
     assert_eq!(
         closing["reversals"],
@@ -82,9 +84,11 @@ async fn a_payout_is_reported_even_if_its_return_gives_back_no_more_than_the_pri
 async fn a_clerk_can_neither_print_nor_guess_the_codes_of_others() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let product = offer_at_till(&show, &clerk, office).await;
-    let trades = till_path(office, "/trades");
-    organizer.post(&trades, card_sale(&product, 5_000, Some("245"))).await;
-    let receipt = organizer.post(&trades, card_sale(&product, 5_000, None)).await["number"].as_u64().unwrap();
+    let till_transactions = till_path(office, "/trades");
+    organizer.post(&till_transactions, card_sale(&product, 5_000, Some("245"))).await;
+    let receipt = organizer.post(&till_transactions, card_sale(&product, 5_000, None)).await["number"]
+        .as_u64()
+        .unwrap();
     let own = printout(&organizer, office, receipt).await;
     let generated = printed_code(&own).unwrap();
     let other = printout(&clerk, office, receipt).await;
@@ -102,9 +106,9 @@ async fn a_clerk_can_neither_print_nor_guess_the_codes_of_others() {
         clerk.send("POST", &quotes, pay(&format!("4{guess}"))).await.assert_problem(422, "gift-card-unknown");
     }
     clerk.send("POST", &checks, json!({"code": "245"})).await.assert_problem(429, "gift-card-guesses");
-    clerk.send("POST", &trades, pay("245")).await.assert_problem(429, "gift-card-guesses");
-    clerk.post(&trades, pay(generated)).await;
-    organizer.post(&trades, pay("245")).await;
+    clerk.send("POST", &till_transactions, pay("245")).await.assert_problem(429, "gift-card-guesses");
+    clerk.post(&till_transactions, pay(generated)).await;
+    organizer.post(&till_transactions, pay("245")).await;
     show.close().await;
 }
 

@@ -47,14 +47,14 @@ async fn work_at_till(clerk: &OfficeClient, office: OfficeId, on_sale: &Performa
 
 /// Refunds a ticket to credit, and buys another with the printed code.
 async fn spend_credit(clerk: &OfficeClient, office: OfficeId, on_sale: &PerformanceOnSale) {
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let booking = clerk.sell(office, on_sale.performance, 1).await;
     let credit = json!({"credit": {"booking_id": booking["id"], "reason": "Ill"}});
-    let receipt = clerk.post(&trades, json!({"basket": credit, "tender": "cash"})).await;
+    let receipt = clerk.post(&till_transactions, json!({"basket": credit, "tender": "cash"})).await;
     let paper = printout(clerk, office, receipt["number"].as_u64().unwrap()).await;
     let sale =
         json!({"tickets": [best_seats_sale(on_sale.performance, 1)], "gift_cards": [printed_code(&paper)]});
-    clerk.post(&trades, json!({"basket": {"sale": sale}, "tender": "cash", "expected": 0})).await;
+    clerk.post(&till_transactions, json!({"basket": {"sale": sale}, "tender": "cash", "expected": 0})).await;
 }
 
 /// Offers a series of two performances and a pass, and returns the till's request for one of each.
@@ -113,7 +113,7 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     assert_eq!(visit["balances"][0]["visits"], 9);
     let order = expect_str(&sold["basket"]["parts"][0]["booking_id"]).parse().unwrap();
     let barcode = read_ledger(&trio.town.app(3).replica, |ledger| {
-        ledger.series_barcode(&ledger.order(order)?.unwrap(), 0)
+        ledger.subscription_barcode(&ledger.order(order)?.unwrap(), 0)
     });
     let scan = json!({"code": barcode.unwrap(), "performance_ids": [on_sale.performance]});
     for result in ["admitted", "used"] {
@@ -122,8 +122,9 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     let mut sale = best_seats_sale(on_sale.performance, 1);
     sale["name"] = json!("Jörg Müller");
     sale["contact"] = json!({"phone": "0171 5550123"});
-    let trade = clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;
-    let booking = &trade["booking"];
+    let till_transaction =
+        clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;
+    let booking = &till_transaction["booking"];
 
     restart_offline(&mut trio, Some("corrupt")).await;
     trio.wait_until("the box office routes its venue to itself", is_routed).await;

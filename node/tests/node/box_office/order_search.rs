@@ -102,10 +102,10 @@ async fn sell_at_random(show: &SalesFixture, clerk: &OfficeClient, random: &mut 
         sale["performance_id"] = json!(performance);
         if random.below(4) == 0 {
             sale["selection"] = json!({"areas": areas});
-            let trade = clerk
+            let till_transaction = clerk
                 .post(&till_path(performance.office(), "/trades"), json!({"sale": sale, "tender": "cash"}))
                 .await;
-            ids.push(expect_str(&trade["booking"]["id"]).parse().unwrap());
+            ids.push(expect_str(&till_transaction["booking"]["id"]).parse().unwrap());
             continue;
         }
         sale["areas"] = areas;

@@ -77,8 +77,10 @@ async fn a_link_works_without_email_and_reports_a_sale_at_the_till() {
     assert_page(&caller.follow(&opened).await, 200, "Checkout");
 
     let till = show.performance.office().till(1);
-    let trade = json!({"sale": {"performance_id": show.performance, "reservation_id": id}, "tender": "cash"});
-    for (action, body) in [("opening", json!({"currency": "USD", "float": 0})), ("trades", trade)] {
+    let till_transaction =
+        json!({"sale": {"performance_id": show.performance, "reservation_id": id}, "tender": "cash"});
+    for (action, body) in [("opening", json!({"currency": "USD", "float": 0})), ("trades", till_transaction)]
+    {
         let response = show.post(&format!("/v1/tills/{till}/{action}"), &clerk, &body).await;
         assert!(response.status.is_success(), "{response:?}");
     }

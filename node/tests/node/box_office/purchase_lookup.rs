@@ -32,13 +32,13 @@ async fn set_up() -> Subscriptions {
     let package = organizer.post("packages", series).await;
     let mut older = subscribe(&organizer.anonymous(), &package).await;
     let newer = subscribe(&organizer.anonymous(), &package).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let returned = |booking: &Value| json!({"booking_id": booking["id"], "reason": "Travel"});
     organizer.post(&format!("bookings/{}/cancellation", expect_str(&older[0]["id"])), json!({})).await;
     let sale = json!({"performance_id": dates[1], "selection": {"best_available": {"quantity": 1}}});
     let exchange =
         json!({"is_exchange": true, "sale": sale, "return": returned(&older[1]), "tender": "cash"});
-    let replacement = organizer.post(&trades, exchange).await["booking"].take();
+    let replacement = organizer.post(&till_transactions, exchange).await["booking"].take();
     Subscriptions { show, office, clerk, older: [older[0].take(), older[1].take(), replacement], newer }
 }
 

@@ -21,14 +21,14 @@ async fn distributor_report_has_the_valid_tickets_of_seven_program_days() {
     let booked =
         show.post(&format!("/v1/events/{}/bookings", show.event), &[("prefer", "wait=30")], &purchase).await;
     assert_eq!(booked.status, 201);
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let booking = clerk.sell(office, show.performance, 2).await;
     let returned =
         json!({"booking_id": booking["id"], "ticket_ids": [booking["tickets"][0]["id"]], "reason": "Ill"});
-    clerk.post(&trades, json!({"return": returned, "tender": "cash"})).await;
+    clerk.post(&till_transactions, json!({"return": returned, "tender": "cash"})).await;
     clerk
         .post(
-            &trades,
+            &till_transactions,
             json!({"sale": best_seats_sale(show.performance, 2), "tender": "free", "note": "Press"}),
         )
         .await;
@@ -57,21 +57,21 @@ async fn distributor_report_has_the_valid_tickets_of_seven_program_days() {
 async fn reports_and_exports_account_for_counter_sales() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let performance = show.performance;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let booking = clerk.sell(office, performance, 4).await;
     let return_ticket = |index: usize| {
         let tickets = [&booking["tickets"][index]["id"]];
         json!({"return": {"booking_id": booking["id"], "ticket_ids": tickets, "reason": "Ill"}, "tender": "cash"})
     };
-    clerk.post(&trades, return_ticket(0)).await;
+    clerk.post(&till_transactions, return_ticket(0)).await;
     for (tender, quantity) in [("invoice", 1), ("free", 2)] {
         let sale =
             json!({"sale": best_seats_sale(performance, quantity), "tender": tender, "note": "School"});
-        clerk.post(&trades, sale).await;
+        clerk.post(&till_transactions, sale).await;
     }
     clerk.post(&till_path(office, "/closing"), json!({"counted": 23_000})).await;
     clerk.post(&till_path(office, "/opening"), json!({"currency": "USD", "float": 10_000})).await;
-    clerk.post(&trades, return_ticket(1)).await;
+    clerk.post(&till_transactions, return_ticket(1)).await;
     assert_eq!(clerk.scan(json!({"code": booking["tickets"][2]["code"]})).await, "admitted");
 
     let venue = show.house.app.selling.performance_details(performance).unwrap().venue.id;

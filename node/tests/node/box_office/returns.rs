@@ -34,7 +34,7 @@ fn full_return(booking: &Value, tender: &str) -> Value {
 async fn clerk_may_do_only_what_the_organizer_permits() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let office_path = format!("offices/{office}");
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let defaults = json!(["refund", "void", "comp", "cash_out", "block"]);
     assert_eq!(clerk.get(&office_path).await["permissions"], defaults);
     assert_eq!(organizer.get(&office_path).await["permissions"][5], "return_used");
@@ -53,9 +53,9 @@ async fn clerk_may_do_only_what_the_organizer_permits() {
     organizer.send_ok("PUT", &path, json!({"permissions": []})).await;
 
     let booking = clerk.sell(office, show.performance, 1).await;
-    assert_needs(&clerk, "void", "POST", &trades, full_return(&booking, "cash")).await;
+    assert_needs(&clerk, "void", "POST", &till_transactions, full_return(&booking, "cash")).await;
     let comp = json!({"sale": best_seats_sale(show.performance, 1), "tender": "free", "note": "Press"});
-    assert_needs(&clerk, "comp", "POST", &trades, comp).await;
+    assert_needs(&clerk, "comp", "POST", &till_transactions, comp).await;
     let cash_out = json!({"amount": -100, "reason": "Stamps"});
     assert_needs(&clerk, "cash_out", "POST", &till_path(office, "/movements"), cash_out).await;
     let note = format!("bookings/{}/note", expect_str(&booking["id"]));
@@ -64,22 +64,22 @@ async fn clerk_may_do_only_what_the_organizer_permits() {
 
     clerk.post(&till_path(office, "/closing"), json!({"counted": 14_500})).await;
     clerk.post(&till_path(office, "/opening"), json!({"currency": "USD", "float": 14_500})).await;
-    assert_needs(&clerk, "refund", "POST", &trades, full_return(&booking, "cash")).await;
+    assert_needs(&clerk, "refund", "POST", &till_transactions, full_return(&booking, "cash")).await;
     organizer.send_ok("PUT", &path, json!({"permissions": ["refund"]})).await;
-    assert_eq!(clerk.post(&trades, full_return(&booking, "cash")).await["amount"], -4_500);
+    assert_eq!(clerk.post(&till_transactions, full_return(&booking, "cash")).await["amount"], -4_500);
     show.close().await;
 }
 
 #[tokio::test]
 async fn used_ticket_needs_a_permission_and_frees_its_seat_only_on_request() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let booking = clerk.sell(office, show.performance, 2).await;
     let tickets = &booking["tickets"];
     for index in 0..2_usize {
         assert_eq!(clerk.scan(json!({"ticket_id": tickets[index]["id"]})).await, "admitted");
     }
-    assert_needs(&clerk, "return_used", "POST", &trades, full_return(&booking, "cash")).await;
+    assert_needs(&clerk, "return_used", "POST", &till_transactions, full_return(&booking, "cash")).await;
 
     let path = permissions_path(&organizer, office).await;
     organizer.send_ok("PUT", &path, json!({"permissions": ["void", "return_used"]})).await;
@@ -89,12 +89,12 @@ async fn used_ticket_needs_a_permission_and_frees_its_seat_only_on_request() {
             "reason": "Left early", "free_used_seats": frees,
         });
         assert_eq!(
-            clerk.post(&trades, json!({"return": back, "tender": "cash"})).await["returned"]["used"],
+            clerk.post(&till_transactions, json!({"return": back, "tender": "cash"})).await["returned"]["used"],
             1
         );
         let seats = json!({"seats": [{"id": tickets[index]["place_id"]}]});
         let sale = json!({"performance_id": show.performance, "selection": seats});
-        let resold = clerk.send("POST", &trades, json!({"sale": sale, "tender": "cash"})).await;
+        let resold = clerk.send("POST", &till_transactions, json!({"sale": sale, "tender": "cash"})).await;
         assert_eq!(resold.status.as_u16(), if frees { 201 } else { 409 }, "{resold:?}");
     }
     let table = clerk.send("GET", &till_path(office, "/receipts/3/session.csv"), Value::Null).await;
@@ -107,17 +107,20 @@ async fn used_ticket_needs_a_permission_and_frees_its_seat_only_on_request() {
 #[tokio::test]
 async fn return_credits_an_unpaid_invoice_and_pays_nothing_out() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let sale = json!({"sale": best_seats_sale(show.performance, 2), "tender": "invoice", "note": "School"});
-    let booking = clerk.post(&trades, sale).await["booking"].take();
+    let booking = clerk.post(&till_transactions, sale).await["booking"].take();
     assert_eq!((&booking["invoice_due"], &booking["payout"]), (&json!(9_000), &json!("bank_transfer")));
 
     let payments = format!("bookings/{}/invoice-payments", expect_str(&booking["id"]));
     organizer.post(&payments, json!({"amount": 6_000, "reason": "Bank statement 12"})).await;
     let found = find_booking(&clerk, office, &booking).await;
     assert_eq!((&found["invoice_due"], &found["return_amount"]), (&json!(3_000), &json!(3_000)));
-    clerk.send("POST", &trades, full_return(&booking, "cash")).await.assert_problem(409, "other-tender");
-    assert_eq!(clerk.post(&trades, full_return(&booking, "invoice")).await["amount"], -3_000);
+    clerk
+        .send("POST", &till_transactions, full_return(&booking, "cash"))
+        .await
+        .assert_problem(409, "other-tender");
+    assert_eq!(clerk.post(&till_transactions, full_return(&booking, "invoice")).await["amount"], -3_000);
     let found = find_booking(&clerk, office, &booking).await;
     assert_eq!((&found["invoice_due"], &found["owed"]), (&json!(0), &json!(0)));
     assert_eq!(clerk.get(&till_path(office, "")).await["session"]["drawer"], 10_000);
@@ -171,18 +174,19 @@ async fn till_settles_an_invoice_whose_mistyped_payment_was_reversed() {
 #[tokio::test]
 async fn repeated_receipt_omits_a_replaced_code() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let handouts = till_path(office, "/handouts");
     let sale = json!({"sale": best_seats_sale(show.performance, 1), "tender": "cash"});
     let booking =
-        clerk.send_with_key(Some("sale"), "POST", &trades, sale.clone()).await.json()["booking"].take();
+        clerk.send_with_key(Some("sale"), "POST", &till_transactions, sale.clone()).await.json()["booking"]
+            .take();
     let handout = json!({"booking_id": booking["id"]});
     let first = clerk.send_with_key(Some("handout"), "POST", &handouts, handout.clone()).await.json();
     assert_eq!(first["booking"], booking);
 
     let change = json!({"email": "new@example.com", "reason": "The code was photographed"});
     organizer.send_ok("PATCH", &format!("bookings/{}", expect_str(&booking["id"])), change).await;
-    for (key, path, body) in [("sale", &trades, sale), ("handout", &handouts, handout.clone())] {
+    for (key, path, body) in [("sale", &till_transactions, sale), ("handout", &handouts, handout.clone())] {
         let repeated = clerk.send_with_key(Some(key), "POST", path, body).await.json();
         let ticket = &repeated["booking"]["tickets"][0];
         assert_eq!((&ticket["is_valid"], &ticket["code"]), (&json!(true), &Value::Null), "{key}");

@@ -13,24 +13,24 @@ use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER};
 async fn till_session_sells_closes_and_exports() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let performance = show.performance;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let dates = clerk.get(&format!("offices/{office}/performances?limit=1")).await;
     assert_eq!(dates["items"][0]["prices"][0]["amount"], 4_500);
     let sale = json!({"sale": best_seats_sale(performance, 2), "tender": "cash", "given": 10_000, "expected": 9_000});
-    let first = clerk.send_with_key(Some("a"), "POST", &trades, sale.clone()).await.json();
+    let first = clerk.send_with_key(Some("a"), "POST", &till_transactions, sale.clone()).await.json();
     assert_eq!(
         (&first["number"], &first["change"], &first["clerk"]),
         (&json!(2), &json!(1_000), &json!("Kim"))
     );
     assert_eq!(
-        clerk.send_with_key(Some("a"), "POST", &trades, sale).await.json(),
+        clerk.send_with_key(Some("a"), "POST", &till_transactions, sale).await.json(),
         first,
         "a retry does not sell twice"
     );
     let booking = &first["booking"];
     assert_eq!(organizer.get(&format!("bookings/{}", expect_str(&booking["id"]))).await["status"], "booked");
     clerk
-        .send("POST", &trades, json!({"sale": best_seats_sale(performance, 1), "tender": "free"}))
+        .send("POST", &till_transactions, json!({"sale": best_seats_sale(performance, 1), "tender": "free"}))
         .await
         .assert_problem(422, "invalid");
 
@@ -51,7 +51,7 @@ async fn till_session_sells_closes_and_exports() {
         "sale": {"performance_id": performance, "reservation_id": kept["id"]},
         "return": {"booking_id": booking["id"], "reason": "=1+1"}, "tender": "cash",
     });
-    assert_eq!(clerk.post(&trades, exchange).await["amount"], -4_500);
+    assert_eq!(clerk.post(&till_transactions, exchange).await["amount"], -4_500);
 
     assert_eq!(
         clerk.post(&till_path(office, "/closing"), json!({"counted": 14_450})).await["difference"],

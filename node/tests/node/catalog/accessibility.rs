@@ -39,8 +39,8 @@ async fn accessibility_features_appear_in_api_pages_search_and_exports() {
     for words in ["Captions", "Sign language", "Hearing loop or headsets"] {
         assert_eq!(body_text(&page).matches(&format!("data-testid=\"aid\">{words}<")).count(), 1, "{words}");
     }
-    let told = r#""accessibilityFeature":["captions","signLanguage","assistiveListening"]"#;
-    assert!(body_text(&page).contains(told), "{}", body_text(&page));
+    let reported = r#""accessibilityFeature":["captions","signLanguage","assistiveListening"]"#;
+    assert!(body_text(&page).contains(reported), "{}", body_text(&page));
 
     // Search filters by one feature or several.
     let found_with = async |words: &str| {

@@ -149,11 +149,11 @@ async fn performer_names_link_to_their_pages_and_images_load() {
             browser.get(&format!("/people/{}", values_after(body_text(&page), "href=\"/people/")[0])).await;
         assert_page(&person, 200, name);
         assert_eq!(body_text(&person).matches("data-testid=\"event-card\"").count(), 1, "{name}");
-        let pictures = values_after(body_text(&person), " src=\"/events/");
-        assert_eq!(pictures.len(), 2);
-        for picture in pictures {
+        let images = values_after(body_text(&person), " src=\"/events/");
+        assert_eq!(images.len(), 2);
+        for image in images {
             assert_eq!(
-                show.house.get(&format!("/events/{picture}")).await.header("content-type"),
+                show.house.get(&format!("/events/{image}")).await.header("content-type"),
                 "image/svg+xml"
             );
         }

@@ -433,10 +433,10 @@ async fn invalid_input_is_reported_field_by_field_and_changes_nothing() {
         errors.map(|error| error["pointer"].as_str().unwrap().to_owned()).collect()
     };
     let wrong = json!({"kind": "circus", "name": "", "city": "O", "country": "utopia", "time_zone": "America/Gotham"});
-    let told = host.post("/v1/venues", wrong).await.assert_problem(422, "invalid");
-    assert_eq!(pointers(&told), ["/kind", "/name", "/country", "/time_zone"]);
-    let told = host.post("/v1/events", json!({"title": "X", "kind": "talk", "rating": 5})).await;
-    assert_eq!(pointers(&told.assert_problem(422, "invalid-body")), ["/rating"]);
+    let reported = host.post("/v1/venues", wrong).await.assert_problem(422, "invalid");
+    assert_eq!(pointers(&reported), ["/kind", "/name", "/country", "/time_zone"]);
+    let reported = host.post("/v1/events", json!({"title": "X", "kind": "talk", "rating": 5})).await;
+    assert_eq!(pointers(&reported.assert_problem(422, "invalid-body")), ["/rating"]);
 
     let with = |field: &str, value: Value| {
         let mut body = performance_body(&made.event, &made.hall);
@@ -463,15 +463,18 @@ async fn invalid_input_is_reported_field_by_field_and_changes_nothing() {
         ),
         ("hold_minutes", json!(0), "/hold_minutes"),
     ] {
-        let told =
+        let reported =
             host.post("/v1/performances", with(field, value.clone())).await.assert_problem(422, "invalid");
-        assert_eq!(pointers(&told), [pointer], "{field}: {value}");
+        assert_eq!(pointers(&reported), [pointer], "{field}: {value}");
     }
     house.app.replica.context().set_price_validator(marquee_payments::stripe::check_price);
     let unpaid = with("prices", json!([{"category": "stalls", "amount": 20}]));
-    let told = host.post("/v1/performances", unpaid).await.assert_problem(422, "invalid");
-    assert_eq!(told["errors"][0]["pointer"], "/prices/0/amount");
-    assert!(told["errors"][0]["detail"].as_str().unwrap().contains("Stripe's minimum charge is"), "{told}");
+    let reported = host.post("/v1/performances", unpaid).await.assert_problem(422, "invalid");
+    assert_eq!(reported["errors"][0]["pointer"], "/prices/0/amount");
+    assert!(
+        reported["errors"][0]["detail"].as_str().unwrap().contains("Stripe's minimum charge is"),
+        "{reported}"
+    );
     host.post("/v1/performances", with("seat_map_version", json!(9)))
         .await
         .assert_problem(404, "unknown-seat-map");
@@ -517,9 +520,10 @@ async fn batch_creation_is_atomic() {
     let mut broken = titles.clone();
     broken[1]["title"] = json!("");
     broken[2]["kind"] = json!("circus");
-    let told = host.post("/v1/events/batch", json!({"events": broken})).await.assert_problem(422, "invalid");
+    let reported =
+        host.post("/v1/events/batch", json!({"events": broken})).await.assert_problem(422, "invalid");
     assert_eq!(
-        (&told["errors"][0]["pointer"], &told["errors"][1]["pointer"]),
+        (&reported["errors"][0]["pointer"], &reported["errors"][1]["pointer"]),
         (&json!("/events/1/title"), &json!("/events/2/kind"))
     );
     host.post("/v1/events/batch", json!({"events": []})).await.assert_problem(422, "invalid");
@@ -615,8 +619,8 @@ async fn overlapping_performances_in_a_hall_are_rejected() {
     let refused = host.post("/v1/performances", at("2099-06-05T21:00", json!({}))).await;
     let problem = refused.assert_problem(409, "hall-taken");
     assert_eq!(problem["errors"][0]["pointer"], "/starts_at");
-    let told = "from 2099-06-05 19:30 until 21:30 the hall has Hamlet";
-    assert_eq!(problem["errors"][0]["detail"], told);
+    let reported = "from 2099-06-05 19:30 until 21:30 the hall has Hamlet";
+    assert_eq!(problem["errors"][0]["detail"], reported);
     assert_eq!(problem["performance"], json!(made.performance));
     host.create("/v1/performances", at("2099-06-05T18:30", json!({}))).await;
     let late = host.create("/v1/performances", at("2099-06-05T21:30", json!({}))).await;

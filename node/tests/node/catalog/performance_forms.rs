@@ -60,7 +60,7 @@ async fn performance_form_validates_amounts_and_times_per_field() {
     ];
     let refused = browser.submit(&form, &path, &override_fields(&base, &wrong)).await;
     assert_page(&refused, 422, "New performance");
-    let told = invalid_fields(&refused);
+    let reported = invalid_fields(&refused);
     for name in [
         "starts_at",
         "price-0-0",
@@ -71,7 +71,7 @@ async fn performance_form_validates_amounts_and_times_per_field() {
         "ticket_limit",
         "hold_minutes",
     ] {
-        assert!(told.iter().any(|told| told == name), "{name}: {told:?}");
+        assert!(reported.iter().any(|reported| reported == name), "{name}: {reported:?}");
     }
     for (instead, field) in [
         (vec![("currency", "XXQ")], "currency"),

@@ -44,15 +44,18 @@ async fn event_page_has_escaped_structured_data() {
     let html = String::from_utf8(page.body.to_vec()).unwrap();
     let json = html.split_once("<script type=\"application/ld+json\">").unwrap().1;
     let json: Value = serde_json::from_str(json.split_once("</script>").unwrap().0).unwrap();
-    let told = json["@graph"].as_array().unwrap();
-    assert_eq!(told.len(), 2);
-    for told in told {
-        assert_eq!(told["@type"], "MusicEvent");
-        assert_eq!(told["name"], "</script><script>alert(1)</script>");
-        assert_eq!(told["location"]["address"]["addressLocality"], "Oakland");
-        assert_eq!(told["offers"]["lowPrice"], "15.00");
-        assert_eq!(told["offers"]["availability"], "https://schema.org/InStock");
-        assert!(told["startDate"].as_str().unwrap().contains("-0"), "with the venue's offset: {told}");
+    let reported = json["@graph"].as_array().unwrap();
+    assert_eq!(reported.len(), 2);
+    for reported in reported {
+        assert_eq!(reported["@type"], "MusicEvent");
+        assert_eq!(reported["name"], "</script><script>alert(1)</script>");
+        assert_eq!(reported["location"]["address"]["addressLocality"], "Oakland");
+        assert_eq!(reported["offers"]["lowPrice"], "15.00");
+        assert_eq!(reported["offers"]["availability"], "https://schema.org/InStock");
+        assert!(
+            reported["startDate"].as_str().unwrap().contains("-0"),
+            "with the venue's offset: {reported}"
+        );
     }
     assert!(!html.contains("<script>alert"), "{html}");
     show.close().await;

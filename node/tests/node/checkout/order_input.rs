@@ -20,7 +20,7 @@ fn input() -> OrderInput {
     input.contact = Contact::from_page("ada@example.com", "Ada");
     input.method = Some("card_ok".to_owned());
     input.campaign = Some(Box::new(campaign()));
-    input.extension.taken_by = Some("Kim".to_owned());
+    input.supplement.taken_by = Some("Kim".to_owned());
     input
 }
 
@@ -44,10 +44,13 @@ async fn a_campaign_and_an_extension_reach_single_basket_and_gift_card_orders() 
 
     let stored = |order: &OrderId| {
         read_ledger(&show.house.app.replica, |ledger| {
-            Ok((ledger.order_campaign(*order)?, ledger.order_extension(*order)?))
+            Ok((ledger.order_campaign(*order)?, ledger.order_supplement(*order)?))
         })
         .unwrap()
     };
-    assert_eq!(orders.iter().map(stored).collect::<Vec<_>>(), vec![(Some(campaign()), input().extension); 4]);
+    assert_eq!(
+        orders.iter().map(stored).collect::<Vec<_>>(),
+        vec![(Some(campaign()), input().supplement); 4]
+    );
     show.close().await;
 }

@@ -47,9 +47,11 @@ pub(crate) async fn sell(show: &SalesFixture, clerk: &OfficeClient, name: &str, 
     sale["name"] = json!(name);
     sale["email"] = json!(email);
     sale["contact"] = json!({"note": format!("About {name}")});
-    let trades = till_path(show.performance.office(), "/trades");
-    expect_str(&clerk.post(&trades, json!({"sale": sale, "tender": "cash"})).await["booking"]["id"])
-        .to_owned()
+    let till_transactions = till_path(show.performance.office(), "/trades");
+    expect_str(
+        &clerk.post(&till_transactions, json!({"sale": sale, "tender": "cash"})).await["booking"]["id"],
+    )
+    .to_owned()
 }
 
 fn event_of(show: &SalesFixture, performance: PerformanceId) -> EventId {
@@ -108,8 +110,8 @@ async fn sell_at_random(
         if step % 3 == 0 {
             let series = json!({"package_id": packages[step % 2], "dates": [best_seats_sale(plays[0], 1)]});
             let basket = json!({"sale": {"packages": [series], "name": "Kim", "email": email}});
-            let trades = till_path(show.performance.office(), "/trades");
-            clerk.post(&trades, json!({"basket": basket, "tender": "cash"})).await;
+            let till_transactions = till_path(show.performance.office(), "/trades");
+            clerk.post(&till_transactions, json!({"basket": basket, "tender": "cash"})).await;
             continue;
         }
         let has_consent = seed.below(2) == 0;

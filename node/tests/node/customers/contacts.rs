@@ -20,8 +20,8 @@ use crate::web::pages::body_text;
 pub(super) async fn sell(show: &SalesFixture, clerk: &OfficeClient, fields: Value) -> String {
     let mut sale = best_seats_sale(show.performance, 1);
     sale.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
-    let trades = till_path(show.performance.office(), "/trades");
-    let receipt = clerk.post(&trades, json!({"sale": sale, "tender": "cash"})).await;
+    let till_transactions = till_path(show.performance.office(), "/trades");
+    let receipt = clerk.post(&till_transactions, json!({"sale": sale, "tender": "cash"})).await;
     expect_str(&receipt["booking"]["id"]).to_owned()
 }
 
@@ -107,10 +107,11 @@ async fn a_customer_without_an_email_address_keeps_the_details_of_their_reservat
         "contact": {"note": "Calls after five"},
     });
     let reserved = clerk.post(&format!("performances/{}/reservations", show.performance), reservation).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let sale = json!({"performance_id": show.performance, "reservation_id": reserved["id"]});
-    let receipt =
-        clerk.post(&trades, json!({"sale": sale, "tender": "invoice", "note": "Quay School"})).await;
+    let receipt = clerk
+        .post(&till_transactions, json!({"sale": sale, "tender": "invoice", "note": "Quay School"}))
+        .await;
     let id = expect_str(&receipt["booking"]["id"]);
     let namesake = sell(&show, &clerk, json!({})).await;
 
@@ -123,7 +124,10 @@ async fn a_customer_without_an_email_address_keeps_the_details_of_their_reservat
     let mut nameless = best_seats_sale(show.performance, 1);
     nameless["name"] = json!("");
     nameless["contact"] = json!({"phone": "1"});
-    assert_eq!(clerk.send("POST", &trades, json!({"sale": nameless, "tender": "cash"})).await.status, 422);
+    assert_eq!(
+        clerk.send("POST", &till_transactions, json!({"sale": nameless, "tender": "cash"})).await.status,
+        422
+    );
     show.close().await;
 }
 
@@ -152,15 +156,15 @@ async fn an_imported_subscriber_has_a_page_before_their_first_order() {
 async fn a_picked_regular_without_an_email_address_stays_one_customer() {
     let show = SalesFixture::without_webhooks().await;
     let (office, seller, clerk) = open_till(&show).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let first = sell(&show, &clerk, json!({})).await;
     // The first pick names the order, and creates the customer.
     let picked = known_customers(&show, &clerk, "mu").await[0]["customer"].clone();
     let tickets = [best_seats_sale(show.performance, 1)];
     let sale = json!({"tickets": tickets, "customer": picked, "contact": {"phone": "312 555 0100"}});
     let basket = json!({"basket": {"sale": sale}, "tender": "cash"});
-    let sold = clerk.send_with_key(Some("basket"), "POST", &trades, basket.clone()).await;
-    let repeated = clerk.send_with_key(Some("basket"), "POST", &trades, basket).await;
+    let sold = clerk.send_with_key(Some("basket"), "POST", &till_transactions, basket.clone()).await;
+    let repeated = clerk.send_with_key(Some("basket"), "POST", &till_transactions, basket).await;
     assert_eq!((sold.status.as_u16(), &sold.json()["number"]), (201, &repeated.json()["number"]));
 
     let picked = known_customers(&show, &clerk, "3125550100").await[0]["customer"].clone();
@@ -171,7 +175,7 @@ async fn a_picked_regular_without_an_email_address_stays_one_customer() {
     let reserved = clerk.post(&format!("performances/{}/reservations", show.performance), reservation).await;
     assert_eq!(reserved["phone"], "312 555 0100");
     let collection = json!({"performance_id": show.performance, "reservation_id": reserved["id"]});
-    clerk.post(&trades, json!({"sale": collection, "tender": "cash"})).await;
+    clerk.post(&till_transactions, json!({"sale": collection, "tender": "cash"})).await;
 
     let known = known_customers(&show, &clerk, "muller").await;
     assert_eq!((known.len(), &known[0]["customer"]), (1, &picked));
@@ -182,7 +186,7 @@ async fn a_picked_regular_without_an_email_address_stays_one_customer() {
     let mut unknown = best_seats_sale(show.performance, 1);
     unknown["customer"] = json!("Zoë");
     clerk
-        .send("POST", &trades, json!({"sale": unknown, "tender": "cash"}))
+        .send("POST", &till_transactions, json!({"sale": unknown, "tender": "cash"}))
         .await
         .assert_problem(422, "invalid");
     show.close().await;

@@ -245,7 +245,7 @@ async fn the_retention_period_of_a_card_sale_starts_with_its_order() {
         let state = replica.snapshot().unwrap();
         let ledger = state.ledger().unwrap();
         assert_eq!(ledger.order(id).unwrap().unwrap().buyer.name, name);
-        assert_eq!(ledger.order_extension(id).unwrap().card_message, message);
+        assert_eq!(ledger.order_supplement(id).unwrap().card_message, message);
     }
     show.close().await;
 }

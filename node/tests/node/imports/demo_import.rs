@@ -37,12 +37,12 @@ async fn demo_catalog_import_is_idempotent() {
     assert_eq!(first.preview(), Report { created: all, ..Report::default() });
     // Planning alone writes nothing.
     assert_eq!(house.get("/v1/venues").await.json()["items"].as_array().unwrap().len(), 0);
-    let told = Mutex::new(Vec::new());
+    let reported = Mutex::new(Vec::new());
     let writer = CatalogWriter::new(house.app.replica.clone(), OWNER, false);
-    let tell = |progress: Progress| told.lock().unwrap().push(progress.done);
-    assert_eq!(first.execute(&writer, &tell).await.unwrap().created, all);
-    let told = told.into_inner().unwrap();
-    assert!(told.is_sorted() && told.last() == Some(&386), "{told:?}");
+    let notify = |progress: Progress| reported.lock().unwrap().push(progress.done);
+    assert_eq!(first.execute(&writer, &notify).await.unwrap().created, all);
+    let reported = reported.into_inner().unwrap();
+    assert!(reported.is_sorted() && reported.last() == Some(&386), "{reported:?}");
 
     let again = run_import(&house, &checked, now_ms, true).await;
     assert_eq!(again, Report { unchanged: all, ..Report::default() });

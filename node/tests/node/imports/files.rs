@@ -283,7 +283,7 @@ async fn json_ld_events_are_imported_with_their_prices() {
     for (offers, asked) in [(words, "unless you specify a currency"), (named, "unless you specify prices")] {
         let text = event("2198-03-20T20:00", offers).to_string();
         let refused = error_messages(parse_import(&show.house, "b.jsonld", &text, &given));
-        assert!(refused.iter().all(|told| told.contains(asked)), "{refused:?}");
+        assert!(refused.iter().all(|reported| reported.contains(asked)), "{refused:?}");
         let (starts, notes) = plan_performances(&show, "b.jsonld", &text, &with_terms);
         assert_eq!(starts, ["2198-03-20T20:00"]);
         assert!(notes[0].contains("the specified prices are used instead"), "{notes:?}");

@@ -41,9 +41,9 @@ async fn assert_imports(name: &str, rows: &[(impl AsRef<str>, &str, &str)]) {
     let show = SalesFixture::open().await;
     let terms = name.ends_with("ics").then(|| parse_terms("usd", "Best: $45.50; floor=45,50").unwrap());
     let given = ImportParams { terms, ..import_defaults(&show).await };
-    let wrong = rows.iter().filter_map(|(text, sold, told)| {
+    let wrong = rows.iter().filter_map(|(text, sold, reported)| {
         let found = preview_import(&show, name, text.as_ref(), &given);
-        (found.0 != *sold || !found.1.contains(told)).then(|| (text.as_ref(), found))
+        (found.0 != *sold || !found.1.contains(reported)).then(|| (text.as_ref(), found))
     });
     let wrong: Vec<_> = wrong.collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
@@ -164,7 +164,8 @@ async fn calendars() {
         ),
         ("DTSTART;VALUE=DATE:21980206", "refused", "needs a time of day"),
     ];
-    assert_imports("dates.ics", &rows.map(|(entry, sold, told)| (calendar_file(entry), sold, told))).await;
+    assert_imports("dates.ics", &rows.map(|(entry, sold, reported)| (calendar_file(entry), sold, reported)))
+        .await;
 }
 
 #[tokio::test]
@@ -192,8 +193,11 @@ async fn events_of_schema_org() {
         ),
         (json!({"startDate": "6 Feb 2198"}), "refused", "needs a time of day"),
     ];
-    assert_imports("events.json", &rows.map(|(instead, sold, told)| (event_json_ld(&instead), sold, told)))
-        .await;
+    assert_imports(
+        "events.json",
+        &rows.map(|(instead, sold, reported)| (event_json_ld(&instead), sold, reported)),
+    )
+    .await;
 }
 
 #[tokio::test]
@@ -206,8 +210,11 @@ async fn import_warns_that_a_postponed_performance_is_still_on_sale() {
         ("a.json", event_json_ld(&json!({"eventStatus": "EventScheduled"}))),
     ] {
         run_import(&show.house, &parse_import(&show.house, name, &text, &given).unwrap()).await;
-        let (_sold, told) = preview_import(&show, name, &text.replace("Scheduled", "Postponed"), &given);
-        assert!(told.contains("is postponed in the file but is still on sale as prf_"), "{name}: {told}");
+        let (_sold, reported) = preview_import(&show, name, &text.replace("Scheduled", "Postponed"), &given);
+        assert!(
+            reported.contains("is postponed in the file but is still on sale as prf_"),
+            "{name}: {reported}"
+        );
     }
     show.close().await;
 }

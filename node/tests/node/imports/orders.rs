@@ -482,8 +482,9 @@ async fn a_row_for_a_party_becomes_tickets_that_share_its_price() {
     }
     assert_eq!(order_of(&show, "002").id, order_of(&show, "003").id);
     let id = order_of(&show, "001").id;
-    let extension = show.house.app.replica.snapshot().unwrap().ledger().unwrap().order_extension(id).unwrap();
-    assert_eq!(extension.contact.phone.text, "555 0100");
+    let supplement =
+        show.house.app.replica.snapshot().unwrap().ledger().unwrap().order_supplement(id).unwrap();
+    assert_eq!(supplement.contact.phone.text, "555 0100");
     let refunded = upload(&show, &query("per_row"), &file.replace("paid", "refunded")).await;
     assert_eq!(refunded["tickets"]["canceled"], 5);
     show.close().await;

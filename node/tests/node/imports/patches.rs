@@ -9,7 +9,7 @@ use marquee_services::catalog::CatalogWriter;
 use marquee_services::imports::schedule::plan::Plan;
 use marquee_state::accounts::Role;
 use marquee_state::catalog::entity::Performance;
-use marquee_state::catalog::terms::{RecordExtension, TermsField};
+use marquee_state::catalog::terms::{RecordSupplement, TermsField};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use serde_json::{Value, json};
@@ -62,11 +62,11 @@ async fn create_list(show: &SalesFixture, name: &str, amount: i64, is_automatic:
 }
 
 /// Returns the event's performances by start time, each with its inheritance.
-fn stored(show: &SalesFixture) -> Vec<(Arc<Performance>, RecordExtension)> {
+fn stored(show: &SalesFixture) -> Vec<(Arc<Performance>, RecordSupplement)> {
     let catalog = show.house.app.replica.catalog_cache().read();
     let performances = catalog.event_schedule(show.event, 0..u64::MAX);
     performances
-        .map(|performance| (Arc::clone(performance), catalog.performance_extension(performance.id).clone()))
+        .map(|performance| (Arc::clone(performance), catalog.performance_supplement(performance.id).clone()))
         .collect()
 }
 
@@ -247,7 +247,7 @@ async fn exporting_and_reimporting_changes_nothing() {
             import(&show, "", &format!("{header}\n{day},{}", row.join(","))).await;
         }
         let before = stored(&show);
-        assert!(before.iter().any(|(_performance, extension)| extension.inheritance.is_some()));
+        assert!(before.iter().any(|(_performance, supplement)| supplement.inheritance.is_some()));
         for file in export_in_every_format(&show) {
             let changes = import(&show, "", &file).await;
             assert_eq!(changes.len(), before.len(), "seed {seed}: {file}");

@@ -27,13 +27,13 @@ pub(crate) async fn postpone_performance(show: &SalesFixture) {
 
 fn attachment_names(catcher: &MailCatcher, to: &str, subject: &str) -> Vec<String> {
     let all = catcher.messages();
-    let found = all.iter().find(|letter| letter.to == [to] && letter.subject == subject).unwrap();
+    let found = all.iter().find(|email| email.to == [to] && email.subject == subject).unwrap();
     found.attachments.iter().map(|file| file.name.clone()).collect()
 }
 
 /// Returns the path of the first link after `words` in an e-mail.
-fn link_after(letter: &str, words: &str) -> String {
-    let (_before, rest) = letter.split_once(words).unwrap_or_else(|| panic!("{words}: {letter}"));
+fn link_after(email: &str, words: &str) -> String {
+    let (_before, rest) = email.split_once(words).unwrap_or_else(|| panic!("{words}: {email}"));
     first_link(rest)
 }
 
@@ -98,12 +98,12 @@ async fn transfer_recipient_is_emailed_about_their_own_ticket_only() {
     assert!(lost.contains("It is no longer valid"), "{lost}");
 
     let all = catcher.messages();
-    let his: Vec<_> = all.iter().filter(|letter| letter.to == ["gus@example.com"]).collect();
+    let his: Vec<_> = all.iter().filter(|email| email.to == ["gus@example.com"]).collect();
     assert_eq!(his.len(), 5, "{his:?}");
-    for letter in his {
-        let told = format!("{} {}", letter.text, letter.subject);
+    for email in his {
+        let notified = format!("{} {}", email.text, email.subject);
         for others in [order["number"].as_str().unwrap(), "$", "/bookings/", "seat 2", "seat 3"] {
-            assert!(!told.contains(others), "{others}: {told}");
+            assert!(!notified.contains(others), "{others}: {notified}");
         }
     }
     show.close().await;
@@ -154,7 +154,7 @@ async fn declined_buyer_is_emailed_unless_they_paid_for_the_same_seats() {
     let hold = show.hold(&[0]).await;
     let declined = show.book(&hold, "card_declined").await.json();
     assert_eq!(declined["status"], "declined", "{declined}");
-    let letters = MessageComposer(show.house.app.clone());
+    let composer = MessageComposer(show.house.app.clone());
     let now_ms = show.house.app.now_ms();
     let message = |order: &Value, written_ms: u64| {
         let to = "ada@example.com".parse().unwrap();
@@ -166,24 +166,24 @@ async fn declined_buyer_is_emailed_unless_they_paid_for_the_same_seats() {
         let state = MessageStatus::Waiting { next_ms: 0, because: String::new() };
         Message { draft, written_ms, failures: 0, state }
     };
-    letters
+    composer
         .compose(&message(&declined, now_ms))
         .await
         .expect_err("the e-mail waits in case the buyer pays another way");
     let earlier = message(&declined, now_ms - 60_000);
-    let told = letters.compose(&earlier).await.unwrap().unwrap();
-    assert_eq!(told.subject, "Payment failed: Harbour Lights");
-    assert!(told.text.contains("The card was declined. Check"), "{}", told.text);
-    assert!(told.text.contains(&format!("/performances/{}", show.performance)), "{}", told.text);
+    let notified = composer.compose(&earlier).await.unwrap().unwrap();
+    assert_eq!(notified.subject, "Payment failed: Harbour Lights");
+    assert!(notified.text.contains("The card was declined. Check"), "{}", notified.text);
+    assert!(notified.text.contains(&format!("/performances/{}", show.performance)), "{}", notified.text);
 
     // Buying other seats does not suppress the e-mail. Buying the same seats does.
     show.book(&show.hold(&[1]).await, "card_ok").await;
     wait_for_email(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
-    assert!(letters.compose(&earlier).await.unwrap().is_some());
+    assert!(composer.compose(&earlier).await.unwrap().is_some());
     let paid = show.book(&hold, "card_ok").await.json();
     assert_eq!(paid["status"], "booked", "{paid}");
     let known = async {
-        while letters.compose(&earlier).await.unwrap().is_some() {
+        while composer.compose(&earlier).await.unwrap().is_some() {
             tokio::time::sleep(std::time::Duration::from_millis(10)).await;
         }
     };

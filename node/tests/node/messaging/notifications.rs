@@ -292,10 +292,10 @@ async fn performance_created_during_a_digest_appears_in_the_next() {
     for now in ["2026-06-03T12:00:00-07:00", "2026-06-04T12:00:00-07:00"] {
         stage.set_time(now);
         notify_followers(&stage.replica).await.unwrap();
-        let told = stage.replica.snapshot().unwrap().messages().notifications(ann.id, None, 10).unwrap();
-        let told: Vec<_> = told.into_iter().map(|told| told.noted.about).collect();
+        let notified = stage.replica.snapshot().unwrap().messages().notifications(ann.id, None, 10).unwrap();
+        let notified: Vec<_> = notified.into_iter().map(|notified| notified.noted.about).collect();
         let news = |performance| MessageSubject::News { performances: vec![performance] };
-        assert_eq!(told, [news(second), news(first)], "{now}");
+        assert_eq!(notified, [news(second), news(first)], "{now}");
     }
 }
 
@@ -321,22 +321,22 @@ async fn followers_get_at_most_one_digest_a_day() {
     }
     stage.set_time("2026-06-01T13:00:00-07:00");
     stage.create_performance("2026-07-01T19:30:00-07:00").await;
-    let told = async || {
+    let notified = async || {
         notify_followers(&stage.replica).await.unwrap();
         stage.queued_recipients()
     };
-    assert_eq!(told().await, Vec::<String>::new(), "the performance may not have reached every node yet");
+    assert_eq!(notified().await, Vec::<String>::new(), "the performance may not have reached every node yet");
     stage.set_time("2026-06-01T23:00:00-07:00");
-    assert_eq!(told().await, Vec::<String>::new(), "it is night at the venue");
+    assert_eq!(notified().await, Vec::<String>::new(), "it is night at the venue");
     stage.set_time("2026-06-02T10:00:00-07:00");
-    assert_eq!(told().await, ["near"]);
+    assert_eq!(notified().await, ["near"]);
     stage.create_performance("2026-07-02T19:30:00-07:00").await;
     stage.set_time("2026-06-02T12:00:00-07:00");
-    assert_eq!(told().await, ["near"], "the next digest is due tomorrow");
+    assert_eq!(notified().await, ["near"], "the next digest is due tomorrow");
     stage.set_time("2026-06-03T12:00:00-07:00");
-    assert_eq!(told().await, ["near", "near"]);
+    assert_eq!(notified().await, ["near", "near"]);
     stage.set_time("2026-06-04T12:00:00-07:00");
-    assert_eq!(told().await, ["near", "near"], "there is nothing new");
+    assert_eq!(notified().await, ["near", "near"], "there is nothing new");
 }
 
 pub(crate) async fn buy_seat(show: &SalesFixture, by: &str, seat: usize) -> Value {
@@ -353,10 +353,10 @@ pub(crate) async fn buy_seat(show: &SalesFixture, by: &str, seat: usize) -> Valu
 async fn wait_for_notifications(show: &SalesFixture, by: &str, count: usize) -> Value {
     let comes = async {
         loop {
-            let told = show.get("/v1/notifications", &[("authorization", by)]).await;
-            assert_eq!(told.status, 200, "{told:?}");
-            if told.json()["items"].as_array().unwrap().len() >= count {
-                return told.json();
+            let notified = show.get("/v1/notifications", &[("authorization", by)]).await;
+            assert_eq!(notified.status, 200, "{notified:?}");
+            if notified.json()["items"].as_array().unwrap().len() >= count {
+                return notified.json();
             }
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
@@ -442,10 +442,10 @@ async fn transfer_recipient_gets_announcements_only_while_holding_the_ticket() {
         wait_for_email(&catcher, to, "About your visit: Harbour Lights").await;
     }
 
-    let letters = MessageComposer(show.house.app.clone());
+    let composer = MessageComposer(show.house.app.clone());
     let id: OrderId = order["id"].as_str().unwrap().parse().unwrap();
-    let said = |given| MessageSubject::Announcement {
-        held: HeldTickets { order: id, given },
+    let said = |transferred| MessageSubject::Announcement {
+        held: HeldTickets { order: id, transferred },
         text: "Bring a coat.".to_owned(),
         reply_to: "stage@example.com".parse().unwrap(),
         to_buyer: false,
@@ -471,7 +471,7 @@ async fn transfer_recipient_gets_announcements_only_while_holding_the_ticket() {
         };
         let state = MessageStatus::Waiting { next_ms: 0, because: String::new() };
         let message = Message { draft, written_ms: show.house.app.now_ms(), failures: 0, state };
-        let written = letters.compose(&message).await.unwrap();
+        let written = composer.compose(&message).await.unwrap();
         assert_eq!(written.is_some(), is_written, "{message:?}");
     }
     show.close().await;
@@ -485,7 +485,7 @@ async fn post_announcement(show: &SalesFixture, by: &str, key: &str, form: &Valu
 /// Counts the e-mails to `to` that contain `words`.
 fn count_emails_with(catcher: &MailCatcher, to: &str, words: &str) -> usize {
     let all = catcher.messages();
-    all.iter().filter(|letter| letter.to == [to] && letter.text.contains(words)).count()
+    all.iter().filter(|email| email.to == [to] && email.text.contains(words)).count()
 }
 
 #[tokio::test]
@@ -596,11 +596,11 @@ async fn organizer_announces_to_ticket_holders_who_can_unsubscribe() {
     for to in ["ann@example.com", "ada@example.com"] {
         assert!(wait_for_email(&catcher, to, subject).await.contains(said));
     }
-    let told = wait_for_notifications(&show, &ann, 2).await;
-    assert_eq!(told["items"][0]["words"], json!([said]));
+    let notified = wait_for_notifications(&show, &ann, 2).await;
+    assert_eq!(notified["items"][0]["words"], json!([said]));
     let caught = catcher.messages();
     let to_ada =
-        caught.iter().find(|letter| letter.to == ["ada@example.com"] && letter.subject == subject).unwrap();
+        caught.iter().find(|email| email.to == ["ada@example.com"] && email.subject == subject).unwrap();
     assert_eq!(to_ada.reply_to, "stage@example.com");
     assert!(
         to_ada.html.contains("&#60;b&#62;sharp") || to_ada.html.contains("&lt;b&gt;sharp"),

@@ -93,7 +93,7 @@ async fn a_series_states_its_seats_and_notes_once_and_a_reminder_has_its_code() 
         to,
         account: None,
         language: "en".to_owned(),
-        about: MessageSubject::Reminder(HeldTickets { order: id(medea).parse().unwrap(), given: None }),
+        about: MessageSubject::Reminder(HeldTickets { order: id(medea).parse().unwrap(), transferred: None }),
         performance: Some(medea["performance_id"].as_str().unwrap().parse().unwrap()),
     };
     queue_messages(&show.house.app.replica, vec![reminder]).await.unwrap();

@@ -289,10 +289,13 @@ async fn organizer_schedules_messages_by_page_and_api() {
         expect_redirect(&desk.submit(&page, &path, &fields).await);
     }
     let page = desk.get(&path).await;
-    let told = body_text(&page);
-    assert_eq!(told.matches("data-testid=\"timed-message\"").count(), 1, "{told}");
-    assert!(told.contains("2 days after, 09:30") && told.contains("currently 1 recipient"), "{told}");
-    assert!(told.contains("BEST, FLOOR") && !told.contains("<i>"), "{told}");
+    let notified = body_text(&page);
+    assert_eq!(notified.matches("data-testid=\"timed-message\"").count(), 1, "{notified}");
+    assert!(
+        notified.contains("2 days after, 09:30") && notified.contains("currently 1 recipient"),
+        "{notified}"
+    );
+    assert!(notified.contains("BEST, FLOOR") && !notified.contains("<i>"), "{notified}");
     let id = listed().await[0]["id"].as_str().unwrap().to_owned();
     let change = desk.get(&format!("{path}?change={id}")).await;
     assert!(body_text(&change).contains("value=\"after\" selected"), "{}", body_text(&change));
@@ -451,13 +454,13 @@ async fn waitlist_sends_email_until_the_user_leaves_or_unsubscribes() {
             "the e-mail links to the seat map"
         );
     }
-    let told = show.get("/v1/notifications", &[("authorization", &ann)]).await.json();
-    assert_eq!(told["items"][0]["kind"], "returned");
+    let notified = show.get("/v1/notifications", &[("authorization", &ann)]).await.json();
+    assert_eq!(notified["items"][0]["kind"], "returned");
 
     // Bob uses one-click unsubscribe, so he is skipped and removed from the waitlist. Ann leaves it
     // explicitly.
     let caught = catcher.messages();
-    let to_bob = caught.iter().find(|letter| letter.to == ["bob@example.com"]).unwrap();
+    let to_bob = caught.iter().find(|email| email.to == ["bob@example.com"]).unwrap();
     let link = format!("/{}", to_bob.unsubscribe.splitn(4, '/').nth(3).unwrap());
     assert_eq!(browser.send("POST", &link, "List-Unsubscribe=One-Click").await.status, 200);
     let leaves = show
@@ -479,6 +482,6 @@ async fn waitlist_sends_email_until_the_user_leaves_or_unsubscribes() {
     notify_due_waitlists(&show.house.app.replica, &mut BTreeSet::new()).await.unwrap();
     lets_go(seats).await;
     assert_eq!(line(), []);
-    assert_eq!(catcher.messages().iter().filter(|letter| letter.subject == subject).count(), 2);
+    assert_eq!(catcher.messages().iter().filter(|email| email.subject == subject).count(), 2);
     show.close().await;
 }

@@ -41,8 +41,8 @@ pub(crate) async fn wait_for_email(catcher: &MailCatcher, to: &str, subject: &st
     let comes = async {
         loop {
             let mut caught = catcher.messages().into_iter();
-            if let Some(letter) = caught.find(|letter| letter.to == [to] && letter.subject == subject) {
-                return letter.text.replace('\r', "");
+            if let Some(email) = caught.find(|email| email.to == [to] && email.subject == subject) {
+                return email.text.replace('\r', "");
             }
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
@@ -54,8 +54,8 @@ pub(crate) async fn wait_for_email(catcher: &MailCatcher, to: &str, subject: &st
 }
 
 /// Returns the path of the first URL in an e-mail.
-pub(crate) fn first_link(letter: &str) -> String {
-    let address = letter.lines().find(|line| line.starts_with("http://")).unwrap();
+pub(crate) fn first_link(email: &str) -> String {
+    let address = email.lines().find(|line| line.starts_with("http://")).unwrap();
     address.splitn(4, '/').nth(3).map(|path| format!("/{path}")).unwrap()
 }
 
@@ -92,18 +92,18 @@ async fn buyer_is_emailed_the_tickets_and_every_change() {
     let later = (starts_at + jiff::SignedDuration::from_hours(24)).to_string();
     let moved = show.post(&format!("{performance}/reschedule"), &asks, &json!({ "starts_at": later })).await;
     assert_eq!(moved.status, 200, "{moved:?}");
-    let told = wait_for_email(&catcher, "ada@example.com", "New time: Harbour Lights").await;
-    assert!(told.contains("It was originally scheduled for"), "{told}");
+    let notified = wait_for_email(&catcher, "ada@example.com", "New time: Harbour Lights").await;
+    assert!(notified.contains("It was originally scheduled for"), "{notified}");
 
     let cancel = format!("/v1/bookings/{}/cancellation", booked["id"].as_str().unwrap());
     let first = json!({"tickets": [booked["tickets"][0]["id"]], "reason": "A lamp stands there"});
     assert_eq!(show.post(&cancel, &asks, &first).await.status, 200);
-    let told = wait_for_email(&catcher, "ada@example.com", "Booking updated: Harbour Lights").await;
-    assert!(told.contains("refunding $45.00"), "{told}");
+    let notified = wait_for_email(&catcher, "ada@example.com", "Booking updated: Harbour Lights").await;
+    assert!(notified.contains("refunding $45.00"), "{notified}");
     let off = show.post(&format!("{performance}/cancellation"), &asks, &json!({"reason": "Storm"})).await;
     assert_eq!(off.status, 200, "{off:?}");
-    let told = wait_for_email(&catcher, "ada@example.com", "Performance canceled: Harbour Lights").await;
-    assert!(told.contains("Storm"), "{told}");
+    let notified = wait_for_email(&catcher, "ada@example.com", "Performance canceled: Harbour Lights").await;
+    assert!(notified.contains("Storm"), "{notified}");
     assert_eq!(catcher.messages().len(), 4, "each e-mail is sent once");
 
     // The organizer checks the delivery status and resends one e-mail.
@@ -172,7 +172,7 @@ async fn password_reset_link_works_once() {
     let session = |password: &str| json!({"email": "ann@example.com", "password": password});
     show.post("/v1/sessions", &[], &session(PASSWORD)).await.assert_problem(401, "credentials-wrong");
     assert_eq!(show.post("/v1/sessions", &[], &session("a staple of horses")).await.status, 201);
-    let links = catcher.messages().into_iter().filter(|letter| letter.subject == "Choose a new password");
+    let links = catcher.messages().into_iter().filter(|email| email.subject == "Choose a new password");
     assert_eq!(links.count(), 1, "repeated requests send one e-mail");
     wait_for_email(&catcher, "ann@example.com", "Your password was changed").await;
     show.close().await;
@@ -235,9 +235,9 @@ async fn user_input_is_escaped_in_email() {
     };
     book("Ada\r\nBcc: eve@example.com").await.assert_problem(422, "invalid");
     let order = book(markup).await.json();
-    let gift = format!("/v1/tickets/{}/transfer", order["tickets"][0]["id"].as_str().unwrap());
+    let transferred = format!("/v1/tickets/{}/transfer", order["tickets"][0]["id"].as_str().unwrap());
     let ada = [("x-order-token", order["token"].as_str().unwrap())];
-    show.post(&gift, &ada, &json!({"email": "gus@example.com", "name": markup})).await;
+    show.post(&transferred, &ada, &json!({"email": "gus@example.com", "name": markup})).await;
     assert!(
         wait_for_email(&catcher, "gus@example.com", "A ticket for you: Harbour Lights")
             .await
@@ -255,7 +255,7 @@ async fn user_input_is_escaped_in_email() {
             .await
             .contains(markup)
     );
-    assert!(catcher.messages().iter().all(|letter| !letter.html.contains("<img src=x")));
+    assert!(catcher.messages().iter().all(|email| !email.html.contains("<img src=x")));
     show.close().await;
 }
 

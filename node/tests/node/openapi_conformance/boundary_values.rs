@@ -114,11 +114,11 @@ impl<'d> ValueGenerator<'d> {
             return edges.into_iter().filter(|edge| edge.is_allowed).chain([nonsense]).collect();
         }
         if let Some(fields) = schema["properties"].as_object() {
-            let usual = self.valid_value(schema, of);
+            let default = self.valid_value(schema, of);
             let mut edges = Vec::new();
             for (field, schema) in fields {
                 for edge in self.boundary_values(schema, &format!("{of}/{field}")) {
-                    let mut value = self.world.without_alternatives(of, field, &usual);
+                    let mut value = self.world.without_alternatives(of, field, &default);
                     value[field] = edge.value;
                     edges.push(BoundaryValue { value, ..edge });
                 }
@@ -130,10 +130,10 @@ impl<'d> ValueGenerator<'d> {
         let mut edges: Vec<_> =
             allowed.into_iter().map(edge(true)).chain(refused.into_iter().map(edge(false))).collect();
         if schema_type(schema) == "array" {
-            let usual = self.valid_value(schema, of);
+            let default = self.valid_value(schema, of);
             for element in self.boundary_values(&schema["items"], of) {
                 // Replace the last element, because other fields may refer to the first.
-                let mut value = usual.clone();
+                let mut value = default.clone();
                 *value.as_array_mut().unwrap().last_mut().unwrap() = element.value;
                 edges.push(BoundaryValue { value, ..element });
             }
@@ -152,9 +152,9 @@ impl<'d> ValueGenerator<'d> {
             "integer" => {
                 let least = schema["minimum"].as_i64();
                 let most = schema["maximum"].as_i64();
-                let usual_most = if schema["format"] == "int32" { i64::from(i32::MAX) } else { i64::MAX };
+                let default_max = if schema["format"] == "int32" { i64::from(i32::MAX) } else { i64::MAX };
                 let allowed =
-                    [least, most.or(Some(usual_most))].into_iter().flatten().map(Value::from).collect();
+                    [least, most.or(Some(default_max))].into_iter().flatten().map(Value::from).collect();
                 let beyond = [least.map(|least| least - 1), most.map(|most| most + 1)];
                 let refused = beyond.into_iter().flatten().map(Value::from).chain([json!("one")]).collect();
                 (allowed, refused)

@@ -266,7 +266,7 @@ impl ApiFixture {
     }
 
     /// Returns `usual` without the fields that are mutually exclusive with `field`.
-    pub(super) fn without_alternatives(&self, of: &str, field: &str, usual: &Value) -> Value {
+    pub(super) fn without_alternatives(&self, of: &str, field: &str, default: &Value) -> Value {
         let alternatives: &[&str] = match of {
             "Selection" | "HoldForm" | "Purchase" | "CompForm" => &["seats", "best_available", "areas"],
             "GuestListForm" => &["guests", "text"],
@@ -278,7 +278,7 @@ impl ApiFixture {
             "BlockForm" => &["seats", "seats_by_row", "wedge"],
             _others => &[],
         };
-        let mut value = usual.clone();
+        let mut value = default.clone();
         if alternatives.contains(&field) {
             value.as_object_mut().unwrap().retain(|name, _| !alternatives.contains(&name.as_str()));
         }

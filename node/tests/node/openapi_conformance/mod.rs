@@ -236,7 +236,7 @@ async fn validation_matches_the_openapi_document() {
         {
             continue;
         }
-        let mut usual = RequestInput::default();
+        let mut default = RequestInput::default();
         let mut edges: Vec<(RequestInput, BoundaryValue, &str)> = Vec::new();
         let parameters = operation["parameters"].as_array().into_iter().flatten();
         let parameters: Vec<_> = parameters
@@ -254,12 +254,12 @@ async fn validation_matches_the_openapi_document() {
                 let (_, name) = named(parameter);
                 let value = world.parameter_value(path, &name);
                 let value = value.unwrap_or_else(|| maker.valid_value(&parameter["schema"], &name));
-                usual.parameters.insert(named(parameter), value);
+                default.parameters.insert(named(parameter), value);
             }
         }
         let body = &operation["requestBody"]["content"]["application/json"]["schema"];
         if !body.is_null() {
-            usual.body = maker.valid_value(body, path);
+            default.body = maker.valid_value(body, path);
         }
         for parameter in &parameters {
             let (place, name) = named(parameter);
@@ -271,16 +271,17 @@ async fn validation_matches_the_openapi_document() {
                 {
                     continue;
                 }
-                let mut asked = usual.clone();
+                let mut asked = default.clone();
                 asked.parameters.insert((place.clone(), name.clone()), edge.value.clone());
                 edges.push((asked, edge, if place == "query" { "query" } else { "path" }));
             }
         }
         if !body.is_null() {
             let bodies = maker.boundary_values(body, path).into_iter();
-            edges.extend(
-                bodies.map(|edge| (RequestInput { body: edge.value.clone(), ..usual.clone() }, edge, "body")),
-            );
+            edges
+                .extend(bodies.map(|edge| {
+                    (RequestInput { body: edge.value.clone(), ..default.clone() }, edge, "body")
+                }));
         }
         let own = body["$ref"].as_str().and_then(|reference| reference.rsplit('/').next()).unwrap_or(path);
         let is_own = |edge: &BoundaryValue| !edge.of.contains('/') || edge.of.starts_with(&format!("{own}/"));
@@ -300,19 +301,19 @@ async fn validation_matches_the_openapi_document() {
                 excused.insert(rule);
                 continue;
             }
-            let told = if answer.body.is_empty() { json!(answer.status.as_u16()) } else { answer.json() };
-            let errors = if told["errors"].is_null() { &told["detail"] } else { &told["errors"] };
+            let reported = if answer.body.is_empty() { json!(answer.status.as_u16()) } else { answer.json() };
+            let errors = if reported["errors"].is_null() { &reported["detail"] } else { &reported["errors"] };
             let value = if place == "body" { at.body.to_string() } else { edge.value.to_string() };
             let value: String = value.chars().take(300).collect();
             mistakes.insert(format!("{} {what} by {method} {path}: {value}\n    {errors}", edge.of));
         }
     }
-    let told: Vec<_> = mistakes.into_iter().collect();
+    let reported: Vec<_> = mistakes.into_iter().collect();
     assert!(
-        told.is_empty(),
+        reported.is_empty(),
         "{} of {asked} responses contradict the document:\n{}",
-        told.len(),
-        told.join("\n")
+        reported.len(),
+        reported.join("\n")
     );
     let idle: Vec<_> = SCHEMA_EXCEPTIONS
         .iter()

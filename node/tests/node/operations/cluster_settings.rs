@@ -239,7 +239,7 @@ async fn site_logo_is_served_by_every_node_until_it_is_removed() {
     assert_eq!(uploaded.status, 204, "{uploaded:?}");
     wait_for_response(&cluster, PATH, |body| body["nodes"][1]["version"] == 2).await;
 
-    let store = &cluster.app(2).pictures.store;
+    let store = &cluster.app(2).images.store;
     let hash = store.site_logo().unwrap();
     assert!(store.referenced_hashes().contains(&hash), "backups must include the file");
     let image = format!("/pictures/{hash}/320.jpg");

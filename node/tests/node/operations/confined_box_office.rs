@@ -108,14 +108,14 @@ async fn office_has_no_cluster_secrets_and_signs_only_for_its_venues() {
     let all = fair.app(1).selling.ticket_keys().all_possible_codes(&claims);
     assert!(all.len() == 2 && all.contains(&code));
     assert!(all.iter().all(|code| fair.verify_code(BOX_OFFICE_NODE, code) == Ok(claims)));
-    let is_told = |app: &App| {
+    let is_reported = |app: &App| {
         app.replica
             .context()
             .spread
             .availability(claims.performance)
-            .is_some_and(|told| told.capacity - told.free == 1)
+            .is_some_and(|reported| reported.capacity - reported.free == 1)
     };
-    fair.trio.wait_until("availability has propagated", is_told).await;
+    fair.trio.wait_until("availability has propagated", is_reported).await;
 
     let other = fair.trio.put_on_sale(1).await;
     let foreign = fair.sign_at_box_office(&other, now_ms);
@@ -140,7 +140,7 @@ async fn office_has_no_cluster_secrets_and_signs_only_for_its_venues() {
         directory::Command::SetReplicas { group: DIRECTORY_GROUP, replicas: vec![NodeId(1), BOX_OFFICE_ID] };
     assert_eq!(
         fair.app(1).replica.submit_directory(None, named).await.unwrap(),
-        Err(directory::Refusal::UnfitReplicas)
+        Err(directory::Refusal::InvalidReplicas)
     );
     assert_eq!(office.replica.context().replicas().len(), 1);
     assert!(!fair.finding_codes(1).await.contains(&"too-few-replicas".to_owned()));
@@ -163,7 +163,7 @@ fn full_node_commands(other: &PerformanceOnSale) -> Vec<Command> {
     let directory = |command| Command::Directory { key: None, command };
     let ledger = |command| Command::Ledger(Request { key: None, command });
     let accounts = |command| Command::Accounts { key: None, command };
-    let letter = |about| {
+    let email = |about| {
         let to = "ann@example.com".parse::<marquee_state::accounts::EmailAddress>().unwrap();
         let language = "en".to_owned();
         let id = MessageId::from_cause(&to, &[]);
@@ -188,8 +188,8 @@ fn full_node_commands(other: &PerformanceOnSale) -> Vec<Command> {
             roles: Roles::default(),
         }),
         accounts(marquee_state::accounts::Command::IndexOrder { account: BY_OPERATOR.account, order }),
-        letter(MessageSubject::Password { account: BY_OPERATOR.account, credential: 1 }),
-        letter(MessageSubject::Order { order, notice: marquee_ledger::change::OrderNotice::Booked }),
+        email(MessageSubject::Password { account: BY_OPERATOR.account, credential: 1 }),
+        email(MessageSubject::Order { order, notice: marquee_ledger::change::OrderNotice::Booked }),
         Command::Catalog {
             key: None,
             command: marquee_state::catalog::Command::Act(marquee_state::catalog::ActionRequest {
@@ -282,14 +282,14 @@ async fn venues_move_to_and_from_an_office_and_changes_reach_non_replicas() {
     };
     fair.trio.wait_until("the performance and its placement have propagated", is_routable).await;
     let mut codes = vec![fair.ticket_code(&fair.buy(4, 0).await).await];
-    let is_told = |app: &App| {
+    let is_reported = |app: &App| {
         app.replica
             .context()
             .spread
             .availability(performance)
-            .is_some_and(|told| told.capacity - told.free == 1)
+            .is_some_and(|reported| reported.capacity - reported.free == 1)
     };
-    fair.trio.wait_until("availability has propagated", is_told).await;
+    fair.trio.wait_until("availability has propagated", is_reported).await;
     for (seat, to) in [(1, 2), (2, BOX_OFFICE_NODE)] {
         fair.trio.move_venue(&fair.on_sale, to).await;
         codes.push(fair.ticket_code(&fair.buy(BOX_OFFICE_NODE, seat).await).await);

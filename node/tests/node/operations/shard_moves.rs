@@ -64,10 +64,10 @@ async fn frozen_shard_serves_again_after_a_cancellation_and_moves_after_a_restar
 async fn directory_group_redirects_reads_of_a_shard_that_it_gave_to_a_new_group() {
     let cluster = Box::pin(TestCluster::open(2, 1)).await;
     let context = cluster.app(1).replica.context();
-    let is_given_away = |email: &String| {
+    let is_complimentary = |email: &String| {
         context.views.current().group_of_shard(shard_of(&email.parse().unwrap())) == GroupId(2)
     };
-    let email = (0..100).map(|nth| format!("ann{nth}@example.com")).find(is_given_away).unwrap();
+    let email = (0..100).map(|nth| format!("ann{nth}@example.com")).find(is_complimentary).unwrap();
     let person = json!({"email": email, "password": PASSWORD, "name": "Ann"});
     let created = cluster.send(1, "POST", "/v1/accounts", &person).await.json();
     let id: AccountId = created["id"].as_str().unwrap().parse().unwrap();

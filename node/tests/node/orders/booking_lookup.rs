@@ -152,9 +152,9 @@ async fn assigned_agent_is_notified_of_follow_up_messages() {
     let path = format!("/v1/support/{id}/messages");
     let said = show.post(&path, &[("x-conversation-token", token)], &more).await;
     assert_eq!(said.status, 201);
-    let told = wait_for_email(&catcher, "ben@example.com", "New support question").await;
-    assert!(told.contains("A lamp") && !told.contains("Whose is it?"), "{told}");
-    assert_eq!(first_link(&told), at);
+    let email = wait_for_email(&catcher, "ben@example.com", "New support question").await;
+    assert!(email.contains("A lamp") && !email.contains("Whose is it?"), "{email}");
+    assert_eq!(first_link(&email), at);
     let notifications = ben.get("/account/notifications").await;
     assert!(body_text(&notifications).contains(&at), "{}", body_text(&notifications));
     let customer = show.bearer(BUYER, &[Role::Customer]);

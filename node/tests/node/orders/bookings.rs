@@ -59,9 +59,9 @@ async fn a_guest_holds_pays_and_has_tickets_with_a_code() {
         .assert_problem(404, "unknown-order");
     let lone = show.get(&ticket_path(&order, 0), &token).await.json();
     assert_eq!((&lone["code"], &lone["order_id"]), (&order["tickets"][0]["code"], &order["id"]));
-    let picture = show.get(&format!("{}/qr.svg", ticket_path(&order, 0)), &token).await;
-    assert_eq!(picture.header("content-type"), "image/svg+xml");
-    assert!(picture.body.windows(4).any(|bytes| bytes == b"<svg"));
+    let image = show.get(&format!("{}/qr.svg", ticket_path(&order, 0)), &token).await;
+    assert_eq!(image.header("content-type"), "image/svg+xml");
+    assert!(image.body.windows(4).any(|bytes| bytes == b"<svg"));
     let keys = show.get("/v1/tickets/keys", &[]).await.json();
     assert_eq!(keys["keys"][0]["public_key"].as_str().unwrap().len(), 43);
     show.close().await;

@@ -51,7 +51,7 @@ pub(crate) async fn share_venue(show: &mut SalesFixture, host: &OfficeClient) ->
 async fn the_hosts_till_needs_consent_for_comps_and_for_orders_that_it_did_not_sell() {
     let (mut show, office, host, clerk) = set_up_box_office(Settings::default()).await;
     let Share { guest, venue, path, .. } = share_venue(&mut show, &host).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let sale = best_seats_sale(show.performance, 1);
     let refund =
         |order: &Value| json!({"return": {"booking_id": order["id"], "reason": "Ill"}, "tender": "cash"});
@@ -59,18 +59,20 @@ async fn the_hosts_till_needs_consent_for_comps_and_for_orders_that_it_did_not_s
     let exchange =
         json!({"return": refund(&online)["return"], "sale": sale, "is_exchange": true, "tender": "cash"});
     let comp = json!({"sale": sale, "tender": "free", "note": "Press"});
-    for trade in [refund(&online), exchange.clone(), comp.clone()] {
-        host.send("POST", &trades, trade).await.assert_problem(403, "guest-consent-required");
+    for till_transaction in [refund(&online), exchange.clone(), comp.clone()] {
+        host.send("POST", &till_transactions, till_transaction)
+            .await
+            .assert_problem(403, "guest-consent-required");
     }
-    clerk.post(&trades, refund(&clerk.sell(office, show.performance, 1).await)).await;
+    clerk.post(&till_transactions, refund(&clerk.sell(office, show.performance, 1).await)).await;
 
     let guest_id = OrganizationId::from_owner(STRANGER).to_string();
     let consent = format!("organizations/{guest_id}/till-consents/{venue}");
     let refunds_only = json!({"refunds": true, "comps": false});
     host.send("PUT", &consent, refunds_only.clone()).await.assert_problem(403, "forbidden");
     guest.send_ok("PUT", &consent, refunds_only).await;
-    clerk.send("POST", &trades, comp.clone()).await.assert_problem(403, "guest-consent-required");
-    let exchanged = clerk.send_with_key(Some("once"), "POST", &trades, exchange.clone()).await;
+    clerk.send("POST", &till_transactions, comp.clone()).await.assert_problem(403, "guest-consent-required");
+    let exchanged = clerk.send_with_key(Some("once"), "POST", &till_transactions, exchange.clone()).await;
     assert_eq!(exchanged.status, 201, "{exchanged:?}");
 
     // The guest decides even after the share has ended.
@@ -88,10 +90,10 @@ async fn the_hosts_till_needs_consent_for_comps_and_for_orders_that_it_did_not_s
     assert_eq!(browser.submit(&page, "/organizer/settings/shares", &form).await.status, 303);
     let listed = guest.get(&format!("organizations/{id}/shares")).await;
     assert_eq!(listed["items"][0]["till_consent"], json!({"refunds": false, "comps": true}));
-    clerk.post(&trades, comp).await;
-    assert_eq!(clerk.send_with_key(Some("once"), "POST", &trades, exchange).await.status, 201);
+    clerk.post(&till_transactions, comp).await;
+    assert_eq!(clerk.send_with_key(Some("once"), "POST", &till_transactions, exchange).await.status, 201);
     clerk
-        .send("POST", &trades, refund(&exchanged.json()["booking"]))
+        .send("POST", &till_transactions, refund(&exchanged.json()["booking"]))
         .await
         .assert_problem(403, "guest-consent-required");
     show.close().await;
@@ -185,17 +187,20 @@ async fn an_offline_box_office_enforces_the_terms_after_a_restart() {
     }
     trio.town.start(BOX_OFFICE_NODE).await;
     let clerk = operator_client(&trio, BOX_OFFICE_NODE).begin_shift(office).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let sale = best_seats_sale(performance, 1);
     let refund = |order: &str| json!({"return": {"booking_id": order, "reason": "Ill"}, "tender": "cash"});
     let exchange =
         json!({"return": refund(&online.id)["return"], "sale": sale, "is_exchange": true, "tender": "cash"});
-    for trade in [refund(&online.id), exchange] {
-        clerk.send("POST", &trades, trade).await.assert_problem(403, "guest-consent-required");
+    for till_transaction in [refund(&online.id), exchange] {
+        clerk
+            .send("POST", &till_transactions, till_transaction)
+            .await
+            .assert_problem(403, "guest-consent-required");
     }
-    clerk.post(&trades, json!({"sale": sale, "tender": "free", "note": "Press"})).await;
+    clerk.post(&till_transactions, json!({"sale": sale, "tender": "free", "note": "Press"})).await;
     let sold = clerk.sell(office, performance, 1).await;
-    clerk.post(&trades, refund(expect_str(&sold["id"]))).await;
+    clerk.post(&till_transactions, refund(expect_str(&sold["id"]))).await;
     trio.close().await;
 }
 
@@ -262,16 +267,16 @@ async fn a_share_from_before_terms_existed_has_all_rights() {
 #[tokio::test]
 async fn a_till_returns_only_counter_sales_while_the_sellers_refunds_are_frozen() {
     let (show, office, _host, clerk) = set_up_box_office(Settings::default()).await;
-    let trades = till_path(office, "/trades");
+    let till_transactions = till_path(office, "/trades");
     let operator = show.bearer(STRANGER, &[Role::Operator]);
     let refund =
         |order: &Value| json!({"return": {"booking_id": order["id"], "reason": "Ill"}, "tender": "cash"});
     let online = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let controls = format!("organizations/{}/controls", OrganizationId::from_owner(ORGANIZER));
     call_ok(&show, &operator, "PUT", &controls, json!({"refunds_frozen": true})).await;
-    clerk.send("POST", &trades, refund(&online)).await.assert_problem(409, "sales-suspended");
-    clerk.post(&trades, refund(&clerk.sell(office, show.performance, 1).await)).await;
+    clerk.send("POST", &till_transactions, refund(&online)).await.assert_problem(409, "sales-suspended");
+    clerk.post(&till_transactions, refund(&clerk.sell(office, show.performance, 1).await)).await;
     call_ok(&show, &operator, "PUT", &controls, json!({})).await;
-    clerk.post(&trades, refund(&online)).await;
+    clerk.post(&till_transactions, refund(&online)).await;
     show.close().await;
 }

@@ -370,7 +370,7 @@ async fn a_suspended_seller_leaves_the_listings_and_reaches_nobody() {
     );
 
     let due = PublicationAction::Schedule([draft.parse().unwrap()].into(), Some(1));
-    CatalogWriter::new(replica.clone(), STRANGER, true).write(None, Action::Programme(due)).await.unwrap();
+    CatalogWriter::new(replica.clone(), STRANGER, true).write(None, Action::Publication(due)).await.unwrap();
     for (status, is_active) in [("suspended", false), ("active", true)] {
         seller.set_status(status).await;
         publish_due(replica).await.unwrap();

@@ -269,13 +269,13 @@ async fn an_import_keeps_whole_subscribers_once_and_within_the_allowance() {
     let show = Box::pin(SalesFixture::open()).await;
     let season = Season::new(&show, json!({})).await;
     let package = season.create(&IMPORTING).await;
-    let faulty = format!("{SUBSCRIBERS}Bo;bo@example.com;Z;9\nDi;;A;1\n");
-    let preview = season.import(&package, "dry_run=true", &faulty).await;
+    let errors = format!("{SUBSCRIBERS}Bo;bo@example.com;Z;9\nDi;;A;1\n");
+    let preview = season.import(&package, "dry_run=true", &errors).await;
     assert_eq!(preview["counts"], json!({"new": 2, "imported": 0, "skipped": 0}));
     assert_eq!(preview["errors"][1]["detail"], "line 2 has the same seat");
-    assert_eq!(season.import(&package, "", &faulty).await["error_count"], 2);
+    assert_eq!(season.import(&package, "", &errors).await["error_count"], 2);
     assert_eq!(season.seats().await, "ffffffffff");
-    season.import(&package, "skip_errors=true", &faulty).await;
+    season.import(&package, "skip_errors=true", &errors).await;
     assert_eq!(season.seats().await, "kkffffkfff");
     assert_eq!(season.import(&package, "", SUBSCRIBERS).await["counts"]["imported"], 3);
     assert_eq!(season.import(&package, "", "Name,Row,Seat\nDi,A,1").await["errors"][0]["pointer"], "seat");
@@ -401,8 +401,8 @@ async fn staff_replace_a_canceled_date_and_sell_it_to_a_subscriber() {
     let replica = &show.house.app.replica;
     let reservations = read_ledger(replica, |ledger| ledger.reservations(added.parse().unwrap())).unwrap();
     let tickets = json!([{"performance_id": added, "reservation_id": reservations[0].0}]);
-    let trade = json!({"tender": "cash", "basket": {"sale": {"tickets": tickets}}});
-    clerk.post(&till_path(office, "/trades"), trade).await;
+    let till_transaction = json!({"tender": "cash", "basket": {"sale": {"tickets": tickets}}});
+    clerk.post(&till_path(office, "/trades"), till_transaction).await;
     wait_until(async || catcher.messages().iter().any(|email| email.text.contains("Faust"))).await;
     assert_shows(&seller.get(&list).await, 200, &["Has tickets", "count-all\">1<"]);
     let booking = guest.get(&format!("/bookings/{subscription}")).await;

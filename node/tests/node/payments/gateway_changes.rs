@@ -40,10 +40,10 @@ async fn reconciliation_repairs_what_lost_webhooks_missed() {
     change_at_gateway(&show, &disputed, "dispute", &json!({"status": "open"})).await;
 
     let compare = async |query: &str| {
-        let told = show.post(&format!("/v1/payments/reconciliation?{query}"), &asks, &json!({})).await;
-        assert_eq!(told.status, 200, "{told:?}");
-        let told = told.json();
-        let differences = told["differences"].as_array().unwrap().iter();
+        let reported = show.post(&format!("/v1/payments/reconciliation?{query}"), &asks, &json!({})).await;
+        assert_eq!(reported.status, 200, "{reported:?}");
+        let reported = reported.json();
+        let differences = reported["differences"].as_array().unwrap().iter();
         let differences = differences.map(|found| (found["what"].clone(), found["mended"].clone()));
         differences.collect::<Vec<_>>()
     };
@@ -133,16 +133,16 @@ pub(crate) async fn run_reconciliation(show: &SalesFixture, query: &str) -> Vec<
     let mut after = String::new();
     loop {
         let path = format!("/v1/payments/reconciliation?{query}{after}");
-        let told = show.post(&path, &[("authorization", &*ops)], &json!({})).await;
-        assert_eq!(told.status, 200, "{told:?}");
-        let told = told.json();
-        assert_eq!(told["unread"], 0, "{told}");
-        let differences = told["differences"].as_array().unwrap().iter();
+        let reported = show.post(&path, &[("authorization", &*ops)], &json!({})).await;
+        assert_eq!(reported.status, 200, "{reported:?}");
+        let reported = reported.json();
+        assert_eq!(reported["unread"], 0, "{reported}");
+        let differences = reported["differences"].as_array().unwrap().iter();
         found.extend(
             differences
                 .map(|one| (one["what"].as_str().unwrap().to_owned(), one["mended"].as_bool().unwrap())),
         );
-        let Some(next) = told["next"].as_str() else { return found };
+        let Some(next) = reported["next"].as_str() else { return found };
         after = format!("&after={next}");
     }
 }
@@ -283,14 +283,15 @@ async fn organizer_is_notified_of_disputes_in_their_language() {
     {
         change_at_gateway(&show, &order, "dispute", &json!({ "status": status })).await;
         assert_eq!(run_reconciliation(&show, "").await, [("disputed".to_owned(), true)]);
-        let told = transactional_email::wait_for_email(&catcher, "olga@example.com", subject).await;
-        assert!(told.contains("45,00") && told.contains("/organizer/orders/ord_"), "{told}");
+        let reported = transactional_email::wait_for_email(&catcher, "olga@example.com", subject).await;
+        assert!(reported.contains("45,00") && reported.contains("/organizer/orders/ord_"), "{reported}");
         assert_eq!(run_reconciliation(&show, "").await, []);
     }
-    let told = show.get("/v1/notifications", &[("authorization", &*olga)]).await.json();
-    let disputes = told["items"].as_array().unwrap().iter().filter(|told| told["kind"] == "dispute");
-    let disputes: Vec<_> = disputes.map(|told| (&told["booking_id"], &told["title"])).collect();
-    assert_eq!(disputes.len(), 2, "{told}");
+    let reported = show.get("/v1/notifications", &[("authorization", &*olga)]).await.json();
+    let disputes =
+        reported["items"].as_array().unwrap().iter().filter(|reported| reported["kind"] == "dispute");
+    let disputes: Vec<_> = disputes.map(|reported| (&reported["booking_id"], &reported["title"])).collect();
+    assert_eq!(disputes.len(), 2, "{reported}");
     assert_eq!(disputes[0], (&order["id"], &json!("Dispute decided in your favor: Harbour Lights")));
     show.close().await;
 }
@@ -311,20 +312,20 @@ async fn gateway_calls_are_recorded_for_operators() {
     let path = format!("/v1/payments?order_id={}", booked["id"].as_str().unwrap());
     let is_kept = async {
         loop {
-            let told = show.get(&path, &[("authorization", &*ops)]).await.json();
-            if !told["calls"].is_null() {
-                return told;
+            let reported = show.get(&path, &[("authorization", &*ops)]).await.json();
+            if !reported["calls"].is_null() {
+                return reported;
             }
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    let told = tokio::time::timeout(Duration::from_secs(30), is_kept).await.unwrap();
-    let call = &told["calls"][0];
+    let reported = tokio::time::timeout(Duration::from_secs(30), is_kept).await.unwrap();
+    let call = &reported["calls"][0];
     assert_eq!(
         (&call["tries"], &call["said"], &call["next_try"]),
         (&json!(3), &json!("succeeded"), &Value::Null)
     );
-    assert_eq!(told["items"], json!([]));
+    assert_eq!(reported["items"], json!([]));
     let support = show.bearer(ORGANIZER, &[Role::Support]);
     assert_eq!(show.get(&path, &[("authorization", &*support)]).await.status, 403);
     show.close().await;

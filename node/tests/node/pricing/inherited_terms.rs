@@ -215,7 +215,7 @@ impl Theater {
             let catalog = self.show.house.app.replica.catalog_cache().read();
             (
                 catalog.current_terms(performance),
-                catalog.performance_extension(performance.id).inheritance.clone(),
+                catalog.performance_supplement(performance.id).inheritance.clone(),
             )
         };
         let mut expected = PartialTerms::default();
@@ -376,7 +376,7 @@ async fn fee_reaches_another_hall_and_a_duplicate() {
     let copy = theater.submit(&theater.page(&url).await, &format!("{url}/duplication"), &[]).await;
     theater.event = expect_redirect(&copy).split('/').nth(3).unwrap().parse().unwrap();
     let draft = theater.show.house.app.replica.catalog_cache().read().draft(theater.event).cloned().unwrap();
-    assert_eq!((&draft.facts, &draft.showcase.pictures), (&original.facts, &original.showcase.pictures));
+    assert_eq!((&draft.facts, &draft.showcase.images), (&original.facts, &original.showcase.images));
     assert!(theater.performances().is_empty());
     let form = theater.page(&theater.url("performances/new", 0)).await;
     assert!(body_text(&form).contains("Buyer pays $11.50 · From the event"), "{}", body_text(&form));
@@ -409,7 +409,7 @@ async fn series_gets_the_list_of_each_start_and_overrides_can_be_reset() {
     let url = format!("/organizer/performances/{id}/edit");
     let overrides = || {
         let catalog = theater.show.house.app.replica.catalog_cache().read();
-        Vec::from_iter(catalog.performance_extension(id).inheritance.as_ref().unwrap().overrides.fields())
+        Vec::from_iter(catalog.performance_supplement(id).inheritance.as_ref().unwrap().overrides.fields())
     };
     let warned = theater.fill(&url, &[("price-0-0", "9000"), ("price-1-0", "-")]).await;
     assert_eq!(theater.buyer_prices().await, [800, 1_200]);

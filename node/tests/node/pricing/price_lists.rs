@@ -330,7 +330,7 @@ async fn inheritance_reaches_every_node_and_survives_a_venue_move() {
         for node in 1..=3 {
             let has_it = |app: &App| {
                 let catalog = app.replica.catalog_cache().read();
-                catalog.performance_extension(id).inheritance.is_some()
+                catalog.performance_supplement(id).inheritance.is_some()
                     && catalog.performance(id).is_some_and(|known| known.sale.ticket_limit == limit)
             };
             cluster.town.wait_until("the terms have propagated", node, has_it).await;

@@ -3,7 +3,7 @@
 use marquee_ledger::pricing::{AddOn, Reduction, Tier, TierEnd};
 use marquee_state::accounts::Role;
 use marquee_state::catalog::rules::RuleChange;
-use marquee_state::catalog::terms::RecordExtension;
+use marquee_state::catalog::terms::RecordSupplement;
 use marquee_state::catalog::{Action, ActionRequest, Actor, Command};
 use serde_json::{Value, json};
 
@@ -18,16 +18,16 @@ async fn set_limits(show: &SalesFixture, quantity: Option<u32>) {
         Tier { name: "Early bird".to_owned(), ends: TierEnd::NEVER, reduction: Reduction::Amount(1_000) };
     let key = "parking".to_owned();
     let name = "Parking".to_owned();
-    let mut extension = Box::<RecordExtension>::default();
-    extension.limits.set_tier(&tier.name, quantity);
-    extension.limits.set_add_on(&key, quantity);
+    let mut supplement = Box::<RecordSupplement>::default();
+    supplement.limits.set_tier(&tier.name, quantity);
+    supplement.limits.set_add_on(&key, quantity);
     let add_on = AddOn { key, name, amount: 500, tax_rate: None, max_per_order: 4 };
     let mut offer = default_offer(&HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, 0);
     offer.schedule = show.house.app.selling.performance(show.performance).unwrap().schedule;
     offer.rules = vec![RuleChange::Tiers(vec![tier]), RuleChange::AddOns(vec![add_on])];
     let action = Action::UpdatePerformance { performance: show.performance, version: None, offer };
     let command = Box::new(ActionRequest { by: Actor { account: ORGANIZER, operator: false }, action });
-    let command = Command::WithTerms { command, extension };
+    let command = Command::WithTerms { command, supplement };
     show.house.app.replica.submit(None, command).await.unwrap().unwrap();
 }
 

@@ -102,8 +102,13 @@ async fn webhook_deliveries_are_deleted_in_steps() {
         let add = webhooks::Command::Add { account, id, url, kinds, secret: Secret([1; 32]) };
         replica.submit_webhooks(add).await.unwrap().unwrap();
         for batch in 0..batches {
-            let told = (batch * BATCH..(batch + 1) * BATCH).map(|id| (DeliveryId(id), event())).collect();
-            replica.submit_webhooks(webhooks::Command::Tell { account, told }).await.unwrap().unwrap();
+            let deliveries =
+                (batch * BATCH..(batch + 1) * BATCH).map(|id| (DeliveryId(id), event())).collect();
+            replica
+                .submit_webhooks(webhooks::Command::Notify { account, deliveries })
+                .await
+                .unwrap()
+                .unwrap();
         }
 
         let before = total("PrepareRemoval", RowCounter::runs);

@@ -233,10 +233,10 @@ async fn worker_completes_a_deferred_request_and_redacts_expired_receipts() {
     assert!(show.post(&format!("/v1/tills/{till}/opening"), &organizer, &opening).await.status.is_success());
     let selection = json!({"best_available": {"quantity": 2}});
     let sale = json!({"performance_id": show.performance, "selection": selection, "name": "Ada"});
-    let trade = json!({"sale": sale, "tender": "invoice", "note": "Example School"});
-    let trades = format!("/v1/tills/{till}/trades");
-    let sold = show.post(&trades, &organizer, &trade).await.json();
-    assert!(show.post(&trades, &organizer, &trade).await.status.is_success());
+    let till_transaction = json!({"sale": sale, "tender": "invoice", "note": "Example School"});
+    let till_transactions = format!("/v1/tills/{till}/trades");
+    let sold = show.post(&till_transactions, &organizer, &till_transaction).await.json();
+    assert!(show.post(&till_transactions, &organizer, &till_transaction).await.status.is_success());
     let id = sold["booking"]["id"].as_str().unwrap();
     let requested = show.post(&format!("/v1/bookings/{id}/erasure"), &support, &json!(null)).await.json();
     assert_eq!(requested["reason"], "invoice");
@@ -281,8 +281,8 @@ async fn retention_schedule_reads_an_order_only_when_it_has_changed_or_is_due() 
     assert!(show.post(&format!("/v1/tills/{till}/opening"), &organizer, &opening).await.status.is_success());
     let selection = json!({"best_available": {"quantity": 2}});
     let sale = json!({"performance_id": show.performance, "selection": selection, "name": "Ada"});
-    let trade = json!({"sale": sale, "tender": "invoice", "note": "Example School"});
-    let sold = show.post(&format!("/v1/tills/{till}/trades"), &organizer, &trade).await.json();
+    let till_transaction = json!({"sale": sale, "tender": "invoice", "note": "Example School"});
+    let sold = show.post(&format!("/v1/tills/{till}/trades"), &organizer, &till_transaction).await.json();
     let id = sold["booking"]["id"].as_str().unwrap();
     let order = || show.house.app.selling.order_with_receipt(id.parse().unwrap()).unwrap().unwrap().order;
     let is_deferred = || {

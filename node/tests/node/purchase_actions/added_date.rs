@@ -11,8 +11,9 @@ use crate::box_office::expect_str;
 /// The subscriber's seats are kept. Nothing is charged or sent, and the series code does not admit to the new date.
 pub(super) async fn add_date(theater: &Theater, purchase: &mut Purchase, item: usize) -> Result<(), Refusal> {
     let item = &purchase.items[item];
-    let extension = read_ledger(&theater.show.house.app.replica, |ledger| ledger.order_extension(item.order));
-    let path = format!("packages/{}", extension.unwrap().package.unwrap().package);
+    let supplement =
+        read_ledger(&theater.show.house.app.replica, |ledger| ledger.order_supplement(item.order));
+    let path = format!("packages/{}", supplement.unwrap().package.unwrap().package);
     let added = theater.schedule(item.title).await;
     let mut definition = theater.seller.get(&path).await["definition"].clone();
     definition["performance_ids"].as_array_mut().unwrap().push(json!(added.id));

@@ -74,7 +74,12 @@ pub(super) async fn correct_contact(
         let state = theater.show.house.app.replica.snapshot().unwrap();
         let ledger = state.ledger().unwrap();
         for item in &purchase.items {
-            assert_eq!(ledger.order_extension(item.order).unwrap().contact.note.text, note, "{}", item.title);
+            assert_eq!(
+                ledger.order_supplement(item.order).unwrap().contact.note.text,
+                note,
+                "{}",
+                item.title
+            );
         }
         let renewals = ledger.next_renewals(purchase.items[0].order).unwrap();
         let notes: Vec<&String> =
@@ -197,8 +202,9 @@ async fn exchange_for(
     }
     let booking = if other_play.is_some() && old.day.is_some() && purchase.payment == Payment::Cash {
         let back = json!({"booking_id": old.order, "reason": "Seen it"});
-        let trade = json!({"is_exchange": true, "sale": request, "return": back, "tender": "cash"});
-        let mut receipt = theater.clerk.post(&till_path(theater.office, "/trades"), trade).await;
+        let till_transaction =
+            json!({"is_exchange": true, "sale": request, "return": back, "tender": "cash"});
+        let mut receipt = theater.clerk.post(&till_path(theater.office, "/trades"), till_transaction).await;
         assert_eq!(receipt["amount"], 0);
         receipt["booking"].take()
     } else {

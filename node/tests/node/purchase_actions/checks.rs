@@ -43,7 +43,7 @@ pub(super) async fn records(theater: &Theater, purchase: &Purchase) {
     }
     assert_eq!(money, purchase.money);
 
-    if let Some(series) = &purchase.next_series {
+    if let Some(series) = &purchase.next_sequence {
         let renewals = theater.seller.get(&format!("packages/{series}/renewals?limit=100")).await;
         let is_kept = |renewal: &&Value| renewal["email"] == buyer.1 && renewal["status"] == "open";
         let kept = renewals["items"].as_array().unwrap().iter().filter(is_kept).count();

@@ -24,7 +24,7 @@ pub(super) struct Purchase {
     /// The id of the gift card that paid.
     pub(super) paying_card: Option<String>,
     /// The id of next season's series.
-    pub(super) next_series: Option<String>,
+    pub(super) next_sequence: Option<String>,
     /// Whether next season's series keeps seats for the buyer.
     pub(super) has_renewal: bool,
 }

@@ -31,7 +31,7 @@ pub(super) struct Season {
     /// The package's name and id.
     package: Option<(&'static str, String)>,
     /// The id of the series that renews the package.
-    next_series: Option<String>,
+    next_sequence: Option<String>,
     imported_seats: Cell<usize>,
 }
 
@@ -55,7 +55,7 @@ impl Season {
         let plays = kind.row().items.iter().filter(|item| item.is_admission()).count();
         let performances = schedule_plays(theater, plays).await;
         let mut season =
-            Self { kind, performances, package: None, next_series: None, imported_seats: Cell::new(0) };
+            Self { kind, performances, package: None, next_sequence: None, imported_seats: Cell::new(0) };
         match kind {
             Kind::Single | Kind::Basket | Kind::BasketWithCard | Kind::GiftCard | Kind::Imported => {}
             Kind::ChosenSet => {
@@ -67,7 +67,7 @@ impl Season {
                 let id = create_package(theater, &season.performances, json!({"name": "Fridays"})).await;
                 let renewal = json!({"previous_package_id": id, "until": "2096-12-01T00:00:00Z"});
                 let terms = json!({"name": "Next season", "renewal": renewal});
-                season.next_series =
+                season.next_sequence =
                     Some(create_package(theater, &schedule_plays(theater, 2).await, terms).await);
                 season.package = Some(("Fridays", id));
             }
@@ -110,8 +110,8 @@ impl Season {
             items: self.items(theater, order).await,
             money: Money::default(),
             paying_card,
-            next_series: self.next_series.clone(),
-            has_renewal: self.next_series.is_some(),
+            next_sequence: self.next_sequence.clone(),
+            has_renewal: self.next_sequence.is_some(),
         };
         match payment {
             Payment::Online | Payment::Link | Payment::Cash | Payment::Elsewhere => {}
@@ -198,7 +198,7 @@ impl Season {
         expect_str(&guest.post("purchases", checkout).await["id"]).parse().unwrap()
     }
 
-    async fn sell_at_till(&self, theater: &Theater, buyer: &Person, mut trade: Value) -> OrderId {
+    async fn sell_at_till(&self, theater: &Theater, buyer: &Person, mut till_transaction: Value) -> OrderId {
         let mut sale = match &self.package {
             Some((_name, id)) => json!({"packages": [{"package_id": id, "dates": self.selections()}]}),
             None if self.kind == Kind::Single => self.selections().remove(0),
@@ -210,11 +210,11 @@ impl Season {
         sale["name"] = json!(buyer.name);
         sale["email"] = json!(buyer.email);
         if self.kind == Kind::Single {
-            trade["sale"] = sale;
+            till_transaction["sale"] = sale;
         } else {
-            trade["basket"] = json!({"sale": sale});
+            till_transaction["basket"] = json!({"sale": sale});
         }
-        let receipt = theater.clerk.post(&till_path(theater.office, "/trades"), trade).await;
+        let receipt = theater.clerk.post(&till_path(theater.office, "/trades"), till_transaction).await;
         expect_str(&receipt["booking"]["id"]).parse().unwrap()
     }
 

@@ -93,7 +93,7 @@ pub(super) async fn move_seats(
         purchase.items[index].end();
         purchase.items.push(new);
     }
-    let series = purchase.next_series.as_ref().unwrap();
+    let series = purchase.next_sequence.as_ref().unwrap();
     let renewals = theater.seller.get(&format!("packages/{series}/renewals?limit=100")).await;
     let mut renewals = renewals["items"].as_array().unwrap().iter();
     assert_eq!(

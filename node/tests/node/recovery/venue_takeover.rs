@@ -172,9 +172,9 @@ impl BoxOfficeCluster {
         let path = format!("/v1/cluster/venues/{}/conflicts", self.on_sale.venue.partition());
         let look = async {
             loop {
-                let told = self.send_as_operator(node, "GET", &path, &Value::Null).await.json();
-                if is_so(&told) {
-                    return told;
+                let reported = self.send_as_operator(node, "GET", &path, &Value::Null).await.json();
+                if is_so(&reported) {
+                    return reported;
                 }
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
@@ -230,9 +230,9 @@ fn box_office_applied_index(app: &App) -> u64 {
     app.replica.context().replica(GroupId(BOX_OFFICE_NODE)).unwrap().status().applied_index
 }
 
-fn find_conflict<'t>(told: &'t Value, order: &GuestOrder) -> &'t Value {
-    let entries = told["conflicts"].as_array().unwrap();
-    entries.iter().find(|entry| entry["order"] == order.id.as_str()).unwrap_or_else(|| panic!("{told}"))
+fn find_conflict<'t>(reported: &'t Value, order: &GuestOrder) -> &'t Value {
+    let entries = reported["conflicts"].as_array().unwrap();
+    entries.iter().find(|entry| entry["order"] == order.id.as_str()).unwrap_or_else(|| panic!("{reported}"))
 }
 
 /// Orders placed at the box office while it is offline.
@@ -341,10 +341,10 @@ impl BoxOfficeCluster {
     /// Restarts the box office and returns the conflict report with its offline sales.
     async fn reconnect_box_office(&mut self) -> Value {
         self.trio.town.start(BOX_OFFICE_NODE).await;
-        let is_told = |told: &Value| {
+        let is_reported = |reported: &Value| {
             // The box office may also learn of the pending payment before it steps down. That order then ends
             // as `same`.
-            let entries = told["conflicts"].as_array().unwrap();
+            let entries = reported["conflicts"].as_array().unwrap();
             let end = |entry: &Value| entry["end"].as_str().unwrap_or("open").to_owned();
             let count = |wanted: &str| entries.iter().filter(|entry| end(entry) == wanted).count();
             let mut places = entries.iter().flat_map(|entry| entry["places"].as_array().unwrap());
@@ -356,11 +356,11 @@ impl BoxOfficeCluster {
                 && count("same") <= 1
                 && is_known
         };
-        let told = self.poll_conflicts(1, "the offline sales are listed", is_told).await;
-        let takeover = &told["takeover"];
-        assert_eq!((&takeover["state"], &takeover["open"]), (&json!("listed"), &json!(2)), "{told}");
+        let reported = self.poll_conflicts(1, "the offline sales are listed", is_reported).await;
+        let takeover = &reported["takeover"];
+        assert_eq!((&takeover["state"], &takeover["open"]), (&json!("listed"), &json!(2)), "{reported}");
         self.wait_for_finding(2, "conflicts").await;
-        told
+        reported
     }
 
     async fn post_verdict(&self, order: &GuestOrder, verdict: &str) -> TestResponse {
@@ -373,20 +373,20 @@ impl BoxOfficeCluster {
         let settle = format!("/v1/cluster/venues/{}/conflicts/settlement", self.on_sale.venue.partition());
         self.send_as_operator(1, "POST", &settle, &json!({})).await.assert_problem(409, "in-conflict");
         assert_eq!(self.post_verdict(&late.contested, "keep").await.status, 204);
-        let is_refused = |told: &Value| !find_conflict(told, &late.contested)["objection"].is_null();
-        let told = self.poll_conflicts(2, "keeping the contested seat is rejected", is_refused).await;
-        assert_eq!(find_conflict(&told, &late.contested)["verdict"], Value::Null, "{told}");
+        let is_refused = |reported: &Value| !find_conflict(reported, &late.contested)["objection"].is_null();
+        let reported = self.poll_conflicts(2, "keeping the contested seat is rejected", is_refused).await;
+        assert_eq!(find_conflict(&reported, &late.contested)["verdict"], Value::Null, "{reported}");
         assert_eq!(self.post_verdict(&late.contested, "refund").await.status, 204);
         self.post_verdict(known, "refund").await.assert_problem(404, "unknown-conflict");
         assert_eq!(self.post_verdict(&late.kept, "keep").await.status, 204);
         assert_eq!(self.post_verdict(&late.unpaid, "refund").await.status, 204);
-        self.poll_conflicts(1, "no order is in conflict", |told| told["takeover"]["open"] == 0).await;
+        self.poll_conflicts(1, "no order is in conflict", |reported| reported["takeover"]["open"] == 0).await;
         assert_eq!(
             self.send_as_operator(1, "POST", &settle, &json!({})).await.status,
             204,
             "settling acknowledges the conflicting rename"
         );
-        self.poll_conflicts(1, "the takeover is settled", |told| told["takeover"].is_null()).await;
+        self.poll_conflicts(1, "the takeover is settled", |reported| reported["takeover"].is_null()).await;
         self.send_as_operator(1, "POST", &settle, &json!({})).await.assert_problem(404, "unknown-conflict");
     }
 }
@@ -505,18 +505,22 @@ async fn assert_kept_or_refunded(mut fair: BoxOfficeCluster) {
     // The box office still has this customer, and must not bring them back.
     fair.erase_customer(&before, "earlymarker").await;
 
-    let told = fair.reconnect_box_office().await;
-    let of = find_conflict(&told, &late.contested);
+    let reported = fair.reconnect_box_office().await;
+    let of = find_conflict(&reported, &late.contested);
     assert_eq!(
         (&of["origin"], &of["status"], &of["email"], &of["places"][0]["there"], &of["places"][0]["order"]),
         (&json!("late"), &json!("booked"), &json!("guest-1@example.com"), &json!("booked"), &json!(there.id)),
         "{of}"
     );
-    assert_eq!(find_conflict(&told, &late.kept)["end"], "kept", "{told}");
+    assert_eq!(find_conflict(&reported, &late.kept)["end"], "kept", "{reported}");
     // The seat of the unpaid order is off sale while that order waits.
     fair.hold(1, 11).await.assert_problem(409, "seats-taken");
-    let renamed = &told["changes"][0];
-    assert_eq!((&renamed["kind"], &renamed["name"]), (&json!("venue"), &json!("Renamed Theater")), "{told}");
+    let renamed = &reported["changes"][0];
+    assert_eq!(
+        (&renamed["kind"], &renamed["name"]),
+        (&json!("venue"), &json!("Renamed Theater")),
+        "{reported}"
+    );
     assert_eq!(
         fair.get_order(BOX_OFFICE_NODE, &late.cancelled).await["status"],
         "cancelled",
@@ -609,7 +613,7 @@ async fn crashing_and_competing_coordinators_take_over_a_venue_once() {
     fair.buy(1, 4).await;
     // The replica was complete, so there are no conflicts and the box office drops the venue automatically.
     fair.trio.town.start(BOX_OFFICE_NODE).await;
-    fair.poll_conflicts(1, "the takeover is settled", |told| told["takeover"].is_null()).await;
+    fair.poll_conflicts(1, "the takeover is settled", |reported| reported["takeover"].is_null()).await;
     let audits = fair.trio.audit_ledgers().await;
     let tickets: Vec<_> = audits.iter().map(|(_group, report)| report.tickets_valid).collect();
     assert_eq!(tickets, [0, 5, 0]);
@@ -695,7 +699,7 @@ async fn permanently_lost_box_office_is_taken_over_and_removed() {
     let is_removed = |app: &App| app.replica.context().views.current().members().count() == 2;
     fair.trio.town.wait_until("the box office is removed", 1, is_removed).await;
     fair.run_cli(1, &settle).await;
-    fair.poll_conflicts(2, "the takeover is settled", |told| told["takeover"].is_null()).await;
+    fair.poll_conflicts(2, "the takeover is settled", |reported| reported["takeover"].is_null()).await;
     assert_eq!(fair.run_cli(2, &["conflicts"]).await, ExitCode::SUCCESS);
     fair.trio.close().await;
 }
@@ -741,16 +745,16 @@ async fn drill_simulates_a_takeover_and_changes_nothing() {
     let path = format!("/v1/cluster/venues/{}/drill", fair.on_sale.venue);
     // One of the two nodes runs the drill, and the other forwards the request to it.
     for node in [1, 2] {
-        let told = fair.send_as_operator(node, "POST", &path, &Value::Null).await.json();
+        let reported = fair.send_as_operator(node, "POST", &path, &Value::Null).await.json();
         assert_eq!(
-            [&told["failures"], &told["orders"], &told["tickets"]],
+            [&reported["failures"], &reported["orders"], &reported["tickets"]],
             [&json!([]), &json!(1), &json!(1)],
-            "{told}"
+            "{reported}"
         );
-        assert_eq!(told["plan"]["steps"][0]["kind"], "venue-taken-over", "{told}");
-        let ends = told["conflicts"].as_array().unwrap().iter();
+        assert_eq!(reported["plan"]["steps"][0]["kind"], "venue-taken-over", "{reported}");
+        let ends = reported["conflicts"].as_array().unwrap().iter();
         let ends: Value = ends.map(|order| json!([order["places"][0]["there"], order["end"]])).collect();
-        assert_eq!(ends, json!([["booked", "refunded"], ["free", "kept"]]), "{told}");
+        assert_eq!(ends, json!([["booked", "refunded"], ["free", "kept"]]), "{reported}");
     }
     assert_eq!(fair.run_cli(1, &["drill", "box-office-lost"]).await, ExitCode::SUCCESS);
     assert!(!fair.finding_codes(1).await.iter().any(|code| code == "sales-paused"));

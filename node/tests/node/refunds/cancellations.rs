@@ -52,9 +52,12 @@ impl<'s> Booking<'s> {
     async fn buy_at_till(show: &'s SalesFixture, tender: &str) -> Self {
         let selection = json!({"best_available": {"quantity": 2}});
         let sale = json!({"performance_id": show.performance, "selection": selection, "name": "Ada"});
-        let trade = json!({"sale": sale, "tender": tender, "note": "Example School"});
+        let till_transaction = json!({"sale": sale, "tender": tender, "note": "Example School"});
         let path = format!("/v1/tills/{}/trades", show.performance.office().till(1));
-        Self::new(show, expect_ok(&as_organizer(show, "POST", &path, trade).await)["booking"].take())
+        Self::new(
+            show,
+            expect_ok(&as_organizer(show, "POST", &path, till_transaction).await)["booking"].take(),
+        )
     }
 
     async fn post_as_buyer(&self, rest: &str, body: Value) -> TestResponse {
@@ -153,14 +156,16 @@ async fn only_the_seller_cancels_counter_tickets() {
         seller: String::new(),
         options: None,
     };
-    let trade = TillTransaction {
+    let till_transaction = TillTransaction {
         sale: Some(sale),
         back: None,
         tender: Tender::Cash { given: None },
         expected: None,
     };
     let office = shop.performance.office();
-    for operation in [Operation::Open("USD".parse().unwrap(), 0), Operation::Trade(Box::new(trade))] {
+    for operation in
+        [Operation::Open("USD".parse().unwrap(), 0), Operation::Transact(Box::new(till_transaction))]
+    {
         let job = DeviceJob::default();
         let permissions = ClerkPermissions::default();
         let ring = TillCommand::Ring { clerk: "Kim".to_owned(), operation, job, permissions };

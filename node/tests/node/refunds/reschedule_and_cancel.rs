@@ -69,10 +69,10 @@ async fn affected_orders_are_previewed_before_rescheduling_or_cancelling() {
     let silent = browser.submit(&preview, &at, &[("version", &version), ("reason", " ")]).await;
     assert_page(&silent, 422, "Cancel this performance");
     assert_eq!(invalid_fields(&silent), ["reason"]);
-    let told_off = [("version", version.as_str()), ("reason", "The soprano <i>lost</i> her voice 😷.")];
-    let off = browser.submit(&preview, &at, &told_off).await;
+    let rejected = [("version", version.as_str()), ("reason", "The soprano <i>lost</i> her voice 😷.")];
+    let off = browser.submit(&preview, &at, &rejected).await;
     assert_eq!(expect_redirect(&off), format!("{here}?done=cancelled"));
-    assert_eq!(expect_redirect(&browser.submit(&preview, &at, &told_off).await), off.header("location"));
+    assert_eq!(expect_redirect(&browser.submit(&preview, &at, &rejected).await), off.header("location"));
     let page = poll_page(&mut browser, &here, |page| {
         body_text(page).contains("data-testid=\"cancelled\" data-done=\"true\"")
     })

@@ -24,11 +24,11 @@ const TERMS: HoldTerms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
 async fn wait_for_report<F: Future<Output = Value>>(read: impl Fn() -> F, tickets: i64) -> Value {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
-        let told = read().await;
-        if told["uncounted_performances"] == 0 && told["currencies"][0]["tickets"] == tickets {
-            return told;
+        let reported = read().await;
+        if reported["uncounted_performances"] == 0 && reported["currencies"][0]["tickets"] == tickets {
+            return reported;
         }
-        assert!(Instant::now() < deadline, "timed out waiting for the report: {told}");
+        assert!(Instant::now() < deadline, "timed out waiting for the report: {reported}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
@@ -54,10 +54,10 @@ async fn sales_are_reported_immediately_by_day_event_and_type() {
     let path = format!("/v1/bookings/{}/cancellation", order["id"].as_str().unwrap());
     let given_back = show.post(&path, &own, &reason).await;
     assert!(given_back.status.is_success(), "{given_back:?}");
-    let told = read(&format!("?event={}&currency=usd", show.event)).await.json();
-    let dollars = &told["currencies"][0];
+    let reported = read(&format!("?event={}&currency=usd", show.event)).await.json();
+    let dollars = &reported["currencies"][0];
     let figures = ["tickets", "tickets_cancelled", "sold", "refunded", "net"].map(|name| &dollars[name]);
-    assert_eq!(figures, [3, 1, 13_500, 4_500, 9_000], "{told}");
+    assert_eq!(figures, [3, 1, 13_500, 4_500, 9_000], "{reported}");
     assert_eq!(dollars["days"].as_array().unwrap().len(), 1);
     assert_eq!(dollars["days"][0]["sold"], 13_500);
     assert_eq!(dollars["events"][0]["id"], show.event.to_string());
@@ -65,9 +65,9 @@ async fn sales_are_reported_immediately_by_day_event_and_type() {
         dollars["types"],
         json!([{"category": "BEST", "concession": "adult", "tickets": 2, "amount": 9_000}])
     );
-    let holds = &told["conversion"]["holds"];
-    let bought = &told["conversion"]["bought"];
-    assert!(holds.as_u64() > bought.as_u64(), "{told}");
+    let holds = &reported["conversion"]["holds"];
+    let bought = &reported["conversion"]["bought"];
+    assert!(holds.as_u64() > bought.as_u64(), "{reported}");
 
     // Views by browsers are counted; those by crawlers and scripts are not.
     let person = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
@@ -184,22 +184,22 @@ async fn all_nodes_report_the_same_sales_after_a_venue_move() {
         let booked = trio.send(2, "POST", "/v1/bookings", &body).await;
         assert_eq!(booked.status, 201, "{booked:?}");
     };
-    let told_by = async |node: u64, tickets: i64| {
+    let reported_by = async |node: u64, tickets: i64| {
         let read = || async { trio.send(node, "GET", "/v1/analytics", &Value::Null).await.json() };
         wait_for_report(read, tickets).await
     };
     buy(0).await;
-    let first = told_by(1, 1).await;
+    let first = reported_by(1, 1).await;
     for node in 2..=3 {
-        assert_eq!(told_by(node, 1).await, first);
+        assert_eq!(reported_by(node, 1).await, first);
     }
     trio.move_venue(&on_sale, 2).await;
     for node in 1..=3 {
-        assert_eq!(told_by(node, 1).await, first, "sales totals move with the venue");
+        assert_eq!(reported_by(node, 1).await, first, "sales totals move with the venue");
         assert_eq!(trio.count_matches(node, "Ada").await, 1);
     }
     buy(1).await;
-    let second = told_by(1, 2).await;
+    let second = reported_by(1, 2).await;
     assert_eq!(second["currencies"][0]["sold"], 9_000);
     // The audits compare the totals with the orders.
     trio.audit_ledgers().await;

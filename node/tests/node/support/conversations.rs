@@ -113,8 +113,8 @@ async fn guest_gets_the_answer_by_email_and_replies_from_any_browser() {
     assert_eq!(helper.submit(&late, &at, &[("do", "close"), ("seen", "4")]).await.status, 303);
     let closed = other.get(&format!("/conversations/{id}")).await;
     assert!(body_text(&closed).contains("data-status=\"closed\""));
-    let letters = catcher.messages().iter().filter(|letter| letter.subject.contains("question")).count();
-    assert_eq!(letters, 2, "notes and the requester's own messages are not e-mailed");
+    let emails = catcher.messages().iter().filter(|email| email.subject.contains("question")).count();
+    assert_eq!(emails, 2, "notes and the requester's own messages are not e-mailed");
 
     // A guest has no account whose deletion would remove the conversation, so an operator removes it.
     assert_eq!(helper.submit(&late, &at, &[("do", "remove")]).await.status, 403);
@@ -313,8 +313,7 @@ async fn help_center_shows_the_users_own_bookings() {
     let sent = ann.submit(&page, &format!("/bookings/{order}/letters"), &[]).await;
     assert!(body_text(&ann.follow(&sent).await).contains("data-testid=\"tickets-sent\""));
     let comes = async {
-        while catcher.messages().iter().filter(|letter| letter.subject.starts_with("Your tickets")).count()
-            < 2
+        while catcher.messages().iter().filter(|email| email.subject.starts_with("Your tickets")).count() < 2
         {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }

@@ -69,7 +69,7 @@ async fn monitoring_endpoints_report_health_and_metrics() {
         "marquee_refusals_total{code=\"not-found\"} 1",
         "marquee_answers_total{status=\"4xx\"} 1",
     ] {
-        assert!(text.lines().any(|told| told == line), "{line}: {text}");
+        assert!(text.lines().any(|reported| reported == line), "{line}: {text}");
     }
     let free = text.lines().find_map(|line| line.strip_prefix("marquee_disk_free_bytes ")).unwrap();
     assert!(status == 200 && free.parse::<u64>().unwrap() > 0);

@@ -35,8 +35,8 @@ fn distinct_sentences(of: &str, unlike: &str) -> Vec<String> {
         lines
     };
     let others = read(unlike);
-    let is_told = |said: &String| said.contains(' ') && said.len() > 8 && !said.contains(['{', '[']);
-    read(of).into_iter().filter(is_told).filter(|said| !others.contains(said)).collect()
+    let is_reported = |said: &String| said.contains(' ') && said.len() > 8 && !said.contains(['{', '[']);
+    read(of).into_iter().filter(is_reported).filter(|said| !others.contains(said)).collect()
 }
 
 /// Asserts that a page is in German and contains no English sentence.

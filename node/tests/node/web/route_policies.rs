@@ -49,7 +49,7 @@ fn purchases_till_sales_and_scans_are_not_audited() {
         &routes::BOOKINGS,
         &routes::PAGE_HOLD,
         &routes::PAGE_CHECKOUT_POST,
-        &routes::TILL_TRADES,
+        &routes::TILL_TRANSACTIONS,
         &routes::CHECKINS,
     ] {
         assert_eq!(route.policy().auditing, Auditing::Off, "{route:?}");

@@ -111,9 +111,9 @@ fn render_table(routes: &[&Route]) -> String {
 fn footnote(route: &Route) -> &'static str {
     match (route.rate, route.body) {
         (RateLimitClass::Guess, _) => " ¹",
-        (RateLimitClass::Usual, BodyLimit::Large) => " ²",
-        (RateLimitClass::Usual, BodyLimit::Photo) => " ³",
-        (RateLimitClass::Usual, BodyLimit::Small) => "",
+        (RateLimitClass::Default, BodyLimit::Large) => " ²",
+        (RateLimitClass::Default, BodyLimit::Photo) => " ³",
+        (RateLimitClass::Default, BodyLimit::Small) => "",
     }
 }
 

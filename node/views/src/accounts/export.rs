@@ -64,7 +64,8 @@ pub struct AccountExport {
     /// Registered webhook endpoints.
     webhook_endpoints: Vec<EndpointBody>,
     /// E-mail preferences.
-    letters: EmailPreferencesBody,
+    #[serde(rename = "letters")]
+    emails: EmailPreferencesBody,
     /// The sellers whose optional e-mails you have stopped. Empty until your e-mail address is confirmed.
     seller_opt_outs: Vec<SellerOptOutBody>,
     /// SMS, push and reminder preferences.
@@ -193,7 +194,7 @@ enum ExportItem {
     Bought(OrderWithReceipt, Arc<RemoteRecords>, bool),
     BeginsTickets,
     /// An order with tickets transferred to the account, and whether it is the first such order.
-    Given(OrderWithReceipt, Arc<RemoteRecords>, bool),
+    Received(OrderWithReceipt, Arc<RemoteRecords>, bool),
     BeginsConversations,
     /// A conversation, and whether it is the first one.
     Conversation(Box<ExportedConversation>, bool),
@@ -210,7 +211,7 @@ impl ExportItem {
                 piece.push_str(&to_json(&render_booking(app, by, booking, records)?)?);
             }
             Self::BeginsTickets => piece.push_str(TICKETS_START_JSON),
-            Self::Given(booking, records, is_first) => {
+            Self::Received(booking, records, is_first) => {
                 for (nth, ticket) in
                     render_received_tickets(app, &booking.order, records, by)?.iter().enumerate()
                 {
@@ -279,7 +280,7 @@ fn render_account_data(app: &App, by: &VerifiedClaims, data: AccountData) -> Res
             .map(|message| ScheduledMessageBody::new(&catalog, message, app.now_ms()))
             .collect(),
         webhook_endpoints: data.endpoints.into_iter().map(EndpointBody::from).collect(),
-        letters: data.opt_outs.into(),
+        emails: data.opt_outs.into(),
         seller_opt_outs: data
             .seller_opt_outs
             .into_iter()
@@ -322,7 +323,7 @@ fn stream_orders(
     start: Option<OrderCursor>,
     unavailable: UnavailableOrders,
 ) -> impl Stream<Item = Result<Vec<ExportItem>, Problem>> + Send + 'static {
-    let item = if filter == OrderFilter::Bought { ExportItem::Bought } else { ExportItem::Given };
+    let item = if filter == OrderFilter::Bought { ExportItem::Bought } else { ExportItem::Received };
     stream::try_unfold((context, start, unavailable), move |(context, cursor, unavailable)| async move {
         let Some(OrderCursor { before, is_first }) = cursor else { return Ok(None) };
         let mut page = export::next_orders(&context, filter, before).await?;

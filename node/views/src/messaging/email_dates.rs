@@ -59,7 +59,7 @@ impl EmailDates {
         if purpose == DatesPurpose::Visit && !details.venue.facts.address.is_empty() {
             dates.footer.push(format_street_address(&details.venue.facts));
         }
-        let shared_seats = usual_seats(&dated).filter(|_seats| purpose != DatesPurpose::Cancellation);
+        let shared_seats = common_seats(&dated).filter(|_seats| purpose != DatesPurpose::Cancellation);
         if let Some(seats) = shared_seats {
             dates.header.push(texts.t("email-your-seats").into_owned());
             dates.header.extend(count_seats(seats));
@@ -146,7 +146,7 @@ pub(super) fn format_date(texts: Texts, item: &PurchaseItem) -> Option<String> {
 }
 
 /// Returns the seats that more than half of several dates have.
-fn usual_seats<'i>(dated: &[&'i PurchaseItem]) -> Option<&'i [String]> {
+fn common_seats<'i>(dated: &[&'i PurchaseItem]) -> Option<&'i [String]> {
     dated.iter().copied().map(|item| item.seats.as_slice()).find(|seats| {
         let count = dated.iter().filter(|item| item.seats == *seats).count();
         !seats.is_empty() && count > 1 && count * 2 > dated.len()

@@ -187,7 +187,7 @@ impl EmailComposer for MessageComposer {
                 }
             }
         };
-        let letter = async move {
+        let email = async move {
             let Some((words, attachments)) = composed.await? else { return Ok(None) };
             let draft = &message.draft;
             let (email, sender_name) = self.render_email(draft.id, &draft.to, words, attachments)?;
@@ -197,7 +197,7 @@ impl EmailComposer for MessageComposer {
                 sender_name,
             )))
         };
-        async move { letter.await.map_err(|problem| compose_error(&problem)) }.boxed()
+        async move { email.await.map_err(|problem| compose_error(&problem)) }.boxed()
     }
 
     fn compose_direct<'m>(
@@ -526,7 +526,7 @@ impl MessageComposer {
             let words = std::iter::once(purchase.title).chain(date).collect::<Vec<_>>().join(", ");
             links.push(EmailListItem { words, link: Some(self.booking_url(order)) });
         }
-        for (index, _gift) in tickets_transferred_to(order, to) {
+        for (index, _transferred) in tickets_transferred_to(order, to) {
             let Some(own) = describe(vec![order.clone()]) else { break };
             let words = format_item(texts, own.leading_item());
             links.push(EmailListItem { words, link: self.transferred_ticket_url(order, index) });

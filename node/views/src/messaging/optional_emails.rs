@@ -129,10 +129,10 @@ impl MessageComposer {
         let title = texts.with(key, "title", &page_context.showing.event.facts.title);
         page_context.view.fetch_attendees(&self.0).await?;
         let order = &page_context.view.leading_item().order;
-        let given = held.given.and_then(|index| order.tickets.get(usize::from(index)));
-        let holder = given.map_or_else(|| Some(buyer_credentials(order)), holder_credentials);
+        let transferred = held.transferred.and_then(|index| order.tickets.get(usize::from(index)));
+        let holder = transferred.map_or_else(|| Some(buyer_credentials(order)), holder_credentials);
         let Some(holder) = holder else { return Ok(None) };
-        let tickets = self.embedded_tickets(texts, &page_context.view, &holder, held.given).await?;
+        let tickets = self.embedded_tickets(texts, &page_context.view, &holder, held.transferred).await?;
         Ok(Some(EmailContent {
             paragraphs: vec![texts.t("letter-reminder-words").into_owned()],
             starts_with_dates: true,
@@ -257,10 +257,10 @@ impl MessageComposer {
         let unknown = || Problem::not_found("order");
         let order = self.fetch_order_for(draft, held.order).await?;
         let showing = self.0.selling.performance_details_or_draft(order.performance).ok_or_else(unknown)?;
-        let is_theirs = |(index, ticket): &(usize, &Ticket)| match held.given {
+        let is_theirs = |(index, ticket): &(usize, &Ticket)| match held.transferred {
             None if to_buyer => has_email(&order.buyer, to),
-            Some(given) => *index == usize::from(given),
-            None => ticket.gift.is_none(),
+            Some(transferred) => *index == usize::from(transferred),
+            None => ticket.transferred.is_none(),
         };
         // The ticket may have been transferred while the e-mail was queued. Only its current holder may
         // receive the link that grants access to it.
@@ -280,17 +280,17 @@ impl MessageComposer {
     }
 
     fn holder_url(&self, order: &Order, held: &HeldTickets) -> String {
-        let given = held.given.and_then(|index| self.transferred_ticket_url(order, index));
-        given.unwrap_or_else(|| self.booking_url(order))
+        let transferred = held.transferred.and_then(|index| self.transferred_ticket_url(order, index));
+        transferred.unwrap_or_else(|| self.booking_url(order))
     }
 
     /// Returns the URL of a transferred ticket for its recipient, or `None` if it was not transferred.
     pub(crate) fn transferred_ticket_url(&self, order: &Order, index: u8) -> Option<String> {
-        let gift = order.tickets.get(usize::from(index))?.gift.as_ref()?;
+        let transferred = order.tickets.get(usize::from(index))?.transferred.as_ref()?;
         let page = format!("{}/tickets/{}", self.0.shop_url(), order.id.ticket(index));
-        Some(match gift.holder.account {
+        Some(match transferred.holder.account {
             Some(_account) => page,
-            None => format!("{page}?key={}", guest_tokens::encode(gift.secret)),
+            None => format!("{page}?key={}", guest_tokens::encode(transferred.secret)),
         })
     }
 }

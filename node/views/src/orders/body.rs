@@ -238,14 +238,16 @@ pub struct TicketBody {
     /// The seat's barcode for all performances of its fixed series, if it admits to this one. It needs the same access
     /// as `code`, and lists that span venues may omit it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    series_barcode: Option<String>,
+    #[serde(rename = "series_barcode")]
+    subscription_barcode: Option<String>,
     /// The name that was entered for this ticket. Omitted if there is none; the ticket then shows its holder's name.
     #[serde(skip_serializing_if = "Option::is_none")]
     attendee: Option<String>,
     /// The ticket holder, if not the buyer.
     holder: Option<TicketHolderBody>,
     /// Name of the person who transferred the ticket to its holder.
-    given_by: Option<String>,
+    #[serde(rename = "given_by")]
+    transferred_by: Option<String>,
     /// The pending transfer. Visible to its sender, its recipient, the seller and support.
     offer: Option<PendingTransferBody>,
 }
@@ -488,10 +490,10 @@ impl<'a> OrderRenderer<'a> {
         let derived = view.ticket(index.into(), performance, &self.map, Some(door));
         let role = self.app.selling.ticket_role(order, index, credentials);
         let code = self.app.selling.ticket_code(order, index, performance, credentials);
-        let series_barcode = code
+        let subscription_barcode = code
             .as_ref()
             .filter(|_code| order.is_package())
-            .and_then(|_code| self.app.selling.series_barcode(order, index).ok()?);
+            .and_then(|_code| self.app.selling.subscription_barcode(order, index).ok()?);
         TicketBody {
             id: order.id.ticket(index),
             // The API reports an exchanged ticket as canceled.
@@ -511,17 +513,17 @@ impl<'a> OrderRenderer<'a> {
             concession: derived.concession.to_owned(),
             price: MoneyBody::new(place.price, order.currency),
             code,
-            series_barcode,
+            subscription_barcode,
             attendee: attendees
                 .get(index.into())
                 .filter(|_name| role != Some(TicketRole::Invited))
                 .map(str::to_owned),
-            given_by: ticket.gift.as_ref().map(|gift| gift.from.name.clone()),
-            holder: ticket.gift.as_ref().map(|gift| TicketHolderBody {
-                name: gift.holder.name.clone(),
+            transferred_by: ticket.transferred.as_ref().map(|transferred| transferred.from.name.clone()),
+            holder: ticket.transferred.as_ref().map(|transferred| TicketHolderBody {
+                name: transferred.holder.name.clone(),
                 email: role
                     .is_some_and(TicketRole::may_see_email_addresses)
-                    .then(|| gift.holder.email.clone()),
+                    .then(|| transferred.holder.email.clone()),
             }),
             offer: role.and_then(|role| render_pending_transfer(order, index, ticket, role)),
         }
@@ -581,10 +583,10 @@ fn render_refunds(order: &Order, is_for_seller: bool) -> Vec<RefundBody> {
 
 fn render_remarks(order: &Order) -> Vec<OrderRemarkBody> {
     let remarks = order.remarks().filter(|(_at_ms, remark)| {
-        matches!(remark.deed, OrderAction::Cancelled { .. } | OrderAction::BuyerChanged { .. })
+        matches!(remark.action, OrderAction::Cancelled { .. } | OrderAction::BuyerChanged { .. })
     });
     let remarks = remarks.map(|(at_ms, remark)| OrderRemarkBody {
-        what: action_name(remark.deed),
+        what: action_name(remark.action),
         reason: remark.reason.clone(),
         at: format_timestamp(at_ms),
         by: remark.by,

@@ -98,10 +98,10 @@ impl HistoryEntryBody {
 
     pub fn from_remark(order: &Order, at_ms: u64, remark: &AuditRemark) -> Self {
         let actor = ActorBody::from_stored(remark.actor.as_ref(), remark.by);
-        let mut entry = Self::new(at_ms, action_name(remark.deed), actor);
+        let mut entry = Self::new(at_ms, action_name(remark.action), actor);
         entry.reason = non_empty(&remark.reason);
         let money = |amount| Some(MoneyBody::new(amount, order.currency));
-        match remark.deed {
+        match remark.action {
             OrderAction::Sold => entry.amount = money(order.total),
             OrderAction::PaidOut(amount)
             | OrderAction::InvoicePaid(amount)

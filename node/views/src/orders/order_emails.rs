@@ -257,7 +257,11 @@ impl OrderEmailContext<'_> {
     }
 
     fn transfer_sender_name(&self, ticket: u8) -> String {
-        let giver = self.order.tickets.get(usize::from(ticket)).map(|given| &self.order.holder(given).name);
+        let giver = self
+            .order
+            .tickets
+            .get(usize::from(ticket))
+            .map(|transferred| &self.order.holder(transferred).name);
         giver
             .filter(|name| is_plain_name(name))
             .map_or_else(|| self.texts.t("somebody").into_owned(), Clone::clone)

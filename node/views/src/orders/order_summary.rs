@@ -163,7 +163,7 @@ pub fn format_percent(texts: Texts, percent: Percent) -> String {
 /// Returns an order's lines as its buyer sees them: complimentary tickets cost nothing instead of being discounted.
 pub(crate) fn shown_lines(order: &Order) -> Vec<OrderLine> {
     let mut lines = order.lines().to_vec();
-    for line in lines.iter_mut().filter(|_line| order.is_given_away()) {
+    for line in lines.iter_mut().filter(|_line| order.is_complimentary()) {
         line.list_price = line.amount();
         line.discount = 0;
     }

@@ -14,7 +14,7 @@ use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::purchases::before_seat_moves;
 use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::orders::view::OrderView;
-use marquee_services::packages::queries::SeriesBarcodesQuery;
+use marquee_services::packages::queries::SubscriptionBarcodesQuery;
 use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::partition::Partition;
@@ -97,7 +97,7 @@ pub struct PurchaseTicket {
     /// The content of the QR code.
     pub code: String,
     /// Whether the code is a seat's barcode for a whole series.
-    pub is_series: bool,
+    pub is_fixed: bool,
     /// The ticket's index, which is the same in each of its items.
     pub index: u8,
     /// The positions of the [items](PurchaseDetails::items) to which the code admits, ascending. Never empty.
@@ -224,8 +224,8 @@ impl PurchaseDetails {
         app: &App,
         credentials: &dyn Fn(&Order) -> CallerCredentials,
     ) -> Result<Vec<PurchaseTicket>, Problem> {
-        let series = match self.series_query() {
-            Some(query) => app.selling.series_barcodes(query)?,
+        let series = match self.subscription_query() {
+            Some(query) => app.selling.subscription_barcodes(query)?,
             None => Vec::new(),
         };
         Ok(self.tickets_with(app, credentials, &series))
@@ -242,7 +242,7 @@ impl PurchaseDetails {
         caller: &CallerCredentials,
     ) -> Result<Vec<PurchaseTicket>, Problem> {
         let venue = Partition::Venue(self.id.partition());
-        let series = match self.series_query() {
+        let series = match self.subscription_query() {
             Some(query) => app.replica.context().query_owner(app.replica.id(), venue, query).await?,
             None => Vec::new(),
         };
@@ -253,7 +253,7 @@ impl PurchaseDetails {
     /// States what a series barcode admits to, and names the season ticket's coming performances that it does not cover.
     /// `covered` are the positions of its [items](PurchaseTicket::items).
     #[must_use]
-    pub fn series_scope(&self, texts: Texts, covered: &[usize]) -> String {
+    pub fn subscription_scope(&self, texts: Texts, covered: &[usize]) -> String {
         // An exchange of another seat adds a second item for the same performance.
         let mut listed: Vec<_> =
             covered.iter().map(|position| self.items[*position].order.performance).collect();
@@ -273,10 +273,10 @@ impl PurchaseDetails {
         }
     }
 
-    fn series_query(&self) -> Option<SeriesBarcodesQuery> {
+    fn subscription_query(&self) -> Option<SubscriptionBarcodesQuery> {
         let in_packages = self.items.iter().filter(|item| item.kind.is_in_package());
         let orders: Vec<OrderId> = in_packages.map(|item| item.order.id).collect();
-        (!orders.is_empty()).then(|| SeriesBarcodesQuery::new(orders))
+        (!orders.is_empty()).then(|| SubscriptionBarcodesQuery::new(orders))
     }
 
     fn tickets_with(
@@ -299,7 +299,7 @@ impl PurchaseDetails {
                     Some(ticket) => ticket.items.push(position),
                     None => tickets.push(PurchaseTicket {
                         code,
-                        is_series: barcode.is_some(),
+                        is_fixed: barcode.is_some(),
                         index,
                         items: vec![position],
                     }),
@@ -336,7 +336,7 @@ impl PurchaseItem {
     pub fn state_text(&self, texts: Texts) -> Cow<'static, str> {
         texts.t(match self.state {
             ItemState::Valid => "order-booked",
-            ItemState::Unpaid if self.order.status == OrderStatus::Lapsed => "order-lapsed",
+            ItemState::Unpaid if self.order.status == OrderStatus::Expired => "order-lapsed",
             ItemState::Unpaid => "order-awaiting-payment",
             ItemState::Past => "purchase-item-past",
             ItemState::Failed if self.order.status == OrderStatus::Unfulfilled => "order-unfulfilled",
@@ -408,7 +408,7 @@ impl ItemState {
         let schedule = &details.performance.schedule;
         let is_performance_canceled = details.performance.status == PerformanceStatus::Cancelled;
         match order.status {
-            OrderStatus::AwaitingPayment | OrderStatus::Lapsed => Self::Unpaid,
+            OrderStatus::AwaitingPayment | OrderStatus::Expired => Self::Unpaid,
             OrderStatus::Declined | OrderStatus::Unfulfilled => Self::Failed,
             OrderStatus::Cancelled if OrderView::new(order).is_exchanged => Self::Exchanged,
             OrderStatus::Booked | OrderStatus::Cancelled if is_performance_canceled => {

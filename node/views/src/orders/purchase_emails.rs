@@ -149,7 +149,7 @@ impl MessageComposer {
         about.fetch_attendees(&self.0).await?;
         for item in &mut about.items {
             for ((index, ticket), seat) in item.order.valid_tickets().zip(&mut item.seats) {
-                if ticket.gift.is_some() {
+                if ticket.transferred.is_some() {
                     *seat = texts.with("email-seat-transferred", "seat", &*seat);
                 } else if let Some(attendee) = item.attendees.get(index) {
                     *seat = format!("{seat} · {attendee}");
@@ -239,7 +239,7 @@ impl MessageComposer {
             return;
         }
         // A buyer who transferred all tickets cannot confirm attendance for the recipients.
-        if order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none()) {
+        if order.valid_tickets().any(|(_index, ticket)| ticket.transferred.is_none()) {
             let page = format!("{}#moved", self.booking_url(order));
             content.action = Some((texts.t("will-come").into_owned(), page));
         }
@@ -358,7 +358,7 @@ impl PurchaseNotice {
         let others = self.purchase.items.iter().filter(|item| {
             item.state == ItemState::Valid
                 && item.date.is_some()
-                && item.order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none())
+                && item.order.valid_tickets().any(|(_index, ticket)| ticket.transferred.is_none())
                 && !has_blocked_tickets(&item.order)
                 && self.about.items.iter().all(|changed| changed.order.performance != item.order.performance)
         });

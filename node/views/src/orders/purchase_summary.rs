@@ -271,7 +271,7 @@ impl Movement {
         for (_at_ms, remark) in order.remarks().filter(|(remarked_ms, _remark)| *remarked_ms == at_ms) {
             if matches!(remark.actor, Some(Actor::Clerk { .. })) {
                 movement.method = "purchase-at-till";
-            } else if amount < 0 && remark.deed == OrderAction::InvoicePaid(amount) {
+            } else if amount < 0 && remark.action == OrderAction::InvoicePaid(amount) {
                 movement.kind = "purchase-reversal";
             }
         }

@@ -179,7 +179,7 @@ impl EmailArtwork {
     pub(crate) fn select(app: &App, texts: Texts, showing: &PerformanceDetails) -> Option<Self> {
         let origin = app.shop_url();
         let event = &showing.event;
-        let with_role = |role: ImageRole| event.showcase.pictures.iter().find(|image| image.role == role);
+        let with_role = |role: ImageRole| event.showcase.images.iter().find(|image| image.role == role);
         let Some(image) = with_role(ImageRole::Poster).or_else(|| with_role(ImageRole::Hero)) else {
             let url = format!("{origin}/events/{}/picture.png", event.id);
             let preview = Self { url, alt: event.facts.title.clone(), width: BANNER_WIDTH };

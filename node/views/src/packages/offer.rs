@@ -71,7 +71,7 @@ pub fn highest_order_fees<'d>(
     (!shown.is_empty()).then(|| shown.join("; "))
 }
 
-pub struct KeptSeat {
+pub struct ReservedSeat {
     pub label: String,
     /// None is chosen if the seat could not be kept.
     pub types: Vec<TypeOption>,
@@ -108,7 +108,7 @@ impl RenewalOffer {
         )
     }
 
-    pub fn seats(&self, app: &App, texts: Texts) -> Result<Vec<KeptSeat>, Problem> {
+    pub fn seats(&self, app: &App, texts: Texts) -> Result<Vec<ReservedSeat>, Problem> {
         let offer = &self.package.offer;
         let hall = app.selling.seat_map(&self.package.dates[0].performance)?;
         let mut seats = Vec::new();
@@ -135,7 +135,7 @@ impl RenewalOffer {
                 amount: price.amount,
                 is_chosen: is_kept && index == chosen,
             });
-            seats.push(KeptSeat {
+            seats.push(ReservedSeat {
                 label: format_seat_with_kind(texts, &hall, *place),
                 types: types.collect(),
             });

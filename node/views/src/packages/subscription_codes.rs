@@ -6,7 +6,7 @@ use marquee_ledger::Order;
 use marquee_print::ticket::PrintableBooking;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_services::packages::queries::SeriesBarcodesQuery;
+use marquee_services::packages::queries::SubscriptionBarcodesQuery;
 use marquee_services::problem::Problem;
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
@@ -16,7 +16,7 @@ use crate::orders::purchase_details::PurchaseDetails;
 use crate::tickets::pdf::build_ticket_sheet;
 
 /// A seat of a series.
-pub(crate) struct SeriesCode {
+pub(crate) struct SubscriptionCode {
     /// The package's name.
     pub name: String,
     /// The content of the QR code.
@@ -32,17 +32,20 @@ pub(crate) struct SeriesCode {
 /// # Errors
 /// If the venue's group does not respond.
 #[compile_once]
-pub(crate) async fn series_codes(
+pub(crate) async fn subscription_codes(
     app: &App,
     orders: &[Order],
     asker: &CallerCredentials,
-) -> Result<Vec<SeriesCode>, Problem> {
-    let mut codes: Vec<SeriesCode> = Vec::new();
+) -> Result<Vec<SubscriptionCode>, Problem> {
+    let mut codes: Vec<SubscriptionCode> = Vec::new();
     let ids: Vec<_> =
         orders.iter().filter(|order| order.kind().is_in_package()).map(|order| order.id).collect();
     let Some(venue) = ids.first().map(|id| Partition::Venue(id.partition())) else { return Ok(codes) };
-    let barcodes =
-        app.replica.context().query_owner(app.replica.id(), venue, SeriesBarcodesQuery::new(ids)).await?;
+    let barcodes = app
+        .replica
+        .context()
+        .query_owner(app.replica.id(), venue, SubscriptionBarcodesQuery::new(ids))
+        .await?;
     for (id, index, barcode) in barcodes {
         let Some(position) = orders.iter().position(|order| order.id == id) else { continue };
         let order = &orders[position];
@@ -54,13 +57,13 @@ pub(crate) async fn series_codes(
         if let Some(code) = codes.iter_mut().find(|code| code.barcode == barcode) {
             code.orders.push(position);
         } else if let Some(name) = order.package_name() {
-            codes.push(SeriesCode { name: name.to_owned(), barcode, index, orders: vec![position] });
+            codes.push(SubscriptionCode { name: name.to_owned(), barcode, index, orders: vec![position] });
         }
     }
     Ok(codes)
 }
 
-impl SeriesCode {
+impl SubscriptionCode {
     /// Builds a ticket that names the series instead of a performance.
     pub(crate) fn build_sheet(
         &self,
@@ -85,7 +88,7 @@ impl SeriesCode {
         let position =
             |order: &usize| purchase.items.iter().position(|item| item.order.id == orders[*order].id);
         let covered: Vec<usize> = self.orders.iter().filter_map(position).collect();
-        sheet.when = purchase.series_scope(texts, &covered);
+        sheet.when = purchase.subscription_scope(texts, &covered);
         sheet.when_more = texts.t("season-code-printed").into_owned();
         sheet.terms = ["season-code-terms", "season-terms", "printed-fold-hint"]
             .map(|key| texts.t(pass_key(key, purchase.is_pass())).into_owned())

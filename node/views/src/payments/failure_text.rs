@@ -13,7 +13,7 @@ use marquee_texts::Texts;
 pub const fn has_failed_payment(order: &Order) -> bool {
     matches!(
         (&order.status, &order.payment),
-        (OrderStatus::Declined, _) | (OrderStatus::Lapsed, PaymentStatus::Declined { .. })
+        (OrderStatus::Declined, _) | (OrderStatus::Expired, PaymentStatus::Declined { .. })
     )
 }
 

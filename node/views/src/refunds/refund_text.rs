@@ -90,7 +90,7 @@ pub(super) fn describe_refund_with_amount(
     // Below feature level 9, an invoice was recorded as paid whether or not it was.
     let may_be_unpaid = order.choice.method == INVOICE_METHOD && order.sold_by().is_none();
     let is_paid_at_till = order.remarks().any(|(_at_ms, remark)| {
-        remark.deed == OrderAction::RefundPaidOtherwise(id)
+        remark.action == OrderAction::RefundPaidOtherwise(id)
             && matches!(remark.actor, Some(Actor::Clerk { .. }))
     });
     let key = match &refund.status {

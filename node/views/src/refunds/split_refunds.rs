@@ -131,7 +131,7 @@ fn other_refunds<'o>(order: &Order, own: Option<&Refund>, orders: &'o [Order]) -
         let remark = posting.remark.as_ref().filter(|remark| {
             matches!(remark.actor, Some(Actor::Buyer | Actor::Account(_) | Actor::System))
         })?;
-        let OrderAction::RefundedThrough { order: id, amount } = remark.deed else { return None };
+        let OrderAction::RefundedThrough { order: id, amount } = remark.action else { return None };
         let payer = orders.iter().find(|payer| payer.id == id && payer.buyer.email == order.buyer.email)?;
         let (index, refund) = (0..=u16::MAX).zip(&payer.refunds).find(|(index, refund)| {
             (refund.requested_at_ms, refund.amount) == (at_ms, amount) && !listed.contains(&(id, *index))
@@ -145,6 +145,6 @@ fn other_refunds<'o>(order: &Order, own: Option<&Refund>, orders: &'o [Order]) -
 
 fn cancellation_times(order: &Order) -> Vec<u64> {
     let remarks =
-        order.remarks().filter(|(_at_ms, remark)| matches!(remark.deed, OrderAction::Cancelled { .. }));
+        order.remarks().filter(|(_at_ms, remark)| matches!(remark.action, OrderAction::Cancelled { .. }));
     remarks.map(|(at_ms, _remark)| at_ms).collect()
 }

@@ -42,7 +42,7 @@ pub(crate) fn describe_exchange_refunds(
 ) -> Vec<String> {
     let Some(replaced) = order.replacement().map(|replacement| replacement.order) else { return Vec::new() };
     let exchange =
-        order.remarks().find(|(_at_ms, remark)| remark.deed == OrderAction::ExchangedFrom(replaced));
+        order.remarks().find(|(_at_ms, remark)| remark.action == OrderAction::ExchangedFrom(replaced));
     let Some((at_ms, _remark)) = exchange else { return Vec::new() };
     let mut refunds = Vec::new();
     for payer in &state.orders {

@@ -39,7 +39,7 @@ async fn pass_images(app: &App, brand: &Branding) -> Option<Vec<(&'static str, V
     let logo = brand.logo.as_ref()?;
     let mut images = Vec::new();
     for (name, size) in AppleWalletClient::image_sizes(logo.width, logo.height) {
-        let png = app.pictures.renditions.logo_png(logo, size).await?;
+        let png = app.images.renditions.logo_png(logo, size).await?;
         images.push((name, png.to_vec()));
     }
     Some(images)

@@ -39,7 +39,7 @@ impl MessageComposer {
         if codes.len() > EMBEDDED_TICKETS_MAX {
             return Ok(Vec::new());
         }
-        codes.sort_by_key(|code| !code.is_series);
+        codes.sort_by_key(|code| !code.is_fixed);
         let mut tickets = Vec::new();
         for code in codes {
             let item = &view.items[code.items[0]];
@@ -49,8 +49,8 @@ impl MessageComposer {
             let line = format_line_item(texts, &hall, &details.performance.sale, &ticket.place);
             let performance = if view.items.len() == 1 {
                 String::new()
-            } else if code.is_series {
-                view.series_scope(texts, &code.items)
+            } else if code.is_fixed {
+                view.subscription_scope(texts, &code.items)
             } else {
                 format_item(texts, item)
             };

@@ -150,7 +150,7 @@ async fn render_on_paper(
     let records = RemoteRecords::fetch(&app.replica, &ids).await?;
     let mut sheets = Vec::new();
     if only.is_none() {
-        for code in crate::packages::subscription_codes::series_codes(app, orders, asker).await? {
+        for code in crate::packages::subscription_codes::subscription_codes(app, orders, asker).await? {
             sheets.push(code.build_sheet(app, orders, &records, asker, texts)?);
         }
     }
@@ -191,7 +191,7 @@ pub(crate) async fn printable_seller(
 pub(crate) async fn branded_seller(app: &App, branding: Branding, legal: String) -> PrintableSeller {
     let mut seller = PrintableSeller::new(legal);
     if let Some(logo) = branding.logo
-        && let Some(jpeg) = app.pictures.renditions.logo_jpeg(&logo).await
+        && let Some(jpeg) = app.images.renditions.logo_jpeg(&logo).await
     {
         seller.set_logo(jpeg.to_vec());
     }
@@ -241,11 +241,11 @@ pub fn build_ticket_sheet(
         Some((index, ticket, code)).filter(|_printed| only.is_none_or(|only| only == index))
     });
     let printed: Vec<(u8, &Ticket, String)> = printed.collect();
-    let giver = printed.iter().find_map(|(_index, ticket, _code)| ticket.gift.as_ref());
-    let refund = match giver.filter(|_gift| only.is_some()) {
+    let giver = printed.iter().find_map(|(_index, ticket, _code)| ticket.transferred.as_ref());
+    let refund = match giver.filter(|_transferred| only.is_some()) {
         // The holder cannot cancel, so a transferred ticket shows no refund policy.
-        Some(gift) if gift.from.name.is_empty() => texts.t("printed-given").into_owned(),
-        Some(gift) => texts.with("printed-given-by", "name", &gift.from.name),
+        Some(transferred) if transferred.from.name.is_empty() => texts.t("printed-given").into_owned(),
+        Some(transferred) => texts.with("printed-given-by", "name", &transferred.from.name),
         None => refund,
     };
     let count = printed.len();
@@ -314,9 +314,9 @@ impl TicketPrintContext<'_> {
         let words = format_line_item(*texts, self.hall, &self.showing.performance.sale, &ticket.place);
         // The booking number lets someone collect the whole booking at a till, so omit it from transferred
         // tickets.
-        let number = ticket.gift.is_none().then(|| BookingNumber::from(order.id).to_string());
+        let number = ticket.transferred.is_none().then(|| BookingNumber::from(order.id).to_string());
         // The price is the buyer's business, and a transferred ticket is often a gift.
-        let price = ticket.gift.is_none().then(|| texts.money(ticket.place.price, order.currency));
+        let price = ticket.transferred.is_none().then(|| texts.money(ticket.place.price, order.currency));
         let facts = [
             self.labeled_field("printed-kind", &words.kind),
             self.labeled_field("printed-price", &price.unwrap_or_default()),

@@ -14,7 +14,7 @@ use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::tickets::wallets;
-use marquee_services::tickets::wallets::series::SeriesPass;
+use marquee_services::tickets::wallets::subscriptions::SubscriptionWalletPass;
 use marquee_services::tickets::wallets::{PassComposer, timestamp_from_ms};
 use marquee_state::wallets::PassId;
 use marquee_texts::Texts;
@@ -52,8 +52,8 @@ impl PassComposer for WalletPasses {
         records: &RemoteRecords,
         id: &PassId,
     ) -> Result<Option<Pass>, Failure> {
-        let series = if id.is_for_series() {
-            SeriesPass::read(&self.0.selling, order, records, id, self.0.now_ms())?
+        let series = if id.is_for_subscription() {
+            SubscriptionWalletPass::read(&self.0.selling, order, records, id, self.0.now_ms())?
         } else {
             None
         };
@@ -101,7 +101,7 @@ impl PassComposer for WalletPasses {
             field("printed-kind", &format_line_item(texts, &hall, &performance.sale, &ticket.place).kind),
             // The booking number lets someone collect the whole booking at a till, so omit it from
             // transferred tickets.
-            match ticket.gift {
+            match ticket.transferred {
                 Some(_) => field("ticket-number", &id.ticket.to_string()),
                 None => field("booking-number", &number.to_string()),
             },
@@ -141,19 +141,24 @@ impl PassComposer for WalletPasses {
             venue_label: texts.t("wallet-venue").into_owned(),
             moved: texts.with("wallet-moved", "time", "%@"),
         };
-        if id.is_for_series() {
+        if id.is_for_subscription() {
             // Google stores the start in a class, and each seat of a series has its own next performance.
             pass.occasion.id = format!("{}-{}", id.ticket, id.serial);
         }
         if let Some(series) = &series {
-            describe_series(&mut pass, series, &showing, texts);
+            describe_subscription(&mut pass, series, &showing, texts);
         }
         Ok(Some(pass))
     }
 }
 
 /// Turns the pass for the next performance of a series into the pass for the series.
-fn describe_series(pass: &mut Pass, series: &SeriesPass, next: &PerformanceDetails, texts: Texts) {
+fn describe_subscription(
+    pass: &mut Pass,
+    series: &SubscriptionWalletPass,
+    next: &PerformanceDetails,
+    texts: Texts,
+) {
     if let Some(name) = series.order.package_name() {
         pass.occasion.title = format!("{name}: {}", pass.occasion.title);
     }

@@ -25,9 +25,12 @@ pub(crate) fn tickets_transferred_to<'o>(
     order: &'o Order,
     to: &'o EmailAddress,
 ) -> impl Iterator<Item = (u8, &'o TicketTransfer)> + 'o {
-    let given = order.valid_tickets().filter_map(|(index, ticket)| Some((index, ticket.gift.as_ref()?)));
+    let transferred =
+        order.valid_tickets().filter_map(|(index, ticket)| Some((index, ticket.transferred.as_ref()?)));
     // An order has at most 200 tickets, so the index fits in a `u8`.
-    given.filter(|(_index, gift)| has_email(&gift.holder, to)).map(|(index, gift)| (index as u8, gift))
+    transferred
+        .filter(|(_index, transferred)| has_email(&transferred.holder, to))
+        .map(|(index, transferred)| (index as u8, transferred))
 }
 
 impl MessageComposer {
@@ -97,7 +100,7 @@ impl MessageComposer {
             TicketNotice::Moved { .. } | TicketNotice::VenueChanged(_) => {
                 // The seats are listed with their links instead.
                 words.dates.blocks[0].lines.clear();
-                for (index, _gift) in tickets_transferred_to(&order, to) {
+                for (index, _transferred) in tickets_transferred_to(&order, to) {
                     let words_of = place(&order.tickets[usize::from(index)]);
                     words.facts.push(EmailListItem {
                         words: words_of,
@@ -155,14 +158,14 @@ impl MessageComposer {
 
 /// Returns the credentials of a ticket's recipient, or `None` if it was not transferred.
 pub(crate) fn holder_credentials(ticket: &Ticket) -> Option<CallerCredentials> {
-    let gift = ticket.gift.as_ref()?;
-    let account = gift.holder.account.map(|account| (account, Roles::default()));
-    Some(CallerCredentials { account, token: None, ticket_token: Some(gift.secret) })
+    let transferred = ticket.transferred.as_ref()?;
+    let account = transferred.holder.account.map(|account| (account, Roles::default()));
+    Some(CallerCredentials { account, token: None, ticket_token: Some(transferred.secret) })
 }
 
 /// Returns whether a notice about a ticket still applies to an e-mail address.
 fn notice_applies_to(order: &Order, ticket: &Ticket, what: TicketNotice, to: &EmailAddress) -> bool {
-    let is_theirs = ticket.gift.as_ref().is_some_and(|gift| has_email(&gift.holder, to));
+    let is_theirs = ticket.transferred.as_ref().is_some_and(|transferred| has_email(&transferred.holder, to));
     match what {
         TicketNotice::Offered => {
             let is_offered = ticket.offered.as_ref().is_some_and(|offered| has_email(offered, to));

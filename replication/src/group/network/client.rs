@@ -59,7 +59,7 @@ pub(in crate::group) struct PeerClient {
     /// The last entry that the peer acknowledged.
     acked: Mutex<Option<ConsensusLogId>>,
     /// Whether the loss of acknowledged entries by this peer has been logged.
-    is_told: AtomicBool,
+    is_loss_logged: AtomicBool,
 }
 
 /// How appends are sent.
@@ -100,7 +100,7 @@ impl PeerClientFactory {
             marks: Arc::clone(&self.marks),
             way,
             acked: Mutex::default(),
-            is_told: AtomicBool::new(false),
+            is_loss_logged: AtomicBool::new(false),
         }
     }
 }
@@ -177,7 +177,7 @@ impl PeerClient {
             Err(AppendError::Conflict { log_id: at, .. })
                 if self.way == AppendMode::Beats || Some(*at) <= *acked =>
             {
-                if !self.is_told.swap(true, Ordering::Relaxed) {
+                if !self.is_loss_logged.swap(true, Ordering::Relaxed) {
                     let group = self.group;
                     let peer = self.peer;
                     tracing::error!(%group, %peer, "{}", PeerCallError::Reverted);

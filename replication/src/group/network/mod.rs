@@ -143,8 +143,8 @@ impl GroupNetwork {
 
     /// Sets the callback for peer messages about a group that is not open on this node. It runs for every
     /// such message, which may be often, and must not block.
-    pub fn on_unknown_group(&self, tell: impl Fn(GroupId, NodeId) + Send + Sync + 'static) {
-        *self.on_unknown.write() = Some(Arc::new(tell));
+    pub fn on_unknown_group(&self, notify: impl Fn(GroupId, NodeId) + Send + Sync + 'static) {
+        *self.on_unknown.write() = Some(Arc::new(notify));
     }
 
     /// Postpones elections by up to three seconds when this node could not run, as on a machine that is short of CPU.
@@ -215,9 +215,9 @@ impl GroupNetwork {
         }
         replica.ok_or_else(|| {
             self.refused.fetch_add(1, Ordering::Relaxed);
-            let tell = self.on_unknown.read().clone();
-            if let Some(tell) = tell {
-                tell(group, from);
+            let notify = self.on_unknown.read().clone();
+            if let Some(notify) = notify {
+                notify(group, from);
             }
             wire::PeerRejection::UnknownGroup
         })

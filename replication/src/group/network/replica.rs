@@ -295,8 +295,8 @@ impl Replica for ActiveReplica {
             if self.marks.accord.is_frozen() {
                 return SnapshotResult::Refused(PeerRejection::Stopped);
             }
-            let parted = find_divergence(network, &self.digests, &self.marks, from, self.lease * 4).await;
-            self.receiver.receive(&self.raft, &self.marks, from, head, stream, parted).await
+            let diverged = find_divergence(network, &self.digests, &self.marks, from, self.lease * 4).await;
+            self.receiver.receive(&self.raft, &self.marks, from, head, stream, diverged).await
         }
         .boxed()
     }

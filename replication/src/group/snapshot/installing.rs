@@ -34,7 +34,7 @@ impl SnapshotInstaller<'_> {
     pub(in crate::group) async fn install(
         &self,
         progress: ApplyProgress,
-        parted: Option<u64>,
+        diverged: Option<u64>,
     ) -> io::Result<()> {
         let (done, installed) = oneshot::channel();
         let job = InstallJob {
@@ -45,7 +45,7 @@ impl SnapshotInstaller<'_> {
             members: Members::new(&decode_membership(&progress).map_err(io::Error::other)?),
             node: self.node,
             progress: progress.clone(),
-            parted,
+            diverged,
             done,
         };
         self.store.submit_state_job(Box::new(job)).map_err(io::Error::other)?;
@@ -53,7 +53,7 @@ impl SnapshotInstaller<'_> {
         // The log is purged next, so the state must be durable first.
         self.store.sync_state().await.map_err(io::Error::other)?;
         tracing::info!(
-            group = %self.group, at = ?progress.applied.map(to_log_id), ?parted, "installed a snapshot from another replica"
+            group = %self.group, at = ?progress.applied.map(to_log_id), "parted" = ?diverged, "installed a snapshot from another replica"
         );
         Ok(())
     }
@@ -67,14 +67,14 @@ struct InstallJob {
     members: Members,
     node: NodeId,
     progress: ApplyProgress,
-    parted: Option<u64>,
+    diverged: Option<u64>,
     done: oneshot::Sender<()>,
 }
 
 impl StateJob for InstallJob {
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError> {
         let mut running = self.running.lock();
-        if let Some(since) = self.parted {
+        if let Some(since) = self.diverged {
             diverged_states::archive_tables(state, self.group, &self.tables, since, &running.progress)?;
         }
         for table in self.tables.iter() {

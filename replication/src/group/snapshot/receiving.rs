@@ -138,10 +138,11 @@ impl SnapshotReceiver {
         from: NodeId,
         head: SnapshotHeader,
         stream: &mut DuplexStream,
-        parted: Option<u64>,
+        diverged: Option<u64>,
     ) -> SnapshotResult {
         let _busy = self.busy.lock().await;
-        let taken = self.stage_and_install(raft, status, from, head, stream.receiver.as_mut(), parted).await;
+        let taken =
+            self.stage_and_install(raft, status, from, head, stream.receiver.as_mut(), diverged).await;
         self.build_response(from, taken)
     }
 
@@ -171,7 +172,7 @@ impl SnapshotReceiver {
         from: NodeId,
         head: SnapshotHeader,
         pieces: &mut dyn FrameReceiver,
-        parted: Option<u64>,
+        diverged: Option<u64>,
     ) -> Result<ConsensusVote, ReceiveError> {
         let vote = head.vote.to_peer_vote(from)?;
         let (progress, meta) = decode_header(&head, &vote)?;
@@ -182,7 +183,7 @@ impl SnapshotReceiver {
         }
         if meta.last_log_id > committed {
             self.stage_tables(&head, pieces).await?;
-            let snapshot = Snapshot { meta, snapshot: GroupSnapshot::Arrived(progress, parted) };
+            let snapshot = Snapshot { meta, snapshot: GroupSnapshot::Arrived(progress, diverged) };
             let installed = raft.install_full_snapshot(vote, snapshot).await;
             let response = installed.map_err(|_stopped| ReceiveError::Stopped)?;
             // Raft may have ignored the snapshot because it received the entries in the meantime.

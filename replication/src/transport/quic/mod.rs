@@ -157,7 +157,7 @@ impl QuicTransport {
             starts: Arc::new(starts),
             barred: watch::Sender::new(None),
             confined: parking_lot::RwLock::default(),
-            is_time_told: AtomicBool::new(false),
+            is_time_error_logged: AtomicBool::new(false),
             options,
             identity,
             switch,

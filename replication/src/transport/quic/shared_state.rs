@@ -48,7 +48,7 @@ pub(super) struct TransportState {
     /// The peers whose certificates mark them as confined (nodes with restricted trust).
     pub(super) confined: parking_lot::RwLock<BTreeSet<NodeId>>,
     /// Whether an expired or not yet valid certificate has been logged.
-    pub(super) is_time_told: AtomicBool,
+    pub(super) is_time_error_logged: AtomicBool,
 }
 
 /// A notice that the cluster no longer accepts this node.
@@ -274,7 +274,7 @@ impl TransportState {
                 tracing::debug!(%whom, %error, refusal = RejectionReason::Handshake.name(), "refused");
                 let words = error.to_string().to_lowercase();
                 let is_of_time = words.contains("expired") || words.contains("not valid yet");
-                if is_of_time && !self.is_time_told.swap(true, Ordering::Relaxed) {
+                if is_of_time && !self.is_time_error_logged.swap(true, Ordering::Relaxed) {
                     tracing::error!(%whom, %error, "a handshake failed because a certificate is expired or not yet valid; check this \
                      machine's clock");
                 }

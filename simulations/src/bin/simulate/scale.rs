@@ -29,10 +29,10 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     let mut out = std::io::stdout();
     let mut measured: Vec<ScaleMeasurement> = Vec::new();
     for nodes in &options.nodes {
-        let tell = |what: &str| {
+        let notify = |what: &str| {
             let _written = writeln!(std::io::stderr(), "{nodes}: {what}");
         };
-        measured.push(measure(*nodes, options.seed, tell)?);
+        measured.push(measure(*nodes, options.seed, notify)?);
     }
     writeln!(out, "{}", format_table(&measured))?;
     writeln!(out, "{}", format_traffic(&measured))?;
@@ -93,7 +93,7 @@ fn format_table(measured: &[ScaleMeasurement]) -> String {
             at.slowest_s,
             at.suspected_s,
             at.down_s,
-            at.told_s,
+            at.gossip_s,
             at.formed_s,
             rest(TrafficKind::Membership),
             rest(TrafficKind::Gossip),

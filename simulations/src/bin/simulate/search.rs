@@ -43,7 +43,7 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
-    let tell = |what: &str| {
+    let notify = |what: &str| {
         let _written = writeln!(std::io::stderr(), "{what}");
     };
     let from = jiff::civil::date(2027, 1, 1).to_zoned_datetime(jiff::tz::TimeZone::UTC)?.timestamp();
@@ -61,16 +61,16 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     let generated = built.documents;
     let indexed = index.document_count();
     anyhow::ensure!(indexed == generated, "{generated} documents were generated, but {indexed} are indexed");
-    tell("index built");
+    notify("index built");
     let questions = generate_queries(&catalog, options.events, options.seed, options.questions as usize);
     let mut asked = Vec::new();
     for way in QueryKind::ALL {
         let times = time_queries(&index, from, &questions, way)?;
         anyhow::ensure!(times.results > 0, "no results for any query of kind \"{}\"", way.name());
         asked.push((way, times));
-        tell(way.name());
+        notify(way.name());
     }
-    let postgres = options.postgres.then(|| postgres::measure(&catalog, &questions, tell)).transpose()?;
+    let postgres = options.postgres.then(|| postgres::measure(&catalog, &questions, notify)).transpose()?;
     write!(std::io::stdout(), "{}", Report { built, asked, postgres }.markdown())?;
     Ok(())
 }

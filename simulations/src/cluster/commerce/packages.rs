@@ -3,7 +3,7 @@
 use marquee_cluster::replica::Replica;
 use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::box_office::till::{Receipt, Tender};
-use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTransaction, TillBasket};
 use marquee_ledger::checkout::basket::BasketHold;
 use marquee_ledger::command::{
     Cancellation, CancellingParty, HoldRequest, Holder, SeatOrArea, Secret, Selection,
@@ -71,12 +71,12 @@ impl Shopper {
         sale.items.push(BasketItem::Package(self.package_id(seat), None, dates));
         let request = TillBasket::new(
             till,
-            BasketTrade::Sale(sale),
+            BasketTransaction::Sale(sale),
             Tender::Cash { given: None },
             secret,
             "Kim".to_owned(),
         );
-        let result = self.client.submit(Command::TradeAtTill(Box::new(request))).await?;
+        let result = self.client.submit(Command::TransactAtTill(Box::new(request))).await?;
         let Ok(Outcome::Office(outcome)) = result else {
             self.client.public.auditor.record_violation(format!("a till did not sell a series: {result:?}"));
             return None;
@@ -107,7 +107,7 @@ impl Shopper {
         let prices = vec![PackagePrice::new("all".to_owned(), "all".to_owned(), 5_001)];
         let mut definition = PackageDefinition::new(
             "Series".to_owned(),
-            PackageKind::Series,
+            PackageKind::Fixed,
             self.venue.guest.to_vec(),
             prices,
         );

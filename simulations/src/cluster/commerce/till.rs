@@ -42,8 +42,8 @@ impl Shopper {
         let mut takings = 0;
         let result = match case {
             TillCase::CashSale => {
-                let trade = self.sale_of(seat, Tender::Cash { given: None });
-                let (order, receipt) = self.ring_sale(till, Operation::Trade(trade)).await?;
+                let till_transaction = self.sale_of(seat, Tender::Cash { given: None });
+                let (order, receipt) = self.ring_sale(till, Operation::Transact(till_transaction)).await?;
                 takings = receipt.amount;
                 self.audit.record_movement(Some(order), Cash, takings);
                 Some((order, FinalState::with_tickets(1)))
@@ -74,8 +74,8 @@ impl Shopper {
         seat: u32,
         case: TillCase,
     ) -> Option<(OrderId, FinalState)> {
-        let trade = self.sale_of(seat, Tender::Card);
-        let (order, receipt) = self.ring_sale(till, Operation::Trade(trade)).await?;
+        let till_transaction = self.sale_of(seat, Tender::Card);
+        let (order, receipt) = self.ring_sale(till, Operation::Transact(till_transaction)).await?;
         self.wait_for_terminal().await;
         if case == TillCase::DeclinedSale {
             self.void(till, order).await?;
@@ -93,9 +93,9 @@ impl Shopper {
         case: TillCase,
     ) -> Option<(OrderId, FinalState)> {
         let old = self.buy_pair(seat).await?;
-        let mut trade = self.sale_of(seat, Tender::Card);
-        trade.back = Some(Return { tickets: Some(vec![old.id.ticket(0)]), ..return_of(old.id) });
-        let (new, receipt) = self.ring_sale(till, Operation::Exchange(trade)).await?;
+        let mut till_transaction = self.sale_of(seat, Tender::Card);
+        till_transaction.back = Some(Return { tickets: Some(vec![old.id.ticket(0)]), ..return_of(old.id) });
+        let (new, receipt) = self.ring_sale(till, Operation::Exchange(till_transaction)).await?;
         self.audit.update_books(|books| books.unpaid_exchanges.insert(new));
         self.wait_for_terminal().await;
         let state = if case == TillCase::PaidExchange {
@@ -131,18 +131,18 @@ impl Shopper {
     }
 
     async fn void(&mut self, till: TillId, order: OrderId) -> Option<Receipt> {
-        let trade = TillTransaction {
+        let till_transaction = TillTransaction {
             sale: None,
             back: Some(return_of(order)),
             tender: Tender::Card,
             expected: None,
         };
-        self.ring(till, Operation::Trade(Box::new(trade))).await
+        self.ring(till, Operation::Transact(Box::new(till_transaction))).await
     }
 
     async fn ring_sale(&mut self, till: TillId, operation: Operation) -> Option<(OrderId, Receipt)> {
         let receipt = self.ring(till, operation).await?;
-        let ReceiptEvent::Traded { sold: Some(lines), .. } = &receipt.event else { return None };
+        let ReceiptEvent::Transacted { sold: Some(lines), .. } = &receipt.event else { return None };
         Some((lines.order, receipt))
     }
 

@@ -114,8 +114,9 @@ async fn apply_action(home: &Replica, body: &[u8]) -> Result<OfficeResponse, Fai
     let (false, Answer::Ledger(answer)) = (answer.is_transient(), answer) else {
         return Err(Failure::Moved { group });
     };
-    let result =
-        answer.result.map(|outcome| if let Outcome::Office(told) = outcome { Some(*told) } else { None });
+    let result = answer
+        .result
+        .map(|outcome| if let Outcome::Office(reported) = outcome { Some(*reported) } else { None });
     let mut receipt = None;
     if let (Some(till), Ok(Some(OfficeOutcome::Receipt(number)))) = (till, &result) {
         // Another node may have become leader in the meantime.

@@ -247,7 +247,7 @@ impl ScenarioRun<'_> {
     fn enroll(&mut self, office: OfficeId, name: &str) -> Option<u64> {
         let command = OfficeCommand::Member(MemberCommand::Enrol {
             name: name.to_owned(),
-            duty: OfficeRole::Clerk { account: None, password: None },
+            role: OfficeRole::Clerk { account: None, password: None },
             invitation: None,
             permissions: ClerkPermissions::default(),
         });
@@ -288,7 +288,7 @@ impl ScenarioRun<'_> {
     ) -> Option<()> {
         let mut clerk = self.new_staff_member("clerk", venue, side);
         self.wait_for_staff(async move {
-            clerk.trade(till, Some(seats), None).await;
+            clerk.till_transaction(till, Some(seats), None).await;
             clerk
         })
     }

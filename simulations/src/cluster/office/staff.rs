@@ -66,11 +66,11 @@ impl Staff {
         let dice = &mut self.visitor.dice;
         let order = dice.chance(250).then(|| self.books.lock().begin_return(till, dice)).flatten();
         let seats = (order.is_none() || dice.chance(300)).then(|| self.random_seats());
-        self.trade(till, seats, order).await
+        self.till_transaction(till, seats, order).await
     }
 
     /// Sells seats, takes back an order, or does both.
-    pub(super) async fn trade(
+    pub(super) async fn till_transaction(
         &mut self,
         till: TillId,
         seats: Option<Selection>,
@@ -83,14 +83,17 @@ impl Staff {
             reason: "a mistake".to_owned(),
             frees_used_seats: true,
         });
-        let trade = TillTransaction { sale, back, tender: Tender::Cash { given: None }, expected: None };
+        let till_transaction =
+            TillTransaction { sale, back, tender: Tender::Cash { given: None }, expected: None };
         let OfficeResponse { by, receipt, .. } =
-            send_till_operation(&mut self.visitor, till, Operation::Trade(Box::new(trade))).await?;
+            send_till_operation(&mut self.visitor, till, Operation::Transact(Box::new(till_transaction)))
+                .await?;
         let mut books = self.books.lock();
         if let Some(order) = order {
             books.end_return(order, receipt.is_some().then_some((till, by)));
         }
-        if let Some(ReceiptEvent::Traded { sold: Some(lines), .. }) = receipt.map(|receipt| receipt.event) {
+        if let Some(ReceiptEvent::Transacted { sold: Some(lines), .. }) = receipt.map(|receipt| receipt.event)
+        {
             books.record_sale(till, by, &lines);
         }
         Some(())

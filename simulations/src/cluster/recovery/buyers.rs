@@ -58,13 +58,14 @@ impl Shopper {
                 options: None,
             };
             let tender = Tender::Cash { given: None };
-            let trade = TillTransaction { sale: Some(sale), back: None, tender, expected: None };
+            let till_transaction = TillTransaction { sale: Some(sale), back: None, tender, expected: None };
             let response =
-                send_till_operation(&mut self.client, till, Operation::Trade(Box::new(trade))).await;
+                send_till_operation(&mut self.client, till, Operation::Transact(Box::new(till_transaction)))
+                    .await;
             let Some(receipt) = response.and_then(|response| response.receipt) else { continue };
             let mut records = self.records.lock();
             records.record_identifier(format!("receipt {} of {till}", receipt.number));
-            if let ReceiptEvent::Traded { sold: Some(lines), .. } = receipt.event {
+            if let ReceiptEvent::Transacted { sold: Some(lines), .. } = receipt.event {
                 records.record_identifier(format!("booking number {}", BookingNumber::from(lines.order)));
                 records.record_booking(lines.order);
             }

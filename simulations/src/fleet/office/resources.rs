@@ -110,10 +110,10 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
             let said = check_in(&mut scanner, &ticket.code).await.context(after)?;
             ensure!(said == due, "{after}: a scan returned {said} instead of {due}");
         }
-        let told_ms =
+        let queued_ms =
             scanner.get(&office).await?["now_ms"].as_f64().context("the office response has no time")?;
         let ahead_minutes =
-            ((told_ms - jiff::Timestamp::now().as_millisecond() as f64) / 60e3).round() as i64;
+            ((queued_ms - jiff::Timestamp::now().as_millisecond() as f64) / 60e3).round() as i64;
         ensure!(ahead_minutes >= i64::from(hours) * 60 - 1, "{after}: the fake clock had no effect");
         resident_mb_max = resident_mb_max.max(resident_mb_peak(fleet)?);
         restarts.push(RestartResult { after, answer_ms, sale_ms, ahead_minutes });

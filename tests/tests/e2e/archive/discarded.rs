@@ -97,8 +97,10 @@ impl Show {
 
     async fn sell_at_till(&self, organizer: &Client, till: &str, seat: usize, tender: &str) -> Value {
         let sale = json!({"performance_id": self.performance, "selection": {"seats": [self.seats[seat]]}, "name": "Hill School"});
-        let trade = json!({"sale": sale, "tender": tender, "expected": 4_500, "note": "Hill School"});
-        organizer.post(&format!("{till}/trades"), &trade).await.expect_status(201)["booking"].clone()
+        let till_transaction =
+            json!({"sale": sale, "tender": tender, "expected": 4_500, "note": "Hill School"});
+        organizer.post(&format!("{till}/trades"), &till_transaction).await.expect_status(201)["booking"]
+            .clone()
     }
 }
 

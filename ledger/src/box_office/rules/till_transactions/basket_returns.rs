@@ -8,7 +8,7 @@ use crate::box_office::payments::SPLIT_METHOD;
 use crate::box_office::rules::tills::check_currency;
 use crate::box_office::rules::{check_same_venue, not_found_refusal};
 use crate::box_office::till::{INVOICE_METHOD, PendingCardPayment, Receipt, Return, Tender};
-use crate::box_office::till_basket::{BasketAmounts, ReceiptExtension};
+use crate::box_office::till_basket::{BasketAmounts, ReceiptSupplement};
 use crate::box_office::till_exchange::PricedReturn;
 use crate::command::Outcome;
 use crate::ids::CardId;
@@ -30,7 +30,7 @@ impl LedgerEntry<'_> {
         frees_used_seats: bool,
     ) -> CommandResult {
         let till = at.request.till;
-        let basket: Option<ReceiptExtension> = self.tables.offices.one(till.0, receipt.into())?;
+        let basket: Option<ReceiptSupplement> = self.tables.offices.one(till.0, receipt.into())?;
         let mut tickets = Vec::new();
         for number in basket.iter().flat_map(|basket| basket.first_receipt..=basket.last_receipt) {
             let receipt: Option<Receipt> = self.tables.offices.one(till.0, number.into())?;

@@ -137,7 +137,7 @@ impl LedgerEntry<'_> {
     ) -> Result<Vec<Order>, FatalError> {
         let known = subscriber.filter(|_subscriber| sale.buyer.email.is_empty()).unwrap_or(&sale.buyer);
         let named = subscriber.filter(|_subscriber| sale.buyer.name.is_empty()).unwrap_or(&sale.buyer);
-        sets.iter().try_for_each(|set| self.take_kept_seats(set))?;
+        sets.iter().try_for_each(|set| self.take_reserved_seats(set))?;
         let mut orders = Vec::with_capacity(drafts.len());
         for (index, draft) in drafts.into_iter().enumerate() {
             let made = CounterSale {

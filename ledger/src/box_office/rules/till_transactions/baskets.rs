@@ -4,7 +4,7 @@ use super::check_cash;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::box_office::payments::PaymentTotals;
 use crate::box_office::till::{DeviceJob, Receipt, ReceiptEvent, ReceiptLines, Session, Tender, Till};
-use crate::box_office::till_basket::{BasketTrade, ReceiptExtension, TillBasket};
+use crate::box_office::till_basket::{BasketTransaction, ReceiptSupplement, TillBasket};
 use crate::box_office::{OfficeOutcome, OfficeRefusal};
 use crate::ids::CardId;
 use crate::orders::history::Actor;
@@ -53,7 +53,7 @@ impl OpenTill<'_> {
 }
 
 impl LedgerEntry<'_> {
-    pub(crate) fn trade_at_till(&mut self, request: &TillBasket) -> CommandResult {
+    pub(crate) fn transact_at_till(&mut self, request: &TillBasket) -> CommandResult {
         let id = request.till;
         if !id.office().is_venue_office() {
             return Err(OfficeRefusal::OtherOffice.into());
@@ -62,14 +62,14 @@ impl LedgerEntry<'_> {
         let session = till.session.ok_or(OfficeRefusal::TillClosed)?;
         self.next_receipt_number(id, &mut till);
         let at = OpenTill { request, till, session };
-        match &request.trade {
-            BasketTrade::Sale(sale) => self.sell_till_basket(at, &self.complete_basket_sale(sale)?),
-            BasketTrade::Void { receipt, reason, frees_used_seats } => {
+        match &request.till_transaction {
+            BasketTransaction::Sale(sale) => self.sell_till_basket(at, &self.complete_basket_sale(sale)?),
+            BasketTransaction::Void { receipt, reason, frees_used_seats } => {
                 self.void_till_basket(at, *receipt, reason, *frees_used_seats)
             }
-            BasketTrade::Credit(back) => self.return_for_credit(at, back),
-            BasketTrade::Exchange(sale, back, cards) => self.exchange_with_cards(at, sale, back, cards),
-            BasketTrade::PaymentLink { sale, minutes, until_ms_before } => {
+            BasketTransaction::Credit(back) => self.return_for_credit(at, back),
+            BasketTransaction::Exchange(sale, back, cards) => self.exchange_with_cards(at, sale, back, cards),
+            BasketTransaction::PaymentLink { sale, minutes, until_ms_before } => {
                 self.reserve_with_link(&at, &self.complete_basket_sale(sale)?, *minutes, *until_ms_before)
             }
         }
@@ -91,10 +91,10 @@ impl LedgerEntry<'_> {
                 (lines.amount, Some(lines), None)
             };
             let reason = reason.unwrap_or_default().to_owned();
-            let event = ReceiptEvent::Traded { sold, returned, reason, tender };
-            let extension =
-                ReceiptExtension { first_receipt, last_receipt, cards, issued, confirmed_at_ms: None };
-            self.issue_basket_receipt(&mut at, amount, event, &extension)?;
+            let event = ReceiptEvent::Transacted { sold, returned, reason, tender };
+            let supplement =
+                ReceiptSupplement { first_receipt, last_receipt, cards, issued, confirmed_at_ms: None };
+            self.issue_basket_receipt(&mut at, amount, event, &supplement)?;
         }
         Ok(OfficeOutcome::Receipt(last_receipt).into())
     }
@@ -105,7 +105,7 @@ impl LedgerEntry<'_> {
         at: &mut OpenTill<'_>,
         amount: i64,
         event: ReceiptEvent,
-        extension: &ReceiptExtension,
+        supplement: &ReceiptSupplement,
     ) -> CommandResult {
         let request = at.request;
         let number = at.receipt(0);
@@ -121,8 +121,8 @@ impl LedgerEntry<'_> {
             original_hash: None,
             cash_increment: 0,
         };
-        self.tables.offices.put_record(request.till.0, number.into(), extension)?;
-        let prints = request.job.prints.clone().filter(|_language| number == extension.last_receipt);
+        self.tables.offices.put_record(request.till.0, number.into(), supplement)?;
+        let prints = request.job.prints.clone().filter(|_language| number == supplement.last_receipt);
         self.issue_receipt(
             request.till,
             &mut at.till,

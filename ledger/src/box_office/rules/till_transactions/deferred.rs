@@ -27,7 +27,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Holds the new seats and opens the card payment. Returns the sale's lines for the receipt.
-    pub(super) fn defer_trade(
+    pub(super) fn defer_transaction(
         &mut self,
         id: TillId,
         till: &mut Till,
@@ -107,14 +107,14 @@ impl LedgerEntry<'_> {
     }
 
     /// Books the return and the sale. The caller has checked both, and has removed the hold's record.
-    pub(super) fn book_deferred_trade(
+    pub(super) fn book_deferred_transaction(
         &mut self,
         till: TillId,
         receipt: u64,
         pending: PendingExchange,
     ) -> Result<(), FatalError> {
         let event = self.tables.offices.one::<Receipt>(till.0, receipt.into())?.map(|stored| stored.event);
-        let (Some(ReceiptEvent::Traded { reason, .. }), Some((mut old, priced))) =
+        let (Some(ReceiptEvent::Transacted { reason, .. }), Some((mut old, priced))) =
             (event, self.reprice_deferred_return(till, receipt, &pending)?)
         else {
             return Err(FatalError::contradiction(format!(

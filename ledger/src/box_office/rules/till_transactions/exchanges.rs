@@ -47,21 +47,21 @@ impl LedgerEntry<'_> {
         id: TillId,
         till: &mut Till,
         session: &Session,
-        trade: &TillTransaction,
+        till_transaction: &TillTransaction,
         clerk: &Clerk,
     ) -> Result<(i64, ReceiptEvent), ApplyError> {
-        let checked = self.check_till_exchange(id, session, trade, clerk)?;
-        self.settle_till_exchange(id, till, session, trade, clerk, checked)
+        let checked = self.check_till_exchange(id, session, till_transaction, clerk)?;
+        self.settle_till_exchange(id, till, session, till_transaction, clerk, checked)
     }
 
     pub(super) fn check_till_exchange<'t>(
         &mut self,
         id: TillId,
         session: &Session,
-        trade: &'t TillTransaction,
+        till_transaction: &'t TillTransaction,
         clerk: &Clerk,
     ) -> Result<CheckedExchange<'t>, ApplyError> {
-        let (Some(sale), Some(back)) = (&trade.sale, &trade.back) else {
+        let (Some(sale), Some(back)) = (&till_transaction.sale, &till_transaction.back) else {
             return Err(invalid_refusal("an exchange needs a sale and a return"));
         };
         if !id.office().is_venue_office() {
@@ -75,7 +75,7 @@ impl LedgerEntry<'_> {
             return Err(Refusal::EmptySelection.into());
         }
         let performance = sale.performance;
-        let tender = &trade.tender;
+        let tender = &till_transaction.tender;
         let cash_increment = session.cash_increment;
         let old = self.load_order(back.order)?;
         let tickets = back.tickets.as_deref().unwrap_or_default();
@@ -129,16 +129,17 @@ impl LedgerEntry<'_> {
         id: TillId,
         till: &mut Till,
         session: &Session,
-        trade: &TillTransaction,
+        till_transaction: &TillTransaction,
         clerk: &Clerk,
         checked: CheckedExchange<'_>,
     ) -> Result<(i64, ReceiptEvent), ApplyError> {
         let CheckedExchange { selling, returning, replacement } = checked;
-        let (due, card_due) = validate_tender(till, session, trade, Some(&selling), Some(&returning))?;
+        let (due, card_due) =
+            validate_tender(till, session, till_transaction, Some(&selling), Some(&returning))?;
         // All checks passed; no rejection past this point.
         let CheckedSale { sale, priced, payments, cards, .. } = selling;
         let performance = sale.performance;
-        let tender = trade.tender.clone();
+        let tender = till_transaction.tender.clone();
         let order = OrderId(self.next_id(performance));
         let receipt = till.receipts + 1;
         let mut sold = ReceiptLines::for_sale(order, performance, &priced, &payments);
@@ -176,8 +177,11 @@ impl LedgerEntry<'_> {
         if card_due != 0 {
             till.unpaid.push(PendingCardPayment { receipt, order, amount: card_due });
         }
-        let reason = trade.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
-        Ok((due, ReceiptEvent::Traded { sold: Some(sold), returned: Some(returned.lines), reason, tender }))
+        let reason = till_transaction.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
+        Ok((
+            due,
+            ReceiptEvent::Transacted { sold: Some(sold), returned: Some(returned.lines), reason, tender },
+        ))
     }
 
     /// Returns whether the old tickets stay valid until the card payment of the difference is confirmed.
@@ -208,7 +212,7 @@ impl LedgerEntry<'_> {
         self.tables.offices.delete_record::<PendingExchange>(office.0, order.0)?;
         self.remove_hold(pending.hold, &hold)?;
         if pending.is_independent {
-            return self.book_deferred_trade(till, receipt, pending).and(Ok(true));
+            return self.book_deferred_transaction(till, receipt, pending).and(Ok(true));
         }
         let PendingExchange { sale, performance, hold, replacement, frees_used_seats, cards, .. } = pending;
         let sale = CounterSale { at_ms: self.at.now_ms, ..sale };

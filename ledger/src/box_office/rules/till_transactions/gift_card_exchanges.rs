@@ -5,7 +5,7 @@ use super::validate_tender;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::box_office::rules::tills::Clerk;
 use crate::box_office::till::{Return, Sale, TillTransaction};
-use crate::box_office::till_basket::{BasketAmounts, ReceiptExtension};
+use crate::box_office::till_basket::{BasketAmounts, ReceiptSupplement};
 use crate::command::Outcome;
 use crate::gift_cards::{CardCredential, CardRefusal, SaleItem, SplitRules};
 use crate::levels;
@@ -21,13 +21,13 @@ impl LedgerEntry<'_> {
     ) -> CommandResult {
         let request = at.request;
         let clerk = Clerk { actor: at.clerk(0), permissions: request.permissions };
-        let trade = TillTransaction {
+        let till_transaction = TillTransaction {
             sale: Some(sale.clone()),
             back: Some(back.clone()),
             tender: request.tender.clone(),
             expected: request.expected,
         };
-        let mut checked = self.check_till_exchange(request.till, &at.session, &trade, &clerk)?;
+        let mut checked = self.check_till_exchange(request.till, &at.session, &till_transaction, &clerk)?;
         if self.level < levels::SHARED_RECOVERY {
             self.check_sales_open(sale.performance.partition())?;
         }
@@ -44,13 +44,19 @@ impl LedgerEntry<'_> {
         if selling.cards.parts.is_empty() {
             return Err(Refusal::Card { index: 0, reason: CardRefusal::NotApplicable }.into());
         }
-        selling.payments = trade.tender.sale_payments(selling.cards.rest, at.session.cash_increment)?;
+        selling.payments =
+            till_transaction.tender.sale_payments(selling.cards.rest, at.session.cash_increment)?;
         if request.is_quote {
-            let (amount, _by_terminal) =
-                validate_tender(&at.till, &at.session, &trade, Some(&*selling), Some(&checked.returning))?;
+            let (amount, _by_terminal) = validate_tender(
+                &at.till,
+                &at.session,
+                &till_transaction,
+                Some(&*selling),
+                Some(&checked.returning),
+            )?;
             return Ok(Outcome::TillQuote(Box::new(BasketAmounts {
                 amount,
-                payments: trade.tender.totals(amount, &selling.payments).to_payments(),
+                payments: till_transaction.tender.totals(amount, &selling.payments).to_payments(),
                 cards: selling.cards.paid_for(0),
                 prices: selling.priced.places.iter().map(|place| place.price).collect(),
                 lines: selling.priced.lines().to_vec(),
@@ -58,15 +64,21 @@ impl LedgerEntry<'_> {
         }
         let number = at.receipt(0);
         let cards = selling.cards.parts.iter().map(|part| (part.card, part.amount)).collect();
-        let extension = ReceiptExtension {
+        let supplement = ReceiptSupplement {
             first_receipt: number,
             last_receipt: number,
             cards,
             issued: None,
             confirmed_at_ms: None,
         };
-        let (amount, event) =
-            self.settle_till_exchange(request.till, &mut at.till, &at.session, &trade, &clerk, checked)?;
-        self.issue_basket_receipt(&mut at, amount, event, &extension)
+        let (amount, event) = self.settle_till_exchange(
+            request.till,
+            &mut at.till,
+            &at.session,
+            &till_transaction,
+            &clerk,
+            checked,
+        )?;
+        self.issue_basket_receipt(&mut at, amount, event, &supplement)
     }
 }

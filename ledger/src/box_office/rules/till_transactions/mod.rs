@@ -86,19 +86,25 @@ impl LedgerEntry<'_> {
         id: TillId,
         till: &mut Till,
         session: &Session,
-        trade: &TillTransaction,
+        till_transaction: &TillTransaction,
         clerk: &Clerk,
     ) -> Result<(i64, ReceiptEvent), ApplyError> {
         let office = id.office();
-        let tender = &trade.tender;
-        if matches!(tender, Tender::Split { .. }) && trade.sale.is_some() && trade.back.is_some() {
+        let tender = &till_transaction.tender;
+        if matches!(tender, Tender::Split { .. })
+            && till_transaction.sale.is_some()
+            && till_transaction.back.is_some()
+        {
             return Err(invalid_refusal(
                 "an exchange cannot be split; return the tickets and sell the new ones separately",
             ));
         }
         let increment = session.cash_increment;
-        let sale =
-            trade.sale.as_ref().map(|sale| self.check_sale(office, sale, tender, increment)).transpose()?;
+        let sale = till_transaction
+            .sale
+            .as_ref()
+            .map(|sale| self.check_sale(office, sale, tender, increment))
+            .transpose()?;
         if let Some(CheckedSale { source: SeatSource::Reserved(reservation, hold, _name), .. }) = &sale {
             if hold.is_package() {
                 return Err(invalid_refusal("sell a reserved season ticket as a basket"));
@@ -108,22 +114,29 @@ impl LedgerEntry<'_> {
         if sale.is_some() && matches!(tender, Tender::Free { .. }) {
             clerk.permissions.require(ClerkPermission::Comp)?;
         }
-        let back = trade.back.as_ref().map(|back| self.check_return(id, till, session, back)).transpose()?;
+        let back = till_transaction
+            .back
+            .as_ref()
+            .map(|back| self.check_return(id, till, session, back))
+            .transpose()?;
         if let Some(back) = &back {
             self.check_return_rules(id, session, back, sale.is_some(), clerk.permissions)?;
         }
-        let (due, card_due) = validate_tender(till, session, trade, sale.as_ref(), back.as_ref())?;
+        let (due, card_due) = validate_tender(till, session, till_transaction, sale.as_ref(), back.as_ref())?;
         if card_due > 0 && back.as_ref().is_some_and(|back| !back.priced.cards.is_empty()) {
             // The receipt would list a refund to the gift card that a declined payment prevents.
             return Err(invalid_refusal("return the tickets that a gift card or pass paid for separately"));
         }
         // All checks passed; no rejection past this point.
-        let reason = trade.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
+        let reason = till_transaction.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
         let (sale, back) = match (sale, back) {
             (Some(sale), Some(back)) if card_due > 0 && self.steps.waits_for_card(self, till, &back) => {
-                let sold = Some(self.defer_trade(id, till, sale, &back, &clerk.actor)?);
+                let sold = Some(self.defer_transaction(id, till, sale, &back, &clerk.actor)?);
                 let returned = Some(back.priced.lines);
-                return Ok((due, ReceiptEvent::Traded { sold, returned, reason, tender: tender.clone() }));
+                return Ok((
+                    due,
+                    ReceiptEvent::Transacted { sold, returned, reason, tender: tender.clone() },
+                ));
             }
             immediate => immediate,
         };
@@ -141,7 +154,7 @@ impl LedgerEntry<'_> {
         for lines in sold.iter().chain(&returned) {
             self.announce_confirmed_sale(id, till, lines.order)?;
         }
-        Ok((due, ReceiptEvent::Traded { sold, returned, reason, tender: tender.clone() }))
+        Ok((due, ReceiptEvent::Transacted { sold, returned, reason, tender: tender.clone() }))
     }
 
     /// Adds an amount for the terminal. If the `returned` order's card payment was never confirmed, it is not refunded.
@@ -447,7 +460,7 @@ fn is_sold_in_session(order: &Order, till: TillId, session: &Session) -> bool {
 fn validate_tender(
     till: &Till,
     session: &Session,
-    trade: &TillTransaction,
+    till_transaction: &TillTransaction,
     sale: Option<&CheckedSale<'_>>,
     back: Option<&CheckedReturn>,
 ) -> Result<(i64, i64), ApplyError> {
@@ -457,13 +470,13 @@ fn validate_tender(
     let mut currencies = sale.map(|sale| sale.currency).into_iter().chain(back.map(|back| back.currency));
     currencies.try_for_each(|currency| check_currency(session, currency))?;
     if let Some(method) = back.and_then(|back| back.priced.method.as_ref())
-        && method != trade.tender.method()
+        && method != till_transaction.tender.method()
     {
         return Err(OfficeRefusal::OtherTender { method: method.clone() }.into());
     }
     let price = sale.map_or(0, |sale| sale.priced.total() - sale.cards.paid_for(0));
     let due = price - back.map_or(0, |back| back.priced.lines.amount);
-    if trade.expected.is_some_and(|expected| expected != due) {
+    if till_transaction.expected.is_some_and(|expected| expected != due) {
         return Err(OfficeRefusal::OtherAmount { due }.into());
     }
     let undoes = |unpaid: &PendingCardPayment| {
@@ -478,11 +491,11 @@ fn validate_tender(
         .iter()
         .flat_map(|sale| &sale.payments)
         .chain(back.iter().flat_map(|back| &back.priced.lines.payments));
-    let totals = trade.tender.totals(due, payments);
-    if let Tender::Cash { given } | Tender::Split { given, .. } = trade.tender {
+    let totals = till_transaction.tender.totals(due, payments);
+    if let Tender::Cash { given } | Tender::Split { given, .. } = till_transaction.tender {
         check_cash(session, totals, given, due)?;
     }
-    if uses_card(&trade.tender)
+    if uses_card(&till_transaction.tender)
         && till.unpaid.len() >= MAX_PENDING_CARD_PAYMENTS
         && !till.unpaid.iter().any(undoes)
     {

@@ -71,7 +71,7 @@ impl LedgerEntry<'_> {
         if order.was_booked() {
             self.consume_code(order.performance, order.pricing.as_deref())?;
         }
-        let holders = order.tickets.iter().filter_map(|ticket| ticket.gift.as_ref()?.holder.account);
+        let holders = order.tickets.iter().filter_map(|ticket| ticket.transferred.as_ref()?.holder.account);
         let accounts: BTreeSet<_> = order.buyer.account.into_iter().chain(holders).collect();
         for account in accounts {
             self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;

@@ -14,7 +14,7 @@ use crate::operations::migration::{
 };
 use crate::orders::order::{Order, OrderStatus};
 use crate::orders::rules::history::Cause;
-use crate::orders::supplement::OrderExtension;
+use crate::orders::supplement::OrderSupplement;
 use crate::payments::debts::{Debt, DebtKind};
 use crate::payments::rules::gateway_updates::GatewayUpdate;
 use crate::refusal::Refusal;
@@ -62,8 +62,10 @@ impl LedgerEntry<'_> {
             }
         }
         if self.level >= levels::SHARED_RECOVERY {
-            for (id, extension) in self.tables.offices.all::<OrderExtension>(OfficeId::for_venue(venue).0)? {
-                if extension.contact.last_entered_ms() >= Some(base.link.now_ms)
+            for (id, supplement) in
+                self.tables.offices.all::<OrderSupplement>(OfficeId::for_venue(venue).0)?
+            {
+                if supplement.contact.last_entered_ms() >= Some(base.link.now_ms)
                     && tables::read_order(&*self.tables.orders, OrderId(id))?.is_some()
                 {
                     self.save_conflict(venue, &Conflict::new(OrderId(id), ConflictCause::Changed))?;
@@ -255,7 +257,7 @@ impl LedgerEntry<'_> {
                 self.cancel_order(order, CANCELLATION_REASON)?;
                 self.save_order(order)
             }
-            OrderStatus::Lapsed
+            OrderStatus::Expired
             | OrderStatus::Declined
             | OrderStatus::Unfulfilled
             | OrderStatus::Cancelled => Ok(()),

@@ -187,7 +187,7 @@ fn each_seller_year_and_rollback_has_its_own_series() {
         rollback(RollbackCause::Restore, START_MS + 1),
         rollback(RollbackCause::Restore, START_MS + 2),
         rollback(RollbackCause::Recovery, START_MS + 3),
-        Some(Command::Document(DocumentCommand::RestartSeries { venue: VENUE, epoch: START_MS })),
+        Some(Command::Document(DocumentCommand::RestartSequence { venue: VENUE, epoch: START_MS })),
     ];
     let numbers = operations.map(|operation| {
         let mut ledger = open_ledger();

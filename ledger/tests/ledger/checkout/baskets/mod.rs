@@ -79,7 +79,7 @@ impl Shop {
     fn with_options(options: Options) -> Self {
         let mut ledger = TestLedger::with_options(options);
         ledger.level = levels::BASKETS;
-        ledger.tells_programs = true;
+        ledger.emits_webhook_events = true;
         ledger.durability = redb::Durability::None;
         let layout = fixture::parse_layout(".......... area:100");
         ledger.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();

@@ -1,7 +1,7 @@
 //! The actions that fill, order and pay baskets.
 
 use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTransaction};
 use marquee_ledger::checkout::basket::BasketRefusal;
 use marquee_ledger::command::Holder;
 use marquee_ledger::gift_cards::CardCredential;
@@ -85,7 +85,7 @@ impl Model {
             ..BasketSale::default()
         };
         let tender = if self.rng.bool() { CASH } else { Tender::Card };
-        let result = self.till.trade(BasketTrade::Sale(sale), tender);
+        let result = self.till.till_transaction(BasketTransaction::Sale(sale), tender);
         let Some(mut sold) = expected else { return self.expect_refused_card(&result.unwrap_err()) };
         let slip = result.unwrap();
         self.till.approve_all();

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::box_office::till::{DeskCommand, RequestedSeats};
-use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTransaction, TillBasket};
 use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::checkout::basket::{BasketHold, BasketOrder, PlacedBasket};
@@ -46,7 +46,7 @@ struct Model {
 struct Link {
     dates: Vec<usize>,
     seat: u32,
-    is_series: bool,
+    is_fixed: bool,
     holds: Vec<HoldId>,
     /// The till's quote.
     total: i64,
@@ -99,7 +99,7 @@ fn a_link_excludes_cards_and_a_series_among_other_tickets() {
     let mut shop = open_shop();
     for item in [BasketItem::Card(GIFT_CARD, Some(2_500), None), series(0)] {
         let items = [tickets(&[1], 0), vec![item]].concat();
-        assert!(shop.submit(&at_till(link_trade(items, 60), None)).is_err());
+        assert!(shop.submit(&at_till(link_transaction(items, 60), None)).is_err());
         assert_eq!(shop.seat_letters(1), ".....");
     }
 }
@@ -150,22 +150,22 @@ fn sale(items: Vec<BasketItem>) -> BasketSale {
     BasketSale { items, ..BasketSale::default() }
 }
 
-fn link_trade(items: Vec<BasketItem>, minutes: u32) -> BasketTrade {
+fn link_transaction(items: Vec<BasketItem>, minutes: u32) -> BasketTransaction {
     let mut sale = sale(items);
     sale.buyer = guest_buyer("ann");
     sale.buyer.name = "Ann".to_owned();
     sale.contact = ContactInput::filled(PHONE, "", "");
-    BasketTrade::PaymentLink { sale, minutes, until_ms_before: 0 }
+    BasketTransaction::PaymentLink { sale, minutes, until_ms_before: 0 }
 }
 
-fn till_request(trade: BasketTrade, expected: Option<i64>) -> TillBasket {
-    let mut request = TillBasket::new(till_id(), trade, CASH, secret_for("ann"), "Kim".to_owned());
+fn till_request(till_transaction: BasketTransaction, expected: Option<i64>) -> TillBasket {
+    let mut request = TillBasket::new(till_id(), till_transaction, CASH, secret_for("ann"), "Kim".to_owned());
     request.expected = expected;
     request
 }
 
-fn at_till(trade: BasketTrade, expected: Option<i64>) -> Command {
-    Command::TradeAtTill(Box::new(till_request(trade, expected)))
+fn at_till(till_transaction: BasketTransaction, expected: Option<i64>) -> Command {
+    Command::TransactAtTill(Box::new(till_request(till_transaction, expected)))
 }
 
 /// Sends Ann a link, and returns its holds.
@@ -175,7 +175,7 @@ fn reserved_holds(
     minutes: u32,
     total: Option<i64>,
 ) -> Option<Vec<HoldId>> {
-    let outcome = shop.submit(&at_till(link_trade(items, minutes), total)).ok()?;
+    let outcome = shop.submit(&at_till(link_transaction(items, minutes), total)).ok()?;
     let Outcome::Office(outcome) = outcome else { panic!("{outcome:?}") };
     let OfficeOutcome::Reserved(first) = *outcome else { panic!("{outcome:?}") };
     Some(shop.0.read(|reader| reader.phone_order(first)).unwrap().unwrap().link.holds)
@@ -189,12 +189,12 @@ fn checkout(holds: &[HoldId], who: &str) -> BasketOrder {
 impl Model {
     fn call(&mut self) -> Option<()> {
         let seat = self.rng.u32(..5);
-        let is_series = self.rng.bool();
-        let dates = if is_series { vec![0, 2] } else { (self.rng.usize(..2)..3).collect() };
-        let items = if is_series { vec![series(seat)] } else { tickets(&dates, seat) };
-        let mut quote = till_request(BasketTrade::Sale(sale(items.clone())), None);
+        let is_fixed = self.rng.bool();
+        let dates = if is_fixed { vec![0, 2] } else { (self.rng.usize(..2)..3).collect() };
+        let items = if is_fixed { vec![series(seat)] } else { tickets(&dates, seat) };
+        let mut quote = till_request(BasketTransaction::Sale(sale(items.clone())), None);
         quote.is_quote = true;
-        let quoted = self.shop.submit(&Command::TradeAtTill(Box::new(quote)));
+        let quoted = self.shop.submit(&Command::TransactAtTill(Box::new(quote)));
         let total = if let Ok(Outcome::TillQuote(quote)) = quoted { Some(quote.amount) } else { None };
         let minutes = self.rng.u32(1..40);
         let holds = reserved_holds(&mut self.shop, items, minutes, total);
@@ -202,7 +202,7 @@ impl Model {
         self.links.push(Link {
             dates,
             seat,
-            is_series,
+            is_fixed,
             holds: holds?,
             total: total?,
             recipient: "ann",
@@ -249,13 +249,13 @@ impl Model {
             return None;
         }
         self.reached.extend((link.state == State::Open).then_some("PaidLate"));
-        self.reached.insert(if link.is_series { "SeriesPaid" } else { "TicketsPaid" });
+        self.reached.insert(if link.is_fixed { "SeriesPaid" } else { "TicketsPaid" });
         link.state = State::Sold;
         for order in placed.orders {
-            let extension = self.shop.0.read(|reader| reader.order_extension(order)).unwrap();
-            assert_eq!(extension.taken_by.as_deref(), Some("Kim"));
-            assert_eq!(extension.contact.phone.text, PHONE);
-            assert_eq!(extension.package.is_some(), link.is_series);
+            let supplement = self.shop.0.read(|reader| reader.order_supplement(order)).unwrap();
+            assert_eq!(supplement.taken_by.as_deref(), Some("Kim"));
+            assert_eq!(supplement.contact.phone.text, PHONE);
+            assert_eq!(supplement.package.is_some(), link.is_fixed);
         }
         Some(())
     }
@@ -286,14 +286,14 @@ impl Model {
         };
         let items: Vec<BasketItem> = link.dates.iter().zip(&link.holds).map(reserved).collect();
         let mut sell = |items: &[BasketItem], total| -> Result<Outcome, Refusal> {
-            self.shop.submit(&at_till(BasketTrade::Sale(sale(items.to_vec())), total))
+            self.shop.submit(&at_till(BasketTransaction::Sale(sale(items.to_vec())), total))
         };
         assert!(sell(&items[1..], None).is_err());
         let sold = sell(&items, Some(link.total));
         assert_eq!(sold.is_ok(), link.state == State::Open, "{sold:?} {link:?}");
         sold.ok()?;
         link.state = State::Sold;
-        self.reached.extend(link.is_series.then_some("SeriesCollected"));
+        self.reached.extend(link.is_fixed.then_some("SeriesCollected"));
         Some(())
     }
 
@@ -339,8 +339,7 @@ impl Model {
             let reservations = self.shop.0.read(|reader| reader.reservations(performance(date))).unwrap();
             assert_eq!(reservations.len(), expected.matches('h').count());
         }
-        let subscribers =
-            self.links.iter().filter(|link| link.is_series && link.state == State::Sold).count();
+        let subscribers = self.links.iter().filter(|link| link.is_fixed && link.state == State::Sold).count();
         let package = self.shop.0.read(|reader| reader.package(SERIES)).unwrap().unwrap();
         assert_eq!(package.subscriptions as usize, subscribers);
     }

@@ -93,7 +93,7 @@ impl World {
 
     fn check_contacts(&self, expected: &Expected) {
         for purchase in self.purchases.iter().filter(|purchase| purchase.order.is_some()) {
-            let stored = self.ledger.read(|reader| reader.order_extension(purchase.id)).unwrap().contact;
+            let stored = self.ledger.read(|reader| reader.order_supplement(purchase.id)).unwrap().contact;
             assert_eq!(stored.texts(), expected.get(&purchase.first_order).copied().unwrap_or_default());
         }
     }

@@ -116,7 +116,7 @@ impl World {
         let seats = self.pick_seats(false)?;
         let till = self.rng.usize(..BRANCH_TILL);
         let method = self.pick_method();
-        self.trade(till, method, Some(seats), None, ClerkPermissions::default())
+        self.till_transaction(till, method, Some(seats), None, ClerkPermissions::default())
     }
 
     /// Returns or exchanges tickets of any channel, or pays out a refund that is owed.
@@ -148,7 +148,7 @@ impl World {
         };
         let seats = self.chance(35).then(|| self.pick_seats(false)).flatten();
         let till = self.rng.usize(..BRANCH_TILL);
-        self.trade(till, method, seats, Some((index, back)), permissions)?;
+        self.till_transaction(till, method, seats, Some((index, back)), permissions)?;
         if is_used {
             self.purchases[index].incidents.insert(Incident::UsedTicketReturned);
             self.check(is_supervisor, Invariant::UsedReturnNeedsPermission, index);
@@ -189,7 +189,13 @@ impl World {
             self.add_purchase(order, Method::Reseller, seats.clone());
         } else {
             let method = self.pick_method();
-            self.trade(BRANCH_TILL, method, Some(seats.clone()), None, ClerkPermissions::default())?;
+            self.till_transaction(
+                BRANCH_TILL,
+                method,
+                Some(seats.clone()),
+                None,
+                ClerkPermissions::default(),
+            )?;
         }
         self.counters.unsold_at_branch.retain(|seat| !seats.contains(seat));
         Some(())
@@ -219,7 +225,13 @@ impl World {
             self.purchases[index].collected -= self.purchases[index].total();
         } else {
             let back = Return { order, tickets: None, reason: String::new(), frees_used_seats: false };
-            self.trade(BRANCH_TILL, method, None, Some((index, back)), ClerkPermissions::default())?;
+            self.till_transaction(
+                BRANCH_TILL,
+                method,
+                None,
+                Some((index, back)),
+                ClerkPermissions::default(),
+            )?;
         }
         self.purchases[index].is_voided_at_branch = true;
         Some(())
@@ -361,7 +373,7 @@ impl World {
     }
 
     /// Rings up a sale, a return or both.
-    fn trade(
+    fn till_transaction(
         &mut self,
         till: usize,
         method: Method,
@@ -370,7 +382,7 @@ impl World {
         permissions: ClerkPermissions,
     ) -> Option<()> {
         let sale = seats.map(|seats| (Sale { options: self.pick_options(), ..sale(&seats) }, seats));
-        self.ring_up(Operation::Trade, till, method, sale, back, permissions)
+        self.ring_up(Operation::Transact, till, method, sale, back, permissions)
     }
 
     /// Applies a trade or an exchange. The clerk then takes or pays out the amount on the receipt.
@@ -398,11 +410,11 @@ impl World {
         let (sale, seats) = sale.unzip();
         let has_code =
             sale.iter().flat_map(|sale| &sale.options).any(|options| !options.promo_code.is_empty());
-        let trade = TillTransaction { sale, back, tender, expected: None };
-        let quoted = self.quote_return(till, &trade);
+        let till_transaction = TillTransaction { sale, back, tender, expected: None };
+        let quoted = self.quote_return(till, &till_transaction);
         let defers_return = self.ledger.level >= levels::CARD_CONFIRMATION
-            && trade.back.iter().flat_map(|back| &back.tickets).any(|tickets| !tickets.is_empty());
-        let operation = operation(Box::new(trade));
+            && till_transaction.back.iter().flat_map(|back| &back.tickets).any(|tickets| !tickets.is_empty());
+        let operation = operation(Box::new(till_transaction));
         let waits_for_card = self.has_transactions() && matches!(operation, Operation::Exchange(_));
         let outcome = self.apply_at(id.office(), ring(id, operation, permissions))?;
         let OfficeOutcome::Receipt(number) = outcome else { panic!("unexpected outcome {outcome:?}") };
@@ -525,8 +537,8 @@ impl World {
     }
 
     /// Returns the payout that a venue's till shows before a return without a sale.
-    fn quote_return(&self, till: usize, trade: &TillTransaction) -> Option<i64> {
-        let back = trade.back.as_ref().filter(|_back| trade.sale.is_none())?;
+    fn quote_return(&self, till: usize, till_transaction: &TillTransaction) -> Option<i64> {
+        let back = till_transaction.back.as_ref().filter(|_back| till_transaction.sale.is_none())?;
         let mut tickets: Vec<usize> =
             back.tickets.as_ref()?.iter().filter_map(|id| id.index().map(usize::from)).collect();
         tickets.sort_unstable();

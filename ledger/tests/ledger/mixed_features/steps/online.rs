@@ -238,8 +238,9 @@ impl World {
         let quote = self.has_transactions().then(|| {
             let mut chosen = if tickets.is_empty() { before.clone() } else { vec![ticket] };
             let current = &self.books.orders[&order].order;
-            chosen
-                .retain(|index| ground == CancellingParty::Seller || current.tickets[*index].gift.is_none());
+            chosen.retain(|index| {
+                ground == CancellingParty::Seller || current.tickets[*index].transferred.is_none()
+            });
             (
                 self.with_view(order, |view| view.cancellation_refund(&chosen, ground, self.ledger.now_ms)),
                 self.owed(),

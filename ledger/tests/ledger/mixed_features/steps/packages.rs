@@ -84,7 +84,7 @@ struct Line {
 struct Subscriber {
     link: Renewal,
     seat: u32,
-    kept_dates: Vec<usize>,
+    reserved_dates: Vec<usize>,
     status: RenewalStatus,
     /// Whether the renewal was deleted because its subscription ended.
     is_withdrawn: bool,
@@ -218,14 +218,14 @@ impl Model {
 
     fn add_subscriber(&mut self, order: OrderId, seat: u32) {
         let link = self.shop.renewals().into_iter().find(|link| link.previous_order == Some(order)).unwrap();
-        let (kept_dates, taken): (Vec<usize>, Vec<usize>) =
+        let (reserved_dates, taken): (Vec<usize>, Vec<usize>) =
             self.remaining(3).into_iter().partition(|date| self.is_free(*date, seat));
         assert_eq!(link.conflicts.len(), taken.len());
         self.reached.extend(link.has_conflicts().then_some("Conflict"));
         self.subscribers.push(Subscriber {
             link,
             seat,
-            kept_dates,
+            reserved_dates,
             status: RenewalStatus::Open,
             is_withdrawn: false,
         });
@@ -240,7 +240,7 @@ impl Model {
         let has_seats = match earlier {
             Some(earlier) => self.sets[earlier].placed.is_none(),
             None => {
-                dates.iter().all(|date| subscriber.kept_dates.contains(date) || self.is_free(*date, seat))
+                dates.iter().all(|date| subscriber.reserved_dates.contains(date) || self.is_free(*date, seat))
             }
         };
         let held = self.shop.hold_set(NEXT, renewal_request(&subscriber.link, &[seat]));
@@ -414,9 +414,9 @@ impl Model {
         let known = renewal?;
         let begun = self.sets.iter_mut().filter(|set| set.subscriber == Some(known) && !set.is_paid);
         begun.for_each(|set| set.set_seats(false));
-        self.subscribers[known].kept_dates.clear();
+        self.subscribers[known].reserved_dates.clear();
         self.subscribers[known].seat = seat;
-        self.subscribers[known].kept_dates =
+        self.subscribers[known].reserved_dates =
             self.remaining(3).into_iter().filter(|date| self.is_free(*date, seat)).collect();
         self.reach("RenewalMoved")
     }
@@ -492,7 +492,7 @@ impl Model {
         let has_seat =
             |set: &&Set| set.lines.iter().any(|line| line.has_seat && line.date == date && line.seat == seat);
         let keeps = |known: &Subscriber| {
-            known.status == RenewalStatus::Open && known.seat == seat && known.kept_dates.contains(&date)
+            known.status == RenewalStatus::Open && known.seat == seat && known.reserved_dates.contains(&date)
         };
         match self.sets.iter().find(has_seat) {
             Some(set) if set.is_paid => 'b',

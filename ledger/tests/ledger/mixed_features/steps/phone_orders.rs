@@ -36,7 +36,7 @@ fn random_sequences_sell_each_phone_order_at_most_once() {
     let goals = ["PaidByLink", "Collected", "TillWaitedForLink", "LinkPaymentRefunded"];
     let seeds = Seeds { selected: selected_seeds(), known: &[], search_max: SEARCH_SEQUENCES_MAX };
     seeds.assert_reach(&goals, |seed| {
-        let mut world = World::new(seed, levels::ORDER_EXTENSIONS, true);
+        let mut world = World::new(seed, levels::ORDER_SUPPLEMENTS, true);
         take_steps(&mut world, &[ACTIONS], 0..40);
         world.deliver_everything();
         world.check_final_state();
@@ -66,7 +66,7 @@ impl World {
         let seats: Vec<_> = hold.places.iter().map(|seat| quote_key(PERFORMANCE, *seat).1).collect();
         let reserved = Sale { places: RequestedSeats::Reserved(id), ..sale(&seats) };
         let sold = self.ring_up(
-            Operation::Trade,
+            Operation::Transact,
             0,
             Method::Cash,
             Some((reserved, seats)),

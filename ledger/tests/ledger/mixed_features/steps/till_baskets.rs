@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::{BasketItem, BasketTrade};
+use marquee_ledger::box_office::till_basket::{BasketItem, BasketTransaction};
 use marquee_ledger::orders::order::OrderStatus;
 use marquee_ledger::packages::{PackageAction, PackageKind, PackageRefusal};
 
@@ -70,7 +70,7 @@ fn random_sequences_at_a_till_return_each_part_to_its_source() {
                     reached.insert("Returned");
                 } else {
                     let before = balances(&till);
-                    let slip = till.trade(BasketTrade::Credit(whole(order)), CASH).unwrap();
+                    let slip = till.till_transaction(BasketTransaction::Credit(whole(order)), CASH).unwrap();
                     let credit = -slip.by_cards - (balances(&till) - before);
                     reached.extend((credit > 0).then_some("Credit"));
                     kept += credit;

@@ -285,9 +285,9 @@ impl Model {
             options: None,
         };
         let old = invoice.orders[0];
-        let trade =
+        let till_transaction =
             TillTransaction { sale: Some(sale), back: Some(whole(old)), tender: CASH, expected: None };
-        let result = self.till.ring(Operation::Exchange(Box::new(trade)));
+        let result = self.till.ring(Operation::Exchange(Box::new(till_transaction)));
         assert_eq!(result.is_ok(), invoice.receivable == 0, "{result:?}");
         invoice.orders.extend(self.till.0.order(old).exchanged_for(0));
         Some(())

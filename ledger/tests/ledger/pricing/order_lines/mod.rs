@@ -8,7 +8,7 @@ use marquee_ledger::catalog::terms::{PRICE_MAX, Terms};
 use marquee_ledger::checkout::input::{Checkout, HoldOptions, Repricing};
 use marquee_ledger::command::{CancellingParty, OrderRequest, PaymentChoice, PlacedHold};
 use marquee_ledger::pricing::{FeeScope, PricingRefusal, Question, Reduction, tax_totals};
-use marquee_ledger::recovery::lost_payments::{GatewayRefund, PaymentRecovery, Purchase};
+use marquee_ledger::recovery::lost_payments::{GatewayRefund, LostPurchase, PaymentRecovery};
 use marquee_ledger::recovery::rollback::RollbackCause;
 use marquee_ledger::{Command, HoldId, Money, Order, OrderId, Outcome, Refusal, levels};
 use sale::{cancel, off, sale};
@@ -248,7 +248,7 @@ fn lost_payment_is_recovered_with_its_lines_and_its_refund_reverses_the_extras()
     let mut original = offer.open(100);
     let id = offer.buy(&mut original);
     let lost = read_order(&original, id);
-    let purchase = Purchase {
+    let purchase = LostPurchase {
         performance: PERFORMANCE,
         layout_version: 1,
         hold: lost.hold,

@@ -51,8 +51,9 @@ impl AppleWalletClient {
             Some(source) => {
                 let root = CertificateDer::from_pem_slice(source.read()?.expose().as_bytes());
                 let mut roots = RootCertStore::empty();
-                roots
-                    .add(root.map_err(|_no_pem| SetupError::Unfit("apple.push_authority must be in PEM"))?)?;
+                roots.add(
+                    root.map_err(|_no_pem| SetupError::Invalid("apple.push_authority must be in PEM"))?,
+                )?;
                 client::tls_config_builder()?.with_root_certificates(roots)
             }
         };

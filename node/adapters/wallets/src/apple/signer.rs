@@ -8,7 +8,7 @@ use yasna::models::{ObjectIdentifier, TaggedDerValue};
 use yasna::tags::{TAG_INTEGER, TAG_UTCTIME};
 use yasna::{DERWriter, Tag, construct_der};
 
-use crate::SetupError::{self, Unfit};
+use crate::SetupError::{self, Invalid};
 use crate::WalletError;
 use crate::key::RsaSigningKey;
 
@@ -38,13 +38,13 @@ impl PassSigner {
     /// reject passes.
     pub(super) fn from_pem(certificates: &str, key: &str) -> Result<Self, SetupError> {
         let key = RsaSigningKey::from_pem(key)
-            .ok_or(Unfit("apple.key must be an RSA key in PEM, without a password"))?;
+            .ok_or(Invalid("apple.key must be an RSA key in PEM, without a password"))?;
         let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(certificates.as_bytes()).collect();
         let chain = chain.unwrap_or_default();
         let parsed: Option<Vec<_>> =
             chain.iter().map(|der| Some(x509_parser::parse_x509_certificate(der).ok()?.1)).collect();
         let Some([own, others @ ..]) = parsed.as_deref() else {
-            return Err(Unfit("apple.certificates must be certificates in PEM"));
+            return Err(Invalid("apple.certificates must be certificates in PEM"));
         };
         let named = |oid: &str| {
             let part = own.subject().iter_attributes().find(|part| part.attr_type().to_id_string() == oid)?;
@@ -53,13 +53,15 @@ impl PassSigner {
         let Some((pass_type, team)) =
             named(OID_USER_ID).filter(|id| id.starts_with("pass.")).zip(named(OID_ORGANIZATIONAL_UNIT))
         else {
-            return Err(Unfit("apple.certificates must begin with a Pass Type ID certificate"));
+            return Err(Invalid("apple.certificates must begin with a Pass Type ID certificate"));
         };
         if !others.iter().any(|other| other.subject().as_raw() == own.issuer().as_raw()) {
-            return Err(Unfit("apple.certificates lacks the intermediate (WWDR) that issued the first one"));
+            return Err(Invalid(
+                "apple.certificates lacks the intermediate (WWDR) that issued the first one",
+            ));
         }
         if *own.public_key().subject_public_key.data != *key.public_key() {
-            return Err(Unfit("apple.key is the key of another certificate"));
+            return Err(Invalid("apple.key is the key of another certificate"));
         }
         let expires_at =
             Timestamp::from_second(own.validity().not_after.timestamp()).unwrap_or(Timestamp::MAX);

@@ -102,12 +102,12 @@ pub(super) struct ImageOrderForm {
 }
 
 impl ImageBody {
-    pub(crate) fn from_images(pictures: &[CatalogImage]) -> Vec<Self> {
-        pictures.iter().map(Self::new).collect()
+    pub(crate) fn from_images(images: &[CatalogImage]) -> Vec<Self> {
+        images.iter().map(Self::new).collect()
     }
 
-    pub(super) fn new(picture: &CatalogImage) -> Self {
-        let (role, performer) = match &picture.role {
+    pub(super) fn new(image: &CatalogImage) -> Self {
+        let (role, performer) = match &image.role {
             ImageRole::Poster => ("poster", None),
             ImageRole::Hero => ("hero", None),
             ImageRole::Gallery => ("gallery", None),
@@ -115,15 +115,15 @@ impl ImageBody {
         };
         let [.., widest] = IMAGE_WIDTHS;
         Self {
-            hash: picture.hash.to_string(),
-            url: format!("/pictures/{}/{widest}.webp", picture.hash),
-            width: picture.width,
-            height: picture.height,
+            hash: image.hash.to_string(),
+            url: format!("/pictures/{}/{widest}.webp", image.hash),
+            width: image.width,
+            height: image.height,
             role,
             performer,
-            alt: picture.alt.clone(),
-            focus: ImageFocalPoint { x: picture.focus.x, y: picture.focus.y },
-            preview: format!("data:image/webp;base64,{}", BASE64.encode(&picture.preview)),
+            alt: image.alt.clone(),
+            focus: ImageFocalPoint { x: image.focus.x, y: image.focus.y },
+            preview: format!("data:image/webp;base64,{}", BASE64.encode(&image.preview)),
         }
     }
 }

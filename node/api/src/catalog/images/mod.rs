@@ -22,12 +22,12 @@ pub(crate) use serving::serve_image;
 
 pub(crate) fn router(app: &App) -> Routes {
     let all = [
-        (&routes::EVENT_PICTURES, &routes::VENUE_PICTURES, routes!(list_images)),
-        (&routes::EVENT_PICTURES_POST, &routes::VENUE_PICTURES_POST, routes!(upload_image)),
-        (&routes::EVENT_PICTURES_IMPORT, &routes::VENUE_PICTURES_IMPORT, routes!(import_image)),
-        (&routes::EVENT_PICTURES_ORDER, &routes::VENUE_PICTURES_ORDER, routes!(reorder_images)),
-        (&routes::EVENT_PICTURE_PATCH, &routes::VENUE_PICTURE_PATCH, routes!(update_image)),
-        (&routes::EVENT_PICTURE_DELETE, &routes::VENUE_PICTURE_DELETE, routes!(delete_image)),
+        (&routes::EVENT_IMAGES, &routes::VENUE_IMAGES, routes!(list_images)),
+        (&routes::EVENT_IMAGES_POST, &routes::VENUE_IMAGES_POST, routes!(upload_image)),
+        (&routes::EVENT_IMAGES_IMPORT, &routes::VENUE_IMAGES_IMPORT, routes!(import_image)),
+        (&routes::EVENT_IMAGES_ORDER, &routes::VENUE_IMAGES_ORDER, routes!(reorder_images)),
+        (&routes::EVENT_IMAGE_PATCH, &routes::VENUE_IMAGE_PATCH, routes!(update_image)),
+        (&routes::EVENT_IMAGE_DELETE, &routes::VENUE_IMAGE_DELETE, routes!(delete_image)),
     ];
     all.into_iter().fold(Routes::new(app), |routes, (of_event, of_venue, handler)| {
         routes.api_route(of_event, handler).api_route(of_venue, handler.with_id_suffix("_of_venue"))
@@ -60,7 +60,7 @@ impl FromRequestParts<App> for EditableAlbum {
 /// Returns the current images for editing. The public sees them in the `pictures` field of the event or
 /// venue.
 #[utoipa::path(
-    get, operation_id = "list_pictures", path = routes::EVENT_PICTURES.path, tag = "organizing",
+    get, operation_id = "list_pictures", path = routes::EVENT_IMAGES.path, tag = "organizing",
     params(("id" = String, Path, description = "The event's or venue's id")),
     responses((status = 200, description = "All images, in gallery order", body = PagedList<ImageBody>)),
 )]
@@ -73,7 +73,7 @@ async fn list_images(EditableAlbum(album): EditableAlbum) -> Response {
 /// Send the file as the body. JPEG, PNG, WebP and GIF are accepted and detected by content. Metadata is
 /// removed. Uploading the same file twice adds it once.
 #[utoipa::path(
-    post, operation_id = "upload_picture", path = routes::EVENT_PICTURES_POST.path, tag = "organizing",
+    post, operation_id = "upload_picture", path = routes::EVENT_IMAGES_POST.path, tag = "organizing",
     params(("id" = String, Path, description = "The event's or venue's id"), ImageUploadQuery),
     request_body(description = "The image file", content(("image/*"))),
     responses((status = 201, description = "The stored image", body = ImageBody)),
@@ -86,16 +86,16 @@ async fn upload_image(
     request: Request,
 ) -> Result<Response, Problem> {
     let upload = async { RawBody::from_request(request, &app).await.map(|body| body.0) };
-    let master = app.pictures.receive_upload(upload).await?;
+    let master = app.images.receive_upload(upload).await?;
     let caption = query.into_metadata()?;
-    Ok(image_created_response(&album.add(&app.pictures.store, key.key(), master, caption).await?))
+    Ok(image_created_response(&album.add(&app.images.store, key.key(), master, caption).await?))
 }
 
 /// Import an image from a URL
 ///
 /// The node downloads the image once and stores it like an upload.
 #[utoipa::path(
-    post, operation_id = "import_picture", path = routes::EVENT_PICTURES_IMPORT.path, tag = "organizing", request_body = ImageImportForm,
+    post, operation_id = "import_picture", path = routes::EVENT_IMAGES_IMPORT.path, tag = "organizing", request_body = ImageImportForm,
     params(("id" = String, Path, description = "The event's or venue's id")),
     responses((status = 201, description = "The stored image", body = ImageBody)),
 )]
@@ -107,13 +107,13 @@ async fn import_image(
 ) -> Result<Response, Problem> {
     let url = form.url.clone();
     let caption = form.into_metadata()?;
-    let master = app.pictures.download(&url).await?;
-    Ok(image_created_response(&album.add(&app.pictures.store, key.key(), master, caption).await?))
+    let master = app.images.download(&url).await?;
+    Ok(image_created_response(&album.add(&app.images.store, key.key(), master, caption).await?))
 }
 
 /// Reorder images
 #[utoipa::path(
-    put, operation_id = "order_pictures", path = routes::EVENT_PICTURES_ORDER.path, tag = "organizing", request_body = ImageOrderForm,
+    put, operation_id = "order_pictures", path = routes::EVENT_IMAGES_ORDER.path, tag = "organizing", request_body = ImageOrderForm,
     params(("id" = String, Path, description = "The event's or venue's id")),
     responses((status = 200, description = "All images, in their new order", body = PagedList<ImageBody>)),
 )]
@@ -129,7 +129,7 @@ async fn reorder_images(
 
 /// Update an image's role, alt text or focal point
 #[utoipa::path(
-    patch, operation_id = "describe_picture", path = routes::EVENT_PICTURE_PATCH.path, tag = "organizing", request_body = ImagePatch,
+    patch, operation_id = "describe_picture", path = routes::EVENT_IMAGE_PATCH.path, tag = "organizing", request_body = ImagePatch,
     params(("id" = String, Path, description = "The event's or venue's id"), ("hash" = String, Path, description = "The image's hash")),
     responses((status = 200, description = "The updated image", body = ImageBody)),
 )]
@@ -142,13 +142,13 @@ async fn update_image(
     let hash = parse_image_hash(&hash)?;
     let caption = patch.into_metadata()?;
     album.update_caption(key.key(), hash, caption).await?;
-    let picture = album.image(hash).ok_or_else(|| Problem::new(kinds::UNKNOWN_PICTURE))?;
-    Ok(axum::Json(ImageBody::new(picture)).into_response())
+    let image = album.image(hash).ok_or_else(|| Problem::new(kinds::UNKNOWN_IMAGE))?;
+    Ok(axum::Json(ImageBody::new(image)).into_response())
 }
 
 /// Delete an image
 #[utoipa::path(
-    delete, operation_id = "remove_picture", path = routes::EVENT_PICTURE_DELETE.path, tag = "organizing",
+    delete, operation_id = "remove_picture", path = routes::EVENT_IMAGE_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "The event's or venue's id"), ("hash" = String, Path, description = "The image's hash")),
     responses((status = 204, description = "The image was deleted")),
 )]
@@ -163,14 +163,14 @@ async fn delete_image(
 }
 
 fn parse_image_hash(text: &str) -> Result<ImageHash, Problem> {
-    text.parse().map_err(|_no_hash| Problem::new(kinds::UNKNOWN_PICTURE))
+    text.parse().map_err(|_no_hash| Problem::new(kinds::UNKNOWN_IMAGE))
 }
 
 fn image_list_response(album: &Album) -> Response {
     axum::Json(PagedList::new(ImageBody::from_images(album.images()), None::<()>)).into_response()
 }
 
-fn image_created_response(picture: &CatalogImage) -> Response {
-    let body = ImageBody::new(picture);
+fn image_created_response(image: &CatalogImage) -> Response {
+    let body = ImageBody::new(image);
     (StatusCode::CREATED, [(header::LOCATION, body.url.clone())], axum::Json(body)).into_response()
 }

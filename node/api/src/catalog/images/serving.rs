@@ -20,21 +20,21 @@ pub(crate) async fn serve_image(
     has: IfNoneMatch,
     mut parts: Parts,
 ) -> Result<Response, Problem> {
-    let named = hash.parse().ok().filter(|hash| app.pictures.store.is_referenced(*hash));
+    let named = hash.parse().ok().filter(|hash| app.images.store.is_referenced(*hash));
     let (hash, (width, encoding)) =
-        named.zip(parse_rendition_name(&file)).ok_or_else(|| Problem::new(kinds::UNKNOWN_PICTURE))?;
+        named.zip(parse_rendition_name(&file)).ok_or_else(|| Problem::new(kinds::UNKNOWN_IMAGE))?;
     let is_public = {
         let catalog = app.replica.catalog_cache().read();
         let owners = || catalog.images().owners(hash).map(Resource::from);
-        let is_public = app.pictures.store.site_logo() == Some(hash)
+        let is_public = app.images.store.site_logo() == Some(hash)
             || owners().any(|owner| visibility::is_public(&app, owner));
         if !is_public && !owners().any(|owner| visibility::may_view(&app, &mut parts, owner)) {
-            return Err(Problem::new(kinds::UNKNOWN_PICTURE));
+            return Err(Problem::new(kinds::UNKNOWN_IMAGE));
         }
         is_public
     };
-    let bytes = app.pictures.renditions.get_or_render(hash, width, encoding).await;
-    let bytes = bytes.ok_or_else(|| Problem::new(kinds::PICTURE_UNAVAILABLE).retry_after(RETRY_AFTER))?;
+    let bytes = app.images.renditions.get_or_render(hash, width, encoding).await;
+    let bytes = bytes.ok_or_else(|| Problem::new(kinds::IMAGE_UNAVAILABLE).retry_after(RETRY_AFTER))?;
     let media_type = match encoding {
         Encoding::WebP => "image/webp",
         Encoding::Jpeg => "image/jpeg",

@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use marquee_formats::forms::PartialTermsForm;
-use marquee_formats::forms::series::WEEKDAYS;
+use marquee_formats::forms::recurrence::WEEKDAYS;
 use marquee_http::extract::{Access, Id, IdempotencyKey, IfMatch, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
 use marquee_http::routing::erased_handler::routes;

@@ -155,12 +155,14 @@ impl ConfinedSender<'_> {
             Command::Accounts { command: accounts::Command::IndexOrder { order, .. }, .. } => {
                 self.office.covers_partition(order.partition())
             }
-            Command::Webhooks(webhooks::Command::Tell { told, .. }) => told.iter().all(|(_id, what)| {
-                what.performance
-                    .is_some_and(|performance| self.office.covers_partition(performance.partition()))
-                    && what.order.is_none_or(|order| self.office.covers_partition(order.partition()))
-                    && what.ticket.is_none_or(|ticket| self.office.covers_partition(ticket.partition()))
-            }),
+            Command::Webhooks(webhooks::Command::Notify { deliveries, .. }) => {
+                deliveries.iter().all(|(_id, what)| {
+                    what.performance
+                        .is_some_and(|performance| self.office.covers_partition(performance.partition()))
+                        && what.order.is_none_or(|order| self.office.covers_partition(order.partition()))
+                        && what.ticket.is_none_or(|ticket| self.office.covers_partition(ticket.partition()))
+                })
+            }
             // This includes the audit log and `WithCreator`: a box office could name any actor and any organization.
             _ => false,
         }
@@ -248,7 +250,7 @@ impl ConfinedSender<'_> {
                     && marquee_ledger::store::record::encode(draft).len() <= MESSAGE_BYTES_MAX
                     && draft.about.venue().is_some_and(|venue| self.office.covers_partition(venue))
             }
-            Of::Tell { notes, .. } => {
+            Of::Notify { notes, .. } => {
                 notes.iter().all(|note| is_allowed(&note.noted.about, note.noted.performance))
             }
             Of::ForgetRecipient { order: Some(order), .. } => self.office.covers_partition(order.partition()),

@@ -263,7 +263,7 @@ pub enum PlanError {
     NoCopy(GroupId),
     /// The requested node cannot take over.
     #[error("{node} is unreachable, has no replica of {group}, or has no shared group of its own")]
-    UnfitSuccessor {
+    InvalidSuccessor {
         /// The group to take over from.
         group: GroupId,
         /// The requested node.
@@ -309,7 +309,7 @@ pub enum PlanError {
     },
     /// The replica list is empty, too long or has duplicates.
     #[error("a group needs 1 to {REPLICAS_MAX} replicas, each on a different node")]
-    Unfit,
+    Invalid,
 }
 
 fn format_groups(groups: &[GroupId]) -> String {
@@ -444,7 +444,7 @@ impl ClusterPlanner<'_> {
         let group = self.view.groups().get(&group).ok_or(PlanError::UnknownGroup)?;
         let different: BTreeSet<_> = replicas.iter().collect();
         if replicas.is_empty() || replicas.len() > REPLICAS_MAX || different.len() != replicas.len() {
-            return Err(PlanError::Unfit);
+            return Err(PlanError::Invalid);
         }
         for node in replicas {
             if !self.view.may_hold_replica(*node, group.id) {

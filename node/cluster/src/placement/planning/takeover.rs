@@ -94,7 +94,7 @@ impl ClusterPlanner<'_> {
         let best = candidates
             .max_by_key(|(succession, copy)| (copy.index, std::cmp::Reverse(order(&succession.by))));
         best.ok_or(match wanted {
-            Some(node) => PlanError::UnfitSuccessor { group: group.id, node },
+            Some(node) => PlanError::InvalidSuccessor { group: group.id, node },
             None => PlanError::NoCopy(group.id),
         })
     }

@@ -190,11 +190,12 @@ fn redundant_command_changes_nothing() {
 #[test]
 fn reconcile_copies_the_state_of_the_chosen_replica() {
     let view = build_view(&NODE_REGIONS, &[&[1, 2, 3]]);
-    let told = |right| render_plan(&view, &[], &[1, 2, 4], |now| now.reconcile(GroupId(1), NodeId(right)));
-    let words = told(2);
+    let reported =
+        |right| render_plan(&view, &[], &[1, 2, 4], |now| now.reconcile(GroupId(1), NodeId(right)));
+    let words = reported(2);
     assert!(words[0].starts_with("n1 (us-1) copies the state of g1 from n2 (eu-2), if"), "{words:?}");
     assert_eq!(words[1..], ["! n3 (ap-3) is unreachable: it will compare its state of g1 when it returns."]);
-    assert_eq!(told(4), ["refused: n4 has no replica of g1"]);
+    assert_eq!(reported(4), ["refused: n4 has no replica of g1"]);
 }
 
 #[test]
@@ -247,18 +248,18 @@ fn venue_move_checks_venue_and_groups() {
     let seizure = ForcedTakeover { from, by, epoch: 1, base: None, is_overtaking: false };
     let taken = Placement { epoch: 1, seizure: Some(seizure), ..Placement::initial(10, GroupId(1)) };
     view = view.with_change(&Change::Placement(taken));
-    let told = |venue, to| render_plan(&view, &[1, 2], &[1, 2], |now| now.move_venue(venue, GroupId(to)));
+    let reported = |venue, to| render_plan(&view, &[1, 2], &[1, 2], |now| now.move_venue(venue, GroupId(to)));
     let moves =
         |venue: u32, to: u64| format!("Venue {venue} moves from g1 to g{to}; sales pause for the handover.");
-    assert_eq!(told(7, 2), [moves(7, 2)]);
-    assert_eq!(told(8, 2), [moves(8, 2)], "the move in progress continues");
-    assert_eq!(told(7, 1), ["! Already in the requested state; nothing changes."]);
-    assert_eq!(told(7, 3)[1], "! g3 has no leader: the change starts once it has one.");
-    assert_eq!(told(8, 3), ["refused: the venue is already moving to g2"]);
-    assert_eq!(told(9, 2), ["refused: there is no such venue"]);
+    assert_eq!(reported(7, 2), [moves(7, 2)]);
+    assert_eq!(reported(8, 2), [moves(8, 2)], "the move in progress continues");
+    assert_eq!(reported(7, 1), ["! Already in the requested state; nothing changes."]);
+    assert_eq!(reported(7, 3)[1], "! g3 has no leader: the change starts once it has one.");
+    assert_eq!(reported(8, 3), ["refused: the venue is already moving to g2"]);
+    assert_eq!(reported(9, 2), ["refused: there is no such venue"]);
     let conflict = "refused: venue 10 still has unresolved order conflicts from its last takeover";
-    assert_eq!(told(10, 2), [conflict], "the venue was taken over from g2");
-    assert_eq!(told(7, 9), ["refused: there is no such group"]);
+    assert_eq!(reported(10, 2), [conflict], "the venue was taken over from g2");
+    assert_eq!(reported(7, 9), ["refused: there is no such group"]);
 }
 
 #[test]
@@ -339,7 +340,7 @@ fn takeover_uses_the_newest_replica_and_requires_a_down_leader() {
         promote(&view, &away, Some(1), &[(1, 40), (2, 44)]),
         [seizes(1, "n1 (us-1)"), loss(40), "! The replica on n2 (eu-2) is 4 entries ahead.".to_owned()]
     );
-    let refused = |told: Vec<String>| told[0].clone();
+    let refused = |reported: Vec<String>| reported[0].clone();
     assert_eq!(
         refused(promote(&view, &[1, 2, 3], None, &[(1, 40)])),
         "refused: n3, the leader of g3, is alive; move the venue instead"

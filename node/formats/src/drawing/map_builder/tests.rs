@@ -81,9 +81,9 @@ fn restricted_view_is_independent_of_kind_and_sections_have_colors() {
     assert_eq!(map.sections[0].color.as_deref(), Some("#3b6fd4"));
     let traced = serde_json::to_string(&to_drawing(&map)).unwrap();
     assert_eq!(build_map(&traced), SeatMap { drawing: None, ..map });
-    let told = validation_errors(&json.replace("#3b6fd4", "blue"));
-    assert_eq!(told.len(), 1, "{told:?}");
-    assert_eq!(told[0].0, "/m/sections/0/color");
+    let messages = validation_errors(&json.replace("#3b6fd4", "blue"));
+    assert_eq!(messages.len(), 1, "{messages:?}");
+    assert_eq!(messages[0].0, "/m/sections/0/color");
     let missing = validation_errors(&drawing_with_block(
         r#""rows": "A", "seats": 3, "restricted_view": [{"rows": "A", "seats": "4"}]"#,
     ));
@@ -100,10 +100,10 @@ fn overlapping_seats_are_reported() {
         );
         format!("{},{second}", one.strip_suffix("]}").unwrap())
     };
-    let told = validation_errors(&two("[0.1, 0]"));
-    assert_eq!(told.len(), 2, "{told:?}");
+    let messages = validation_errors(&two("[0.1, 0]"));
+    assert_eq!(messages.len(), 2, "{messages:?}");
     let words = "seat 1 of row A in \"Circle\" overlaps seat 2 of row A in \"Stalls\": move one of them";
-    assert_eq!(told[0], ("/m/sections/1".to_owned(), words.to_owned()));
+    assert_eq!(messages[0], ("/m/sections/1".to_owned(), words.to_owned()));
     assert_eq!(build_map(&two("[0.5, 0]")).seats.len(), 10);
 }
 

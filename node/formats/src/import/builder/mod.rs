@@ -110,7 +110,7 @@ pub struct ImportBuilder<'k> {
     /// Number of performances skipped because they are in the past.
     over: usize,
     /// Number of notes dropped after the limit was reached.
-    untold: usize,
+    unreported: usize,
     /// Whether the file has too many performances.
     is_cut: bool,
 }
@@ -136,7 +136,7 @@ impl<'k> ImportBuilder<'k> {
             times: HallSchedule::default(),
             mistakes: Vec::new(),
             over: 0,
-            untold: 0,
+            unreported: 0,
             is_cut: false,
         }
     }
@@ -171,7 +171,7 @@ impl<'k> ImportBuilder<'k> {
             let note = self.diagnostic_at(spot, &detail.into());
             self.checked.notes.push(note);
         } else {
-            self.untold += 1;
+            self.unreported += 1;
         }
     }
 
@@ -254,10 +254,7 @@ impl<'k> ImportBuilder<'k> {
         if let Some(known) = self.halls.get(&hall.id) {
             return Ok(*known);
         }
-        let map = self
-            .reader
-            .replica
-            .stored_seat_map(hall.id, hall.latest_map_version())?;
+        let map = self.reader.replica.stored_seat_map(hall.id, hall.latest_map_version())?;
         let mut map = map.ok_or_else(|| {
             format!(
                 "the seat map of {} is not on this node: run the import on a node that sells its venue",
@@ -387,7 +384,7 @@ impl<'k> ImportBuilder<'k> {
                 key,
                 facts: event.facts.clone(),
                 known,
-                is_told: false,
+                is_from_file: false,
                 stated: None,
             });
         }
@@ -402,8 +399,13 @@ impl<'k> ImportBuilder<'k> {
             Entry::Occupied(known) => *known.get(),
             Entry::Vacant(unknown) => {
                 self.scope.charge(&facts);
-                let event =
-                    CheckedEvent { key: key.to_owned(), facts, known: None, is_told: true, stated: None };
+                let event = CheckedEvent {
+                    key: key.to_owned(),
+                    facts,
+                    known: None,
+                    is_from_file: true,
+                    stated: None,
+                };
                 self.checked.events.push(event);
                 *unknown.insert(self.checked.events.len() - 1)
             }
@@ -434,9 +436,9 @@ impl<'k> ImportBuilder<'k> {
             return self.add_note(&FilePosition { line: 1, column: 1, field: String::new() }, words);
         }
         let event = &mut self.checked.events[event];
-        if !event.is_told {
+        if !event.is_from_file {
             event.facts = facts;
-            event.is_told = true;
+            event.is_from_file = true;
         }
     }
 
@@ -559,8 +561,8 @@ impl<'k> ImportBuilder<'k> {
                     self.diagnostic_at(&FilePosition { line: 1, column: 1, field: String::new() }, &words);
                 self.checked.notes.push(note);
             }
-            if self.untold > 0 {
-                let words = format!("additional notes not shown: {}", self.untold);
+            if self.unreported > 0 {
+                let words = format!("additional notes not shown: {}", self.unreported);
                 let note =
                     self.diagnostic_at(&FilePosition { line: 1, column: 1, field: String::new() }, &words);
                 self.checked.notes.push(note);

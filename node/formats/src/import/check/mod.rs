@@ -70,7 +70,7 @@ pub struct CheckedEvent {
     pub facts: EventDetails,
     pub known: Option<EventId>,
     /// Whether `facts` came from the file rather than from the catalog.
-    pub(super) is_told: bool,
+    pub(super) is_from_file: bool,
     /// The names of the fields that the file states, or `None` if `facts` is complete.
     pub(super) stated: Option<BTreeSet<String>>,
 }
@@ -318,7 +318,7 @@ impl DocumentValidator<'_> {
             key,
             facts,
             known: None,
-            is_told: true,
+            is_from_file: true,
             stated: Some(stated),
         }));
     }

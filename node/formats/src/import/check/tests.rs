@@ -28,8 +28,8 @@ fn to_sources(texts: &[&str]) -> Vec<SourceFile> {
 }
 
 fn validation_errors(texts: &[&str]) -> Vec<String> {
-    let told = check(&to_sources(texts), &SalesDefaults::default()).unwrap_err();
-    told.iter().map(ToString::to_string).collect()
+    let messages = check(&to_sources(texts), &SalesDefaults::default()).unwrap_err();
+    messages.iter().map(ToString::to_string).collect()
 }
 
 /// Returns the errors for `SAMPLE_DOCUMENT` after replacing `from` with `to`.
@@ -149,23 +149,23 @@ fn every_error_has_its_line_and_field() {
     for (from, to, line, place, field, words) in cases {
         assert!(SAMPLE_DOCUMENT.contains(from), "{from}");
         let text = SAMPLE_DOCUMENT.replacen(from, to, 1);
-        let told = check(&to_sources(&[&text]), &SalesDefaults::default()).unwrap_err();
-        let found = told.iter().any(|told| {
-            let rest = &text.lines().nth(told.line - 1).unwrap()[told.column - 1..];
-            told.line == line
+        let messages = check(&to_sources(&[&text]), &SalesDefaults::default()).unwrap_err();
+        let found = messages.iter().any(|messages| {
+            let rest = &text.lines().nth(messages.line - 1).unwrap()[messages.column - 1..];
+            messages.line == line
                 && rest.starts_with(place)
-                && told.pointer == field
-                && told.detail.starts_with(words)
+                && messages.pointer == field
+                && messages.detail.starts_with(words)
         });
-        assert!(found, "{line} {place} {field} {words}\n{told:#?}");
+        assert!(found, "{line} {place} {field} {words}\n{messages:#?}");
     }
 }
 
 #[test]
 fn errors_are_reported_together_up_to_a_limit() {
     let two = SAMPLE_DOCUMENT.replace("\"US\"", "\"Atlantis\"").replace("\"Hamlet\"", "\"\"");
-    let told = validation_errors(&[&two]);
-    assert_eq!(told.len(), 2, "{told:#?}");
+    let messages = validation_errors(&[&two]);
+    assert_eq!(messages.len(), 2, "{messages:#?}");
     let twice = validation_errors(&[
         SAMPLE_DOCUMENT,
         "{\"marquee_catalog\": 1, \"events\": [{\"key\": \"hamlet\", \"kind\": \"talk\", \"title\": \"H\"}]}",
@@ -183,12 +183,15 @@ fn series_size_is_limited_and_duplicate_starts_are_rejected() {
     };
     let runs = SAMPLE_DOCUMENT.replace("\"starts\": [\"+3d 19:30\"]", &daily(30));
     assert_eq!(check(&to_sources(&[&runs]), &SalesDefaults::default()).unwrap().performances.len(), 60);
-    let told = errors_after_replacing("\"starts\": [\"+3d 19:30\"]", &daily(4_000_000_000));
-    assert!(told[0].contains("/performances/0/daily/days: must be at most 2000 performances"), "{told:?}");
-    let told = errors_after_replacing("[\"+3d 19:30\"]", "[\"+3d 19:30\", \"+3d 19:30\"]");
+    let messages = errors_after_replacing("\"starts\": [\"+3d 19:30\"]", &daily(4_000_000_000));
     assert!(
-        told[0].contains("there is another performance with the key \"hamlet/main/+3d 19:30\""),
-        "{told:?}"
+        messages[0].contains("/performances/0/daily/days: must be at most 2000 performances"),
+        "{messages:?}"
+    );
+    let messages = errors_after_replacing("[\"+3d 19:30\"]", "[\"+3d 19:30\", \"+3d 19:30\"]");
+    assert!(
+        messages[0].contains("there is another performance with the key \"hamlet/main/+3d 19:30\""),
+        "{messages:?}"
     );
 }
 

@@ -146,7 +146,7 @@ mod tests {
             (&routes::PAGE_TICKET, 5),
             (&routes::PAGE_TICKETS, 1),
             (&routes::ASSET, 50),
-            (&routes::PICTURE, 30),
+            (&routes::IMAGE, 30),
         ];
         for (people, visit) in [(300, ticket_holder.as_slice()), (30, buyer.as_slice())] {
             for &(route, requests) in visit {

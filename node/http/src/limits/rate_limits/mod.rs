@@ -77,7 +77,7 @@ impl RateLimiter {
             per_minute: per_minute.saturating_mul(SIGN_IN_LIMIT_FACTOR),
             burst: burst.saturating_mul(SIGN_IN_LIMIT_FACTOR),
         };
-        let pictures = RateLimit {
+        let images = RateLimit {
             per_minute: limits.per_address.per_minute.saturating_mul(IMAGE_LIMIT_FACTOR),
             burst: limits.per_address.burst.saturating_mul(IMAGE_LIMIT_FACTOR),
         };
@@ -89,7 +89,7 @@ impl RateLimiter {
         Self {
             shared: [
                 TokenBuckets::new("address", limits.per_address),
-                TokenBuckets::new("pictures", pictures),
+                TokenBuckets::new("pictures", images),
                 TokenBuckets::new("account", limits.per_account),
                 TokenBuckets::new("sign-in", limits.sign_in),
                 TokenBuckets::new("network", many),

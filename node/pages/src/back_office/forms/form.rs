@@ -121,12 +121,12 @@ impl FormValues {
     pub(crate) fn parse_number<T: std::str::FromStr>(
         &self,
         name: &str,
-        faulty: &mut FieldErrors,
+        errors: &mut FieldErrors,
     ) -> Option<T> {
         let text = self.get_non_empty(name)?;
         let number = numbers::parse_integer(&text, name);
         if number.is_none() {
-            faulty.add(name, "must be a whole number");
+            errors.add(name, "must be a whole number");
         }
         number
     }
@@ -180,13 +180,13 @@ impl FieldErrors {
 
     /// Returns a field's errors, translated and joined.
     pub(crate) fn message_for(&self, field: &str, localizer: &Localizer) -> Option<String> {
-        let told: Vec<String> = self
+        let reported: Vec<String> = self
             .0
             .iter()
             .filter(|(name, _)| name == field)
             .map(|(_, detail)| localizer.translate_error(detail))
             .collect();
-        (!told.is_empty()).then(|| told.join(" "))
+        (!reported.is_empty()).then(|| reported.join(" "))
     }
 }
 
@@ -212,7 +212,7 @@ pub(crate) struct FormView {
 
 /// A template of its own, because a macro would be compiled into every page.
 #[derive(Template)]
-#[template(path = "organizer/form_groups.html")]
+#[template(path = "back_office/form_groups.html")]
 pub(crate) struct GroupsTemplate<'a> {
     frame: &'a PageLayout,
     form: &'a FormView,
@@ -465,8 +465,8 @@ impl Field {
     }
 
     fn fill_from_state(&mut self, form_state: &FormState, localizer: &Localizer) {
-        let FormState { fields, faulty, by_now, .. } = form_state;
-        self.fault = faulty.message_for(&self.name, localizer);
+        let FormState { fields, errors, by_now, .. } = form_state;
+        self.fault = errors.message_for(&self.name, localizer);
         match self.kind {
             "checks" => {
                 let chosen = fields.get_all(&self.name);
@@ -489,7 +489,7 @@ impl Field {
                     self.grid.iter_mut().flat_map(|grid| &mut grid.rows).flat_map(|row| &mut row.cells);
                 for cell in cells {
                     cell.value = fields.get(&cell.name);
-                    cell.fault = faulty.message_for(&cell.name, localizer);
+                    cell.fault = errors.message_for(&cell.name, localizer);
                     let other = by_now.as_ref().map(|fields| fields.get(&cell.name));
                     cell.by_now = other
                         .filter(|other| *other != cell.value)
@@ -575,12 +575,12 @@ impl FormView {
         mut groups: Vec<FieldGroup>,
         form_state: &FormState,
     ) -> Self {
-        let faulty = &form_state.faulty;
+        let errors = &form_state.errors;
         for group in &mut groups {
             group.fill_from_state(form_state, localizer);
         }
         let labels = labels_by_field(&groups);
-        let faults = faulty.0.iter().map(|(name, detail)| ErrorSummaryItem {
+        let faults = errors.0.iter().map(|(name, detail)| ErrorSummaryItem {
             id: element_id(name),
             label: labels.get(name).cloned().unwrap_or_default(),
             detail: localizer.translate_error(detail),

@@ -28,7 +28,7 @@ pub(crate) enum JsonValueKind {
 pub(crate) fn fields_to_document<T: DeserializeOwned>(
     groups: &[FieldGroup],
     fields: &FormValues,
-    faulty: &mut FieldErrors,
+    errors: &mut FieldErrors,
 ) -> Option<T> {
     let mut document = Map::new();
     for field in groups.iter().flat_map(|group| &group.fields) {
@@ -40,7 +40,7 @@ pub(crate) fn fields_to_document<T: DeserializeOwned>(
         let value = match field.holds {
             JsonValueKind::Text if field.items.is_some() => Value::from(items),
             JsonValueKind::Text => Value::from(text),
-            JsonValueKind::Number => Value::from(fields.parse_number::<u32>(&field.name, faulty)),
+            JsonValueKind::Number => Value::from(fields.parse_number::<u32>(&field.name, errors)),
             JsonValueKind::Flag => Value::from(text == "true"),
             JsonValueKind::List | JsonValueKind::Lines => Value::from(items),
         };
@@ -48,7 +48,7 @@ pub(crate) fn fields_to_document<T: DeserializeOwned>(
     }
     let form = deserialize::deserialize_form(Value::Object(document));
     form.map_err(|fault| {
-        faulty.add(first_pointer_segment(fault.pointer.trim_start_matches('/')), fault.detail)
+        errors.add(first_pointer_segment(fault.pointer.trim_start_matches('/')), fault.detail)
     })
     .ok()
 }
@@ -103,10 +103,10 @@ mod tests {
             ("genres", "opera, , buffa"),
             ("duration_min", "190"),
         ];
-        let mut faulty = FieldErrors::default();
+        let mut errors = FieldErrors::default();
         let form: EventForm =
-            fields_to_document(&groups, &FormValues::from_pairs(typed), &mut faulty).unwrap();
-        assert!(faulty.is_empty());
+            fields_to_document(&groups, &FormValues::from_pairs(typed), &mut errors).unwrap();
+        assert!(errors.is_empty());
         let list = |items: &[&str]| items.iter().map(|item| (*item).to_owned()).collect::<Vec<_>>();
         let wanted = EventForm {
             title: "Così fan tutte".to_owned(),
@@ -139,10 +139,10 @@ mod tests {
                 Field::number("duration_min", String::new()),
             ],
         )];
-        let mut faulty = FieldErrors::default();
+        let mut errors = FieldErrors::default();
         let typed = FormValues::from_pairs([("title", "Così"), ("duration_min", "two hours")]);
-        let form: Option<EventForm> = fields_to_document(&groups, &typed, &mut faulty);
+        let form: Option<EventForm> = fields_to_document(&groups, &typed, &mut errors);
         assert_eq!(form.unwrap().duration_min, None);
-        assert_eq!(faulty.field_names(), ["duration_min"]);
+        assert_eq!(errors.field_names(), ["duration_min"]);
     }
 }

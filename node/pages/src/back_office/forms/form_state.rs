@@ -27,7 +27,7 @@ use crate::site::page_context::PostedForm;
 #[derive(Default)]
 pub(crate) struct FormState {
     pub(crate) fields: FormValues,
-    pub(crate) faulty: FieldErrors,
+    pub(crate) errors: FieldErrors,
     pub(crate) problem: Option<Problem>,
     /// The current stored values, if someone else changed them after the form was loaded.
     pub(crate) by_now: Option<FormValues>,
@@ -65,7 +65,7 @@ impl FormState {
 
     /// Drops the field errors of a form that is only being displayed.
     pub(crate) fn without_errors(self) -> Self {
-        Self { faulty: FieldErrors::default(), ..self }
+        Self { errors: FieldErrors::default(), ..self }
     }
 
     /// Returns the version of the object when the form was loaded.
@@ -105,7 +105,7 @@ impl FormState {
             Ok(answer) => Ok(Some(answer)),
             Err(problem) if problem.status().is_server_error() => Err(problem),
             Err(problem) => {
-                self.problem = self.faulty.add_from_problem(problem, field_of);
+                self.problem = self.errors.add_from_problem(problem, field_of);
                 Ok(None)
             }
         }
@@ -125,7 +125,7 @@ impl OrganizerContext {
         action: Option<Action>,
         field_of: impl Fn(&str) -> String,
     ) -> Result<Option<Outcome>, Problem> {
-        let Some(action) = action.filter(|_action| form.faulty.is_empty()) else { return Ok(None) };
+        let Some(action) = action.filter(|_action| form.errors.is_empty()) else { return Ok(None) };
         form.record_result(self.writer.write(posted.idempotency_key(), action).await, field_of)
     }
 
@@ -141,7 +141,7 @@ impl OrganizerContext {
         field_of: impl Fn(&str) -> String,
         id_of: impl Fn(CreatedEntity) -> Option<T>,
     ) -> Result<Option<T>, Problem> {
-        let Some(action) = action.filter(|_action| form.faulty.is_empty()) else { return Ok(None) };
+        let Some(action) = action.filter(|_action| form.errors.is_empty()) else { return Ok(None) };
         let made =
             form.record_result(self.writer.create(posted.idempotency_key(), action).await, field_of)?;
         made.map(|made| id_of(made).ok_or_else(|| Problem::unexpected(&made))).transpose()

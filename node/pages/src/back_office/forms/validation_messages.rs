@@ -273,13 +273,13 @@ mod tests {
         let german = Texts::for_language(Language::German);
         let gap = "there is no 2027-03-14T02:30:00 in America/New_York: the clocks go forward by 60 minutes \
                    then; choose another time";
-        let told_in = |texts| translate_error(texts, gap);
+        let reported_in = |texts| translate_error(texts, gap);
         for texts in [english, german] {
             for part in ["2027-03-14T02:30:00", "America/New_York", "60"] {
-                assert!(told_in(texts).contains(part), "{}", told_in(texts));
+                assert!(reported_in(texts).contains(part), "{}", reported_in(texts));
             }
         }
-        assert_ne!(told_in(english), told_in(german));
+        assert_ne!(reported_in(english), reported_in(german));
         assert_eq!(translate_error(german, "something else"), "Something else.");
     }
 

@@ -13,7 +13,7 @@ use self::manual::Part;
 use crate::site::page_context::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
-#[template(path = "organizer/help.html")]
+#[template(path = "back_office/help.html")]
 struct HelpPage {
     frame: PageLayout,
     /// A page's title and HTML, or `None` for the table of contents.

@@ -19,7 +19,7 @@ use crate::back_office::view_models::OccupancyBar;
 use crate::site::page_context::{NavItem, PageLayout, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/dashboard.html")]
+#[template(path = "back_office/dashboard.html")]
 struct DashboardPage {
     frame: PageLayout,
     sees_all: bool,

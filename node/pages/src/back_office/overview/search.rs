@@ -77,7 +77,7 @@ struct HitGroup {
 }
 
 #[derive(Template)]
-#[template(path = "organizer/search.html")]
+#[template(path = "back_office/search.html")]
 pub(crate) struct SearchPage {
     frame: PageLayout,
     reservations: Vec<ReservationHit>,

@@ -14,7 +14,7 @@ use crate::site::error_pages::ProblemText;
 use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
-#[template(path = "organizer/setup.html")]
+#[template(path = "back_office/setup.html")]
 struct SetupPage {
     frame: PageLayout,
     name: String,

@@ -62,18 +62,18 @@ pub(crate) async fn submit_form(
         return show_form(organizer, event, posted.form.clone());
     }
     let mut state = FormState::from_submission(posted);
-    let capacity = state.fields.parse_number("capacity", &mut state.faulty);
-    let withheld = state.fields.parse_number("withheld", &mut state.faulty);
-    if state.faulty.is_empty() && capacity.is_none() && withheld.is_none() {
-        state.faulty.add("capacity", organizer.localizer.t("bulk-fault-blank"));
+    let capacity = state.fields.parse_number("capacity", &mut state.errors);
+    let withheld = state.fields.parse_number("withheld", &mut state.errors);
+    if state.errors.is_empty() && capacity.is_none() && withheld.is_none() {
+        state.errors.add("capacity", organizer.localizer.t("bulk-fault-blank"));
     }
     let chosen = state.fields.get("area");
     let area = selection.areas.keys().find(|area| selection.areas.len() == 1 || option_value(area) == chosen);
     if area.is_none() {
-        state.faulty.add("area", "must be one of the listed values");
+        state.errors.add("area", "must be one of the listed values");
     }
     if let Some((hall, key)) = area
-        && state.faulty.is_empty()
+        && state.errors.is_empty()
     {
         let in_hall: Vec<_> =
             selection.performances.iter().filter(|known| known.hall == *hall).cloned().collect();

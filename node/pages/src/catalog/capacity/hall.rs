@@ -44,13 +44,13 @@ pub(crate) async fn submit_form(
     let form = HallForm::load(&organizer, id)?;
     let mut state = FormState::from_submission(&posted);
     let capacity =
-        form.capacity.map(|_old| state.fields.parse_number("capacity", &mut state.faulty).unwrap_or(0));
-    if state.faulty.is_empty()
+        form.capacity.map(|_old| state.fields.parse_number("capacity", &mut state.errors).unwrap_or(0));
+    if state.errors.is_empty()
         && let Some(Err(detail)) = capacity.map(check_capacity)
     {
-        state.faulty.add("capacity", detail);
+        state.errors.add("capacity", detail);
     }
-    if state.faulty.is_empty() {
+    if state.errors.is_empty() {
         let applies = state.fields.contains("apply");
         let result = form.save(&organizer, posted.idempotency_key(), capacity, applies).await;
         let field = if capacity.is_some() { "capacity" } else { "apply" };

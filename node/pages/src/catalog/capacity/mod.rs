@@ -15,7 +15,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
-#[template(path = "organizer/capacity.html")]
+#[template(path = "catalog/staff/capacity.html")]
 struct CapacityPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -55,7 +55,7 @@ pub(crate) async fn submit_form(
         let withheld = withheld.or(is_released.then_some(0));
         edits.push(AreaEdit::new(Some(area.key.clone()), capacity, withheld));
     }
-    if state.faulty.is_empty() {
+    if state.errors.is_empty() {
         let performances = [Arc::clone(&details.performance)];
         let result = change_capacity(&context, posted.idempotency_key(), &performances, edits).await;
         if state.record_result(result, first_pointer_segment)?.is_some() {
@@ -72,7 +72,7 @@ pub(crate) fn changed_number(state: &mut FormState, name: &str) -> Option<u32> {
     if !state.fields.contains(name) || text == state.fields.get(&format!("{SHOWN}{name}")) {
         return None;
     }
-    if text.is_empty() { Some(0) } else { state.fields.parse_number(name, &mut state.faulty) }
+    if text.is_empty() { Some(0) } else { state.fields.parse_number(name, &mut state.errors) }
 }
 
 fn build_page(

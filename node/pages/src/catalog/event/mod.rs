@@ -39,7 +39,7 @@ use crate::site::page_context::{NavItem, PageContext, PageLayout, ok_within_time
 const VENUES_SHOWN_MAX: usize = 3;
 
 #[derive(Template)]
-#[template(path = "event.html")]
+#[template(path = "catalog/event.html")]
 pub(crate) struct EventPage {
     frame: PageLayout,
     id: EventId,
@@ -68,7 +68,7 @@ pub(crate) struct EventPage {
     packages: Vec<PackageCard>,
     address: String,
     /// Image for link previews, if one was uploaded.
-    shared_picture: Option<String>,
+    shared_image: Option<String>,
     structured: String,
     rating: Option<RatingView>,
     reviews: Vec<ReviewView>,
@@ -214,10 +214,10 @@ pub(crate) async fn build_event_page(
         is_storefront: shop.seller().is_some(),
         kind: type_label(texts, "kind", event.facts.kind.word()),
         title: event.facts.title.clone(),
-        shared_picture: backdrop.is_upload().then(|| page_context.absolute_url(&backdrop.src)),
+        shared_image: backdrop.is_upload().then(|| page_context.absolute_url(&backdrop.src)),
         poster,
         backdrop,
-        gallery: ImageView::gallery(&event.showcase.pictures),
+        gallery: ImageView::gallery(&event.showcase.images),
         payment_notice: payment_notice(page_context, &ids),
         sale_notice: event_sale_notice(&page_context.app, texts, id, now_ms),
         brief: details::key_facts(texts, &event.facts),

@@ -36,7 +36,7 @@ const PERFORMANCES_MAX: usize = 200;
 const SELECTED: &str = "p";
 
 #[derive(Template)]
-#[template(path = "organizer/bulk_edit.html")]
+#[template(path = "catalog/staff/bulk_edit.html")]
 struct BulkEditPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

@@ -113,23 +113,23 @@ pub(super) async fn parse_change(
         ChangeKind::Kills => parse_kills(organizer, selected, form).await?.map(Change::Kills),
         ChangeKind::Cancel => Some(Change::Cancel { reason: parse_reason(form) }),
     };
-    Ok(change.filter(|_change| form.faulty.is_empty()))
+    Ok(change.filter(|_change| form.errors.is_empty()))
 }
 
 fn parse_list(state: &mut FormState) -> Option<ListChange> {
     let choice = state.fields.get("price_list").parse::<ListChoice>();
-    let choice = choice.map_err(|detail| state.faulty.add("price_list", detail)).ok()?;
+    let choice = choice.map_err(|detail| state.errors.add("price_list", detail)).ok()?;
     Some(ListChange { choice, keeps_overrides: state.fields.contains("keep_overrides") })
 }
 
 fn parse_rules(organizer: &OrganizerContext, form: &mut FormState) -> Result<Option<RulesCopy>, Problem> {
     let Ok(id) = form.fields.get("source").parse::<PerformanceId>() else {
-        form.faulty.add("source", "must not be empty");
+        form.errors.add("source", "must not be empty");
         return Ok(None);
     };
     let copy = RulesCopy::new(organizer.load_performance(id)?, &form.fields.get_all("rule"));
     if copy.is_none() {
-        form.faulty.add("rule", organizer.localizer.t("rules-fault-none-chosen"));
+        form.errors.add("rule", organizer.localizer.t("rules-fault-none-chosen"));
     }
     Ok(copy)
 }
@@ -141,7 +141,7 @@ fn parse_reason(form: &mut FormState) -> String {
         faults.add("/reason", "must not be empty");
     }
     faults.check_text("/reason", &reason, REASON_CHARS_MAX);
-    form.faulty.add_faults(faults, first_pointer_segment);
+    form.errors.add_faults(faults, first_pointer_segment);
     reason
 }
 
@@ -153,14 +153,14 @@ async fn parse_kills(
     let app = &organizer.app;
     let reason = parse_reason(form);
     let Ok(id) = form.fields.get("source").parse::<PerformanceId>() else {
-        form.faulty.add("source", "must not be empty");
+        form.errors.add("source", "must not be empty");
         return Ok(None);
     };
     let source = organizer.load_performance(id)?;
     let killed = read_kills(app, id, None).await?.killed;
     if killed.is_empty() || killed.len() > COPIED_SEATS_MAX {
         let most = organizer.localizer.format_number(COPIED_SEATS_MAX as u64);
-        form.faulty.add("source", organizer.localizer.with("bulk-fault-source", "most", &most));
+        form.errors.add("source", organizer.localizer.with("bulk-fault-source", "most", &most));
         return Ok(None);
     }
     Ok(Some(KillCopy::new(app, &source.performance, &killed, selected, reason)?))

@@ -32,7 +32,7 @@ const CONFLICTS_SHOWN_MAX: usize = 10;
 const CONFLICT_LOOKBACK_MS: u64 = 24 * 3_600_000;
 
 #[derive(Template)]
-#[template(path = "organizer/event.html")]
+#[template(path = "catalog/staff/event.html")]
 struct EventPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

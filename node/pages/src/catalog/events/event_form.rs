@@ -36,7 +36,7 @@ const SPOKEN_KINDS: [&str; 8] = ["movie", "theatre", "musical", "opera", "comedy
 const NOTE_FIELD: &str = "visitor_note";
 
 #[derive(Template)]
-#[template(path = "organizer/event_form.html")]
+#[template(path = "catalog/staff/event_form.html")]
 struct EventFormPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -86,7 +86,7 @@ pub(crate) async fn create_event(
         .map(|facts| Action::create_events(vec![(key, facts)], as_draft));
     let note = parse_note(&mut form_state);
     let policy = parse_policy(&mut form_state);
-    if let Some(action) = action.filter(|_action| form_state.faulty.is_empty()) {
+    if let Some(action) = action.filter(|_action| form_state.errors.is_empty()) {
         let result = organizer
             .writer
             .create_event_with_policy(posted.idempotency_key(), action, Some(note), Some(policy))
@@ -147,7 +147,7 @@ pub(crate) async fn update_event(
     });
     let notes = vec![parse_note(&mut form_state)];
     let policies = vec![parse_policy(&mut form_state)];
-    if let Some(action) = action.filter(|_action| form_state.faulty.is_empty()) {
+    if let Some(action) = action.filter(|_action| form_state.errors.is_empty()) {
         let result = organizer.writer.write_events(posted.idempotency_key(), action, notes, policies).await;
         if form_state.record_result(result, field_for_pointer)?.is_some() {
             return Ok(redirect_to(&format!("/organizer/events/{id}")));
@@ -321,15 +321,15 @@ fn parse_note(form_state: &mut FormState) -> String {
     let submitted = form_state.fields.get(NOTE_FIELD);
     let mut faults = FieldFaults::default();
     let note = faults.check_visitor_note(&submitted);
-    form_state.faulty.add_faults(faults, field_for_pointer);
+    form_state.errors.add_faults(faults, field_for_pointer);
     note
 }
 
 pub(super) fn parse_event_form(localizer: &Localizer, form_state: &mut FormState) -> Option<EventDetails> {
-    let FormState { fields, faulty, .. } = form_state;
-    let form: EventForm = form_json::fields_to_document(&field_groups(localizer, true), fields, faulty)?;
+    let FormState { fields, errors, .. } = form_state;
+    let form: EventForm = form_json::fields_to_document(&field_groups(localizer, true), fields, errors)?;
     let mut faults = FieldFaults::default();
     let facts = form.validate(None, &mut faults);
-    faulty.add_faults(faults, field_for_pointer);
+    errors.add_faults(faults, field_for_pointer);
     facts
 }

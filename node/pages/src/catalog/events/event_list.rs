@@ -22,7 +22,7 @@ use crate::site::page_context::{NavItem, PageLayout};
 const PAGE_SIZE: usize = 25;
 
 #[derive(Template)]
-#[template(path = "organizer/events.html")]
+#[template(path = "catalog/staff/events.html")]
 struct EventsPage {
     frame: PageLayout,
     words: String,

@@ -15,7 +15,7 @@ use crate::back_office::access::OrganizerContext;
 use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
-#[template(path = "organizer/pictures.html")]
+#[template(path = "catalog/staff/images.html")]
 struct ImagesPage {
     frame: PageLayout,
     /// Path of the public event or venue page. The API path and the organizer page's path are formed by

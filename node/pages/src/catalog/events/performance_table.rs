@@ -40,7 +40,7 @@ pub(super) enum StatusFilter {
 
 /// A batch of rows without the surrounding page.
 #[derive(Template)]
-#[template(path = "organizer/dates.html")]
+#[template(path = "catalog/staff/dates.html")]
 struct RowsFragment<'v> {
     frame: &'v PageLayout,
     has_several: bool,

@@ -28,7 +28,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to, safe_redirect_path};
 
 #[derive(Template)]
-#[template(path = "organizer/programme.html")]
+#[template(path = "catalog/staff/schedule.html")]
 struct PublishingPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -110,7 +110,7 @@ pub(crate) async fn submit_publishing_action(
     if form_state.record_result(result, field_of)?.is_none() {
         return organizer.show_rejected_form(&form_state, &build_page(&organizer, &form_state));
     }
-    let here = || format!("{}?done={}", routes::ORGANIZER_PROGRAMME.path, form_state.fields.get("act"));
+    let here = || format!("{}?done={}", routes::ORGANIZER_SCHEDULE.path, form_state.fields.get("act"));
     Ok(redirect_to(safe_redirect_path(&form_state.fields.get_non_empty("back").unwrap_or_else(here))))
 }
 
@@ -176,7 +176,7 @@ fn build_page(organizer: &OrganizerContext, form_state: &FormState) -> Publishin
             "schedule" => Some(localizer.t("drafts-scheduled")),
             _other => None,
         },
-        form: FormView::new(localizer, routes::ORGANIZER_PROGRAMME.path.to_owned(), groups, form_state),
+        form: FormView::new(localizer, routes::ORGANIZER_SCHEDULE.path.to_owned(), groups, form_state),
         drafts: lines.collect(),
         skip,
         next_skip: Some(skip + EVENT_BATCH_MAX).filter(|next| *next < drafts.len()),

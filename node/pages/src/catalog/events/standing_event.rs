@@ -40,7 +40,7 @@ const NEW_VENUE: &str = "new";
 const VENUE_KIND: &str = "venue_kind";
 
 #[derive(Template)]
-#[template(path = "organizer/standing_event.html")]
+#[template(path = "catalog/staff/standing_event.html")]
 struct StandingEventPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -61,7 +61,7 @@ struct StandingForm {
     known: Vec<KnownPlace>,
     place: StandingPlace,
     /// The capacity of an existing hall.
-    usual_capacity: Option<u32>,
+    default_capacity: Option<u32>,
     terms: Box<EnteredTerms>,
 }
 
@@ -173,7 +173,7 @@ impl StandingForm {
         let mut request = TermsRequest::unsaved(seller, vec![category.clone()], zone, localizer.now_ms());
         request.venue = chosen.map(|place| place.venue.id);
         let terms = EnteredTerms::read(organizer, request, schedule, &details.country, state);
-        let usual_capacity = hall.as_ref().map(|(_hall, capacity)| *capacity);
+        let default_capacity = hall.as_ref().map(|(_hall, capacity)| *capacity);
         let place = match (hall, terms.request.venue) {
             (Some((hall, _capacity)), _) => StandingPlace::Hall(hall),
             (None, Some(venue)) => StandingPlace::NewHall(venue, category),
@@ -183,7 +183,7 @@ impl StandingForm {
                 StandingPlace::NewVenue(Box::new(VenueDetails { tax, ..details }), category)
             }
         };
-        Ok(Self { known, place, usual_capacity, terms })
+        Ok(Self { known, place, default_capacity, terms })
     }
 
     /// Returns `None` after recording errors or unconfirmed warnings.
@@ -192,12 +192,12 @@ impl StandingForm {
         let terms = &self.terms;
         let details = event_form::parse_event_form(localizer, state);
         let capacity = if state.fields.get("capacity").is_empty() {
-            self.usual_capacity.or(Some(0))
+            self.default_capacity.or(Some(0))
         } else {
-            state.fields.parse_number("capacity", &mut state.faulty)
+            state.fields.parse_number("capacity", &mut state.errors)
         };
         if let Some(Err(detail)) = capacity.map(check_capacity) {
-            state.faulty.add("capacity", detail);
+            state.errors.add("capacity", detail);
         }
         let offer = terms.confirmed_offer(localizer, &terms.editor.inherited.terms, state)?;
         Some(Box::new(StandingEvent::new(
@@ -243,7 +243,7 @@ impl StandingForm {
         let mut tickets = terms.price_group(organizer, &state.fields, false);
         let types_and_tax =
             take_fields(&mut tickets.fields, &["concessions", performance_input::TAX_RATE, "tax-included"]);
-        let placeholder = self.usual_capacity.map(|capacity| capacity.to_string()).unwrap_or_default();
+        let placeholder = self.default_capacity.map(|capacity| capacity.to_string()).unwrap_or_default();
         tickets.fields.insert(
             0,
             Field { placeholder, ..Field::number("capacity", localizer.t("org-capacity")).required() },
@@ -293,7 +293,7 @@ fn parse_venue(state: &mut FormState) -> VenueDetails {
     };
     let mut faults = FieldFaults::default();
     let details = form.validate(&mut faults);
-    state.faulty.add_faults(faults, |pointer| match first_pointer_segment(pointer) {
+    state.errors.add_faults(faults, |pointer| match first_pointer_segment(pointer) {
         field if field == "kind" => VENUE_KIND.to_owned(),
         field => field,
     });

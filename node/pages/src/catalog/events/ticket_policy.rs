@@ -33,13 +33,13 @@ pub(super) fn push_policy(fields: &mut FormValues, policy: TicketPolicy) {
 }
 
 pub(super) fn parse_policy(form_state: &mut FormState) -> TicketPolicy {
-    let FormState { fields, faulty, .. } = form_state;
+    let FormState { fields, errors, .. } = form_state;
     let mut policy = TicketPolicy {
         asks_for_names: fields.get(NAMES_FIELD) == "true",
         forbids_transfers: fields.get(TRANSFERS_FIELD) == "false",
         ..TicketPolicy::default()
     };
-    let hours: i64 = fields.parse_number(DEADLINE_FIELD, faulty).unwrap_or(0);
+    let hours: i64 = fields.parse_number(DEADLINE_FIELD, errors).unwrap_or(0);
     // Validation then states the range.
     policy.name_deadline_hours = u16::try_from(hours).unwrap_or(u16::MAX);
     policy

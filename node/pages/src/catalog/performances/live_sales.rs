@@ -33,7 +33,7 @@ use crate::site::page_context::{NavItem, PageLayout};
 const REVENUE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
 
 #[derive(Template)]
-#[template(path = "organizer/live.html")]
+#[template(path = "catalog/staff/live.html")]
 struct LiveSalesPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -51,7 +51,7 @@ struct LiveSalesPage {
     moved: Option<String>,
     earlier_scans: Option<EarlierScans>,
     /// Success message shown after the performance was cancelled or rescheduled.
-    told: Option<String>,
+    success_notice: Option<String>,
     bar: OccupancyBar,
     /// The number of parties that wait for an offer, if the event has opted in.
     waiting_parties: Option<String>,
@@ -208,7 +208,7 @@ fn build_page(
             let coming = localizer.count("org-coming", seats.performance.coming.into());
             format!("{} {coming}", localizer.with("org-moved-from", "before", &before.text))
         }),
-        told: match done {
+        success_notice: match done {
             "cancelled" => Some(localizer.t("org-told-cancelled")),
             "capacity" => Some(localizer.t("capacity-saved")),
             "rescheduled" => Some(localizer.t("org-told-rescheduled")),

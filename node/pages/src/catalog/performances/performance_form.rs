@@ -7,7 +7,7 @@ use askama::Template;
 use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::TimesForm;
-use marquee_formats::forms::series::format_local_minute;
+use marquee_formats::forms::recurrence::format_local_minute;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::{EventId, PerformanceId, RequestKey};
 use marquee_services::catalog::capacity::{AreaEdit, CapacityPlan, change_capacity};
@@ -18,7 +18,7 @@ use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer};
 use marquee_state::catalog::entity::{Event, Schedule};
-use marquee_state::catalog::terms::{RecordExtension, TermsRequest};
+use marquee_state::catalog::terms::{RecordSupplement, TermsRequest};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
@@ -36,7 +36,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/offer.html")]
+#[template(path = "catalog/staff/offer.html")]
 struct PerformanceFormPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -130,7 +130,7 @@ pub(crate) async fn update_performance(
             state.fields.push(name, stored.get(name));
         }
     }
-    let map_version = state.fields.parse_number("seat_map_version", &mut state.faulty);
+    let map_version = state.fields.parse_number("seat_map_version", &mut state.errors);
     let capacity = changed_number(&mut state, "capacity");
     let (hall, request) = existing_request(&organizer, &details, map_version)?;
     let terms = read_form(&organizer, &hall, request, Some(performance.schedule), &mut state);
@@ -144,8 +144,8 @@ pub(crate) async fn update_performance(
         if let Some(page) = organizer.confirm_package_impact(&posted.form, vec![action], &here).await? {
             return Ok(page);
         }
-        let extension = terms.editor.resolved.extension();
-        let update = Update { version: state.version(), offer, extension, capacity };
+        let supplement = terms.editor.resolved.extension();
+        let update = Update { version: state.version(), offer, supplement, capacity };
         let result = update.save(&organizer, &details, posted.idempotency_key()).await;
         if state.record_result(result, field_for_pointer)?.is_some() {
             return Ok(redirect_to(&here));
@@ -159,7 +159,7 @@ pub(crate) async fn update_performance(
 struct Update {
     version: Option<u64>,
     offer: PerformanceOffer,
-    extension: RecordExtension,
+    supplement: RecordSupplement,
     /// Set if the user changed the capacity of a standing hall.
     capacity: Option<u32>,
 }
@@ -172,7 +172,7 @@ impl Update {
         details: &PerformanceDetails,
         key: Option<RequestKey>,
     ) -> Result<(), Problem> {
-        let Self { version, offer, extension, capacity } = self;
+        let Self { version, offer, supplement, capacity } = self;
         let context = organizer.context();
         let performance = &details.performance;
         let edits = Vec::from_iter(capacity.map(|capacity| AreaEdit::new(None, Some(capacity), None)));
@@ -180,7 +180,7 @@ impl Update {
             CapacityPlan::check(&context, &[Arc::clone(performance)], edits.clone()).await?;
         }
         let action = Action::UpdatePerformance { performance: performance.id, version, offer };
-        organizer.writer.write_with_terms(key, action, extension).await?;
+        organizer.writer.write_with_terms(key, action, supplement).await?;
         if !edits.is_empty() {
             let updated = organizer.load_performance(performance.id)?.performance;
             change_capacity(&context, key, &[updated], edits).await?;
@@ -227,7 +227,7 @@ pub(crate) fn parse_schedule(
     if let Some(schedule) = &schedule {
         strict_times::check(schedule, current.map(|current| current.starts_at_ms), now_ms, &mut faults);
     }
-    state.faulty.add_faults(faults, first_pointer_segment);
+    state.errors.add_faults(faults, first_pointer_segment);
     schedule
 }
 
@@ -361,7 +361,7 @@ fn stored_form(
 }
 
 fn is_standalone(organizer: &OrganizerContext, id: PerformanceId) -> bool {
-    organizer.app.replica.catalog_cache().read().performance_extension(id).inheritance.is_none()
+    organizer.app.replica.catalog_cache().read().performance_supplement(id).inheritance.is_none()
 }
 
 fn has_orders(organizer: &OrganizerContext, id: PerformanceId) -> Result<bool, Problem> {

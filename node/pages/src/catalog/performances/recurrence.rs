@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use askama::Template;
 use axum::response::Response;
 use marquee_formats::datetime;
-use marquee_formats::forms::SeriesForm;
-use marquee_formats::forms::series::{WEEKDAYS, interval_times};
+use marquee_formats::forms::RecurrenceForm;
+use marquee_formats::forms::recurrence::{WEEKDAYS, interval_times};
 use marquee_formats::forms::warnings::lost_charge_warnings;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::{EventId, HallId};
@@ -23,7 +23,7 @@ use marquee_state::organizations::{Permission, Resource};
 
 use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
 use super::performance_form::{time_field, time_zone_hint};
-use super::recurrence_preview::SeriesPreview;
+use super::recurrence_preview::RecurrencePreview;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
@@ -46,15 +46,15 @@ const MINUTE_MS: u64 = 60_000;
 const START_OFFSET_MINUTES_MAX: u64 = 24 * 60;
 
 #[derive(Template)]
-#[template(path = "organizer/series.html")]
-struct SeriesPage {
+#[template(path = "catalog/staff/recurrence.html")]
+struct RecurrencePage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
     heading: String,
     lead: String,
     problem: Option<ProblemView>,
     form: Option<FormView>,
-    preview: Option<SeriesPreview>,
+    preview: Option<RecurrencePreview>,
     overlaps: Option<Overlaps>,
     /// The number of performances that were created before a concurrent change stopped the series.
     interrupted: usize,
@@ -80,7 +80,7 @@ pub(super) struct Series {
 }
 
 /// Shows the series form.
-pub(crate) async fn show_series_form(
+pub(crate) async fn show_recurrence_form(
     organizer: OrganizerContext,
     Id(id): Id<EventId>,
     Query(query): Query<HallQuery>,
@@ -102,7 +102,7 @@ pub(crate) async fn show_series_form(
 }
 
 /// Shows the preview, or creates the performances once it is confirmed.
-pub(crate) async fn preview_or_create_series(
+pub(crate) async fn preview_or_create_recurrence(
     organizer: OrganizerContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
@@ -125,7 +125,7 @@ pub(crate) async fn preview_or_create_series(
     if performance_input::is_refresh(&state.fields) {
         return organizer.render(&page(&state.without_errors()));
     }
-    let Some(series) = resolve_series(&organizer, &terms, schedules, &mut state) else {
+    let Some(series) = resolve_recurrence(&organizer, &terms, schedules, &mut state) else {
         return organizer.show_rejected_form(&state, &page(&state));
     };
     let performances = series.to_performances(id, hall.hall.id);
@@ -137,7 +137,7 @@ pub(crate) async fn preview_or_create_series(
     let slots = organizer.writer.check_slots(repetition.performances());
     if slots.contains(&SlotStatus::HallInUse) {
         let overlaps = Some(build_overlaps(&organizer, &event, &hall, &repetition, &slots));
-        return organizer.show_rejected_form(&state, &SeriesPage { overlaps, ..page(&state) });
+        return organizer.show_rejected_form(&state, &RecurrencePage { overlaps, ..page(&state) });
     }
     let Some(count) = confirmed_count(&state.fields) else {
         let checked = organizer.writer.check_performances(repetition.performances());
@@ -145,7 +145,7 @@ pub(crate) async fn preview_or_create_series(
             return organizer.show_rejected_form(&state, &page(&state));
         }
         let capacities = repetition.capacities(&organizer.context()).await?;
-        let preview = SeriesPreview::new(
+        let preview = RecurrencePreview::new(
             &organizer.localizer,
             &hall,
             &state.fields,
@@ -154,7 +154,7 @@ pub(crate) async fn preview_or_create_series(
             &slots,
             &capacities,
         );
-        return organizer.render(&SeriesPage { preview: Some(preview), ..page(&state) });
+        return organizer.render(&RecurrencePage { preview: Some(preview), ..page(&state) });
     };
     let mut created = Vec::new();
     let result = repetition
@@ -162,7 +162,7 @@ pub(crate) async fn preview_or_create_series(
         .await;
     if state.record_result(result, field_for_pointer)?.is_none() {
         let interrupted = created.len();
-        return organizer.show_rejected_form(&state, &SeriesPage { interrupted, ..page(&state) });
+        return organizer.show_rejected_form(&state, &RecurrencePage { interrupted, ..page(&state) });
     }
     move_first_terms_to_event(&organizer.context(), id, Some(hall.hall.id)).await;
     let made = if count > 0 { format!("?made={count}") } else { String::new() };
@@ -193,7 +193,7 @@ impl Series {
 /// Returns the previewed number of new performances if the user has confirmed exactly these fields. The button carries
 /// both, so that a resubmission reports the same number although it creates nothing.
 fn confirmed_count(fields: &FormValues) -> Option<usize> {
-    fields.get("create").strip_prefix(&hash_series_fields(fields))?.strip_prefix('-')?.parse().ok()
+    fields.get("create").strip_prefix(&hash_recurrence_fields(fields))?.strip_prefix('-')?.parse().ok()
 }
 
 fn field_for_pointer(pointer: &str) -> String {
@@ -201,7 +201,7 @@ fn field_for_pointer(pointer: &str) -> String {
 }
 
 /// Hashes the fields that define the series, regardless of their order and of empty inputs.
-pub(super) fn hash_series_fields(fields: &FormValues) -> String {
+pub(super) fn hash_recurrence_fields(fields: &FormValues) -> String {
     let ignored =
         ["csrf", "request", "create", "preview", "confirmed_warnings", INHERITED_TYPES, INHERITED_CODES];
     let mut pairs: Vec<_> = fields.iter().map(|(name, value)| (name, value.trim())).collect();
@@ -216,13 +216,13 @@ fn parse_schedules(
     hall: &SelectedHall,
     state: &mut FormState,
 ) -> Vec<Schedule> {
-    let FormState { fields, faulty: errors, .. } = state;
+    let FormState { fields, errors: errors, .. } = state;
     let now_ms = organizer.localizer.now_ms();
     let mut weekdays = fields.get_all("weekdays");
     if weekdays.is_empty() {
         weekdays.extend(WEEKDAYS.map(|(word, _day)| word.to_owned()));
     }
-    let form = SeriesForm {
+    let form = RecurrenceForm {
         from: fields.get("from"),
         until: fields.get("until"),
         weekdays,
@@ -269,7 +269,7 @@ fn parse_schedules(
 }
 
 fn parse_window(state: &mut FormState) -> AdmissionWindow {
-    let FormState { fields, faulty: errors, .. } = state;
+    let FormState { fields, errors: errors, .. } = state;
     let opens = fields.parse_number("opens_minutes_before", errors);
     let closes = fields.parse_number("closes_minutes_after", errors);
     let mut faults = FieldFaults::default();
@@ -279,13 +279,13 @@ fn parse_window(state: &mut FormState) -> AdmissionWindow {
 }
 
 /// Gives each performance the terms for its start. Returns `None` after recording errors or unconfirmed warnings.
-fn resolve_series(
+fn resolve_recurrence(
     organizer: &OrganizerContext,
     terms: &EnteredTerms,
     schedules: Vec<Schedule>,
     state: &mut FormState,
 ) -> Option<Series> {
-    terms.to_offer(&terms.editor.resolved, &mut state.faulty)?;
+    terms.to_offer(&terms.editor.resolved, &mut state.errors)?;
     let localizer = &organizer.localizer;
     let app = &organizer.app;
     let catalog = app.replica.catalog_cache().read();
@@ -301,9 +301,9 @@ fn resolve_series(
         let variant = *variants.entry(resolver.price_list(&request)).or_insert(series.variants.len());
         if variant == series.variants.len() {
             let resolved = resolver.resolve(&request);
-            let Some(offer) = terms.to_offer(&resolved, &mut state.faulty) else {
+            let Some(offer) = terms.to_offer(&resolved, &mut state.errors) else {
                 let start = localizer.format_time(schedule.starts_at_ms, &request.zone).text;
-                state.faulty.add(
+                state.errors.add(
                     "prices",
                     localizer.with2(
                         "form-series-fault",
@@ -371,7 +371,7 @@ fn build_page(
     event: &Event,
     terms: Option<&EnteredTerms>,
     state: &FormState,
-) -> SeriesPage {
+) -> RecurrencePage {
     let localizer = &organizer.localizer;
     let here = format!("/organizer/events/{}", event.id);
     let form = terms.map(|terms| {
@@ -412,7 +412,7 @@ fn build_page(
         let form = terms.form_view(localizer, format!("{here}/series"), groups, state);
         form.with_submit_label(localizer.t("org-series-preview")).with_cancel_link(here.clone())
     });
-    SeriesPage {
+    RecurrencePage {
         frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer), Breadcrumb::new(here, event.facts.title.clone())],
         heading: localizer.t("org-series-new"),

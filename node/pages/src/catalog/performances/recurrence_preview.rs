@@ -5,7 +5,7 @@ use marquee_services::catalog::scheduling::SlotStatus;
 use marquee_texts::FormattedTime;
 
 use super::hall_selection::SelectedHall;
-use super::recurrence::{Series, hash_series_fields};
+use super::recurrence::{Series, hash_recurrence_fields};
 use crate::back_office::forms::form::FormValues;
 use crate::back_office::localizer::Localizer;
 use crate::pricing::terms_editor::performance_groups::{describe_buyer_prices, describe_list};
@@ -14,7 +14,7 @@ use crate::pricing::terms_editor::performance_groups::{describe_buyer_prices, de
 const LINES_PER_DAY_MAX: usize = 4;
 
 /// The performances that would be created.
-pub(super) struct SeriesPreview {
+pub(super) struct RecurrencePreview {
     pub(crate) count: String,
     pub(super) hall: String,
     /// `None` if there is no new performance or no general admission area.
@@ -46,7 +46,7 @@ struct Start<'s> {
     price_list: Option<&'s str>,
 }
 
-impl SeriesPreview {
+impl RecurrencePreview {
     pub(crate) fn new(
         localizer: &Localizer,
         hall: &SelectedHall,
@@ -87,7 +87,7 @@ impl SeriesPreview {
             capacity: (!new.is_empty() && !capacities.is_empty())
                 .then(|| describe_capacities(localizer, capacities)),
             create: (!new.is_empty() || !window.is_empty())
-                .then(|| format!("{}-{}", hash_series_fields(fields), new.len())),
+                .then(|| format!("{}-{}", hash_recurrence_fields(fields), new.len())),
             prices: prices.collect(),
             months,
             period: ends.map(|(first, last)| format!("{} – {}", first.when.text, last.when.text)),

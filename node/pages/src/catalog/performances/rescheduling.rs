@@ -4,7 +4,7 @@ use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use marquee_formats::forms::TimesForm;
-use marquee_formats::forms::series::format_local_minute;
+use marquee_formats::forms::recurrence::format_local_minute;
 use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
 use marquee_services::catalog::rescheduling_impact::ReschedulingImpact;
@@ -29,7 +29,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/rescheduling.html")]
+#[template(path = "catalog/staff/rescheduling.html")]
 struct ReschedulingPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -82,7 +82,7 @@ pub(crate) async fn show_reschedule_form(
     }
     let mut page = build_page(&organizer, &details, &form_state);
     page.preview = shown;
-    if form_state.faulty.is_empty() {
+    if form_state.errors.is_empty() {
         organizer.render(&page)
     } else {
         organizer.show_rejected_form(&form_state, &page)
@@ -102,7 +102,7 @@ pub(crate) async fn reschedule_performance(
     let schedule = parse_new_schedule(&organizer, &details, &mut form_state);
     let action = schedule.map(|schedule| Action::Reschedule { performance: id, version, schedule });
     let context = organizer.context();
-    let undo_before_ms: Option<u64> = form_state.fields.parse_number("undo_scans", &mut form_state.faulty);
+    let undo_before_ms: Option<u64> = form_state.fields.parse_number("undo_scans", &mut form_state.errors);
     if undo_before_ms.is_some() && !scanning::may_undo_any_scan(&context, id.office()) {
         return Err(Problem::forbidden("only the venue's organization can undo scans"));
     }
@@ -149,7 +149,7 @@ fn parse_new_schedule(
     details: &PerformanceDetails,
     form_state: &mut FormState,
 ) -> Option<Schedule> {
-    let FormState { fields, faulty, .. } = form_state;
+    let FormState { fields, errors, .. } = form_state;
     let before = details.performance.schedule;
     let form = TimesForm {
         starts_at: fields.get("starts_at"),
@@ -162,8 +162,8 @@ fn parse_new_schedule(
     if let Some(schedule) = schedule {
         strict_times::check(&schedule, None, organizer.localizer.now_ms(), &mut faults);
     }
-    faulty.add_faults(faults, first_pointer_segment);
-    schedule.filter(|_schedule| faulty.is_empty())
+    errors.add_faults(faults, first_pointer_segment);
+    schedule.filter(|_schedule| errors.is_empty())
 }
 
 async fn build_preview(

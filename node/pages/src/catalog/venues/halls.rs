@@ -16,7 +16,7 @@ use crate::back_office::access::OrganizerContext;
 use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
-#[template(path = "organizer/hall.html")]
+#[template(path = "catalog/staff/hall.html")]
 struct HallEditorPage {
     frame: PageLayout,
     /// Empty for a new hall.
@@ -28,7 +28,7 @@ struct HallEditorPage {
 }
 
 #[derive(Template)]
-#[template(path = "organizer/kills.html")]
+#[template(path = "catalog/staff/kills.html")]
 struct SeatKillsPage {
     frame: PageLayout,
     performance_id: String,

@@ -36,7 +36,7 @@ use crate::site::page_context::{EmptyForm, NavItem, PageLayout, PostedForm, redi
 const PAGE_SIZE: usize = 50;
 
 #[derive(Template)]
-#[template(path = "organizer/venues.html")]
+#[template(path = "catalog/staff/venues.html")]
 struct VenuesPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -54,7 +54,7 @@ struct VenueCard {
 }
 
 #[derive(Template)]
-#[template(path = "organizer/venue.html")]
+#[template(path = "catalog/staff/venue.html")]
 struct VenuePage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -409,28 +409,28 @@ fn parse_venue_form(
     form_state: &mut FormState,
     stored_tax: Option<Tax>,
 ) -> Option<VenueDetails> {
-    let FormState { fields, faulty, .. } = form_state;
+    let FormState { fields, errors, .. } = form_state;
     let mut groups = field_groups(localizer, true, String::new());
     // Latitude and longitude are two form fields but one JSON value, so they are parsed separately.
     groups.iter_mut().for_each(|group| group.fields.retain(|field| !["lat", "lon"].contains(&&*field.name)));
-    let mut form: VenueForm = form_json::fields_to_document(&groups, fields, faulty)?;
-    form.point = parse_coordinates(fields, faulty);
-    form.tax = rules_form::parse_tax(fields, faulty);
+    let mut form: VenueForm = form_json::fields_to_document(&groups, fields, errors)?;
+    form.point = parse_coordinates(fields, errors);
+    form.tax = rules_form::parse_tax(fields, errors);
     let mut faults = FieldFaults::default();
     let facts = form.validate(&mut faults);
-    faulty.add_faults(faults, field_for_pointer);
+    errors.add_faults(faults, field_for_pointer);
     let [before, after] = [stored_tax, facts.as_ref()?.tax()].map(PartialTerms::from_tax);
     let context = WarningContext::new(localizer.texts(), localizer.now_ms()).replacing(&before);
     let messages = terms_warnings(&after, &context).into_iter().map(|warning| warning.message).collect();
     if form_state.confirm_warnings(messages) { facts } else { None }
 }
 
-fn parse_coordinates(fields: &FormValues, faulty: &mut FieldErrors) -> Option<CoordinatesForm> {
+fn parse_coordinates(fields: &FormValues, errors: &mut FieldErrors) -> Option<CoordinatesForm> {
     let mut degrees = |name: &str| {
         let text = fields.get_non_empty(name)?;
         let degrees = normalize_decimal(&text).parse::<f64>().ok().filter(|degrees| degrees.is_finite());
         if degrees.is_none() {
-            faulty.add(name, "must be a number of degrees such as 37.8083");
+            errors.add(name, "must be a number of degrees such as 37.8083");
         }
         Some(degrees)
     };
@@ -438,11 +438,11 @@ fn parse_coordinates(fields: &FormValues, faulty: &mut FieldErrors) -> Option<Co
         (None, None) => None,
         (Some(lat), Some(lon)) => Some(CoordinatesForm { lat: lat?, lon: lon? }),
         (Some(_), None) => {
-            faulty.add("lon", "must be there if the latitude is");
+            errors.add("lon", "must be there if the latitude is");
             None
         }
         (None, Some(_)) => {
-            faulty.add("lat", "must be there if the longitude is");
+            errors.add("lat", "must be there if the longitude is");
             None
         }
     }

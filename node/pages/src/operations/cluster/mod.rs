@@ -29,7 +29,7 @@ use crate::site::page_context::{
 const LISTED_VENUES_MAX: usize = 2_000;
 
 #[derive(Template)]
-#[template(path = "cluster.html")]
+#[template(path = "operations/cluster.html")]
 struct ClusterPage {
     frame: PageLayout,
     name: String,

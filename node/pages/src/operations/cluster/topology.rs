@@ -214,11 +214,13 @@ impl ReplicaView {
         let (kind, state) = match replica.lag {
             _ if liveness == "suspect" => ("warn", texts.word("node", liveness)),
             _ if liveness != "alive" => ("bad", texts.word("node", liveness)),
-            _ if replica.parted_since.is_some() || replica.split_since.is_some() => {
+            _ if replica.diverged_since.is_some() || replica.split_since.is_some() => {
                 ("bad", word("cluster-replica-diverged"))
             }
             _ if group.home.as_ref() == Some(&replica.node) => ("good", word("cluster-replica-home")),
-            _ if !is_member && group.told_by != "nobody" => ("warn", texts.word("replica", &replica.role)),
+            _ if !is_member && group.reported_by != "nobody" => {
+                ("warn", texts.word("replica", &replica.role))
+            }
             Some(0) => ("good", word("cluster-replica-even")),
             Some(lag) => ("", texts.count("cluster-replica-behind", lag)),
             None => ("", word("cluster-replica-unknown")),

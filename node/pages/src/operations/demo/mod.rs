@@ -122,7 +122,7 @@ enum StaffPage {
 
 /// A step's link is `None` if its data is missing, as with `--empty`.
 #[derive(Template)]
-#[template(path = "demo.html")]
+#[template(path = "operations/demo.html")]
 struct TourPage {
     frame: PageLayout,
     tour: &'static Tour,
@@ -207,7 +207,7 @@ pub(crate) async fn show_tour(
         let context = page_context.context();
         let offers = ok_within_timeout(public_packages(context.node(), venue.partition(), None)).await;
         page.series =
-            offers.iter().flatten().find(|offer| offer.package.is_series()).map(|offer| offer.package.id);
+            offers.iter().flatten().find(|offer| offer.package.is_fixed()).map(|offer| offer.package.id);
     }
     {
         let catalog = app.replica.catalog_cache().read();

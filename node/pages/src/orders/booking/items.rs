@@ -215,8 +215,8 @@ impl ItemContext<'_> {
         (self.purchase.details.items.len() > 1).then(|| self.item.label())
     }
 
-    pub(super) fn series_scope(&self, code: &PurchaseTicket) -> String {
-        self.purchase.details.series_scope(self.page_context.texts(), &code.items)
+    pub(super) fn subscription_scope(&self, code: &PurchaseTicket) -> String {
+        self.purchase.details.subscription_scope(self.page_context.texts(), &code.items)
     }
 
     fn time(&self, at_ms: u64) -> FormattedTime {
@@ -252,9 +252,9 @@ impl ItemContext<'_> {
             let has_tickets = items.iter().any(|item| item.date.is_some());
             return has_tickets.then(|| Fold { label: texts.t("booking-show-cards"), is_open: false });
         }
-        let has_series_code = tickets.iter().any(|ticket| ticket.is_series && ticket.qr.is_some());
-        let needs_own_code = self.codes.iter().any(|code| code.is_series)
-            && tickets.iter().any(|ticket| !ticket.is_series && ticket.qr.is_some());
+        let has_series_code = tickets.iter().any(|ticket| ticket.is_fixed && ticket.qr.is_some());
+        let needs_own_code = self.codes.iter().any(|code| code.is_fixed)
+            && tickets.iter().any(|ticket| !ticket.is_fixed && ticket.qr.is_some());
         (items.len() > 1).then(|| Fold {
             label: texts.t(if needs_own_code { "booking-show-own-codes" } else { "booking-show-tickets" }),
             is_open: self.item.state == ItemState::Valid && (self.is_viewed || has_series_code),
@@ -321,7 +321,7 @@ impl ItemContext<'_> {
             notice.has_confirmed = order.valid_tickets().any(|(_index, ticket)| ticket.comes_ms == moved_ms);
             notice.can_confirm = is_buyer
                 && !notice.has_confirmed
-                && order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none());
+                && order.valid_tickets().any(|(_index, ticket)| ticket.transferred.is_none());
             notice.can_refund = is_buyer && can_cancel;
         }
         Ok(Some(notice))

@@ -61,7 +61,7 @@ pub(crate) struct BookingPageQuery {
 
 /// Shown if a banking app returns the buyer to a browser without access to the booking. It is the same for every order id.
 #[derive(Template)]
-#[template(path = "payment_return.html")]
+#[template(path = "orders/payment_return.html")]
 struct PaymentReturnPage {
     frame: PageLayout,
 }
@@ -70,7 +70,7 @@ struct PaymentReturnPage {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum NavigationSource {
     /// Ordinary navigation.
-    Usual,
+    Default,
     /// From the checkout, on the way to an external payment page.
     Onward,
     /// Back from the external payment page.
@@ -119,7 +119,7 @@ pub(crate) async fn show_booking(
     let arrival = match (go_on.is_empty(), is_back) {
         (false, _) => NavigationSource::Onward,
         (true, true) => NavigationSource::Back,
-        (true, false) => NavigationSource::Usual,
+        (true, false) => NavigationSource::Default,
     };
     let mut page = BookingPage::new(&page_context, &stored.order, role, arrival)?;
     let has_cancelled = stored.order.tickets.iter().any(|ticket| ticket.status == TicketStatus::Cancelled);
@@ -161,7 +161,7 @@ pub(crate) fn show_booking_with_problem(
 ) -> Result<Response, Problem> {
     page_context.reject(problem, |problem| {
         let (stored, role) = load_visible_order(page_context, id)?;
-        let mut page = BookingPage::new(page_context, &stored.order, role, NavigationSource::Usual)?;
+        let mut page = BookingPage::new(page_context, &stored.order, role, NavigationSource::Default)?;
         page.problem = Some(ProblemView::new(&problem));
         Ok(page)
     })

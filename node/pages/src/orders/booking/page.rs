@@ -35,7 +35,7 @@ use crate::tickets::wallets;
 use crate::tickets::wallets::WalletButton;
 
 #[derive(Template)]
-#[template(path = "booking.html")]
+#[template(path = "orders/booking.html")]
 pub(super) struct BookingPage {
     frame: PageLayout,
     /// The order in the page's URL.
@@ -254,7 +254,7 @@ fn is_pending(order: &Order) -> bool {
         | PaymentStatus::Declined { .. } => false,
     };
     let refunding = order.refunds.iter().any(|refund| refund.status == RefundStatus::Requested);
-    let waits = matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed);
+    let waits = matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Expired);
     // Without a gateway, payments and refunds wait for a person, so refreshing would not help.
     ((waits && payment) || refunding) && !order.is_paid_without_gateway()
 }

@@ -26,9 +26,9 @@ pub(crate) struct StatusBadge {
 pub(crate) fn order_status_badge(texts: Texts, order: &Order) -> StatusBadge {
     let (name, kind) = match order.status {
         OrderStatus::AwaitingPayment => ("order-awaiting-payment", "warn"),
-        OrderStatus::Lapsed if !has_failed_payment(order) => ("order-lapsed", "warn"),
+        OrderStatus::Expired if !has_failed_payment(order) => ("order-lapsed", "warn"),
         OrderStatus::Booked => ("order-booked", "good"),
-        OrderStatus::Lapsed | OrderStatus::Declined => ("order-declined", "bad"),
+        OrderStatus::Expired | OrderStatus::Declined => ("order-declined", "bad"),
         OrderStatus::Unfulfilled => ("order-unfulfilled", "bad"),
         OrderStatus::Cancelled if OrderView::new(order).is_exchanged => ("exchange-status", ""),
         OrderStatus::Cancelled => ("order-cancelled", "bad"),
@@ -68,8 +68,8 @@ pub(super) fn headline(texts: Texts, purchase: &PurchaseDetails) -> String {
             | PaymentStatus::Invoiced
             | PaymentStatus::Declined { .. } => "paying",
         },
-        OrderStatus::Lapsed if !has_failed_payment(order) => "still-waiting",
-        OrderStatus::Lapsed | OrderStatus::Declined => "not-paid",
+        OrderStatus::Expired if !has_failed_payment(order) => "still-waiting",
+        OrderStatus::Expired | OrderStatus::Declined => "not-paid",
         OrderStatus::Unfulfilled => "seats-were-gone",
         OrderStatus::Cancelled if OrderView::new(order).is_exchanged => "exchange-headline",
         OrderStatus::Cancelled => "cancelled-booking",

@@ -31,11 +31,11 @@ pub(super) struct TicketView {
     /// A series barcode is shown only with the first item to which it admits.
     pub(super) qr: Option<String>,
     /// Whether the seat's barcode for a whole series admits in place of the ticket's own code.
-    pub(super) is_series: bool,
+    pub(super) is_fixed: bool,
     /// The key of the text that refers to that barcode.
     pub(super) series_hint_key: &'static str,
     /// States the performances to which the series barcode in `qr` admits.
-    pub(super) series_scope: Option<String>,
+    pub(super) subscription_scope: Option<String>,
     pub(super) attendee: Option<String>,
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
     pub(super) whose: Option<String>,
@@ -81,9 +81,11 @@ impl TicketView {
                 kind: format_line_item(texts, &hall, &performance.sale, &ticket.place).kind,
                 price: texts.money(ticket.place.price, order.currency),
                 qr: shown.map(|code| render_qr(&code.code)),
-                is_series: code.is_some_and(|code| code.is_series),
+                is_fixed: code.is_some_and(|code| code.is_fixed),
                 series_hint_key: pass_key("booking-use-series-code", !context.item.performance.has_seats()),
-                series_scope: shown.filter(|code| code.is_series).map(|code| context.series_scope(code)),
+                subscription_scope: shown
+                    .filter(|code| code.is_fixed)
+                    .map(|code| context.subscription_scope(code)),
                 attendee: attendees.get(offset).map(str::to_owned),
                 whose: describe_recipient(texts, ticket, role).filter(|_whose| !shows_offer),
                 restriction,

@@ -24,7 +24,7 @@ use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
 const FIELD_PREFIX: &str = "answer.";
 
 #[derive(Template)]
-#[template(path = "organizer/answers.html")]
+#[template(path = "orders/staff/answers.html")]
 struct AnswersPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -65,7 +65,7 @@ pub(crate) async fn submit_answers(
         state.problem.as_ref().and_then(|problem| problem.extension("key")?.as_str().map(field_name));
     if let Some(field) = rejected {
         let is_missing = state.fields.get(&field).is_empty();
-        state.faulty.add(field, if is_missing { "must not be empty" } else { "is not an allowed answer" });
+        state.errors.add(field, if is_missing { "must not be empty" } else { "is not an allowed answer" });
         state.problem = None;
     }
     organizer.show_rejected_form(&state, &build_page(&organizer, &stored.order, &details, &state))

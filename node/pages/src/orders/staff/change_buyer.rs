@@ -28,7 +28,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/buyer.html")]
+#[template(path = "orders/staff/buyer.html")]
 struct ChangeBuyerPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -170,7 +170,7 @@ fn build_page(
     let mut trail = organizer.order_breadcrumbs(details, &when);
     trail.push(Breadcrumb::new(back.clone(), localizer.t("org-order")));
     let names = ["name", "email", "reason"];
-    let faults = names.into_iter().filter_map(|name| Some((name, form.faulty.message_for(name, localizer)?)));
+    let faults = names.into_iter().filter_map(|name| Some((name, form.errors.message_for(name, localizer)?)));
     let is_transferable = |index| order.permits(Action::Transfer, Party::Buyer, index, false).is_ok();
     let has_transfers = (0..order.tickets.len()).any(is_transferable);
     ChangeBuyerPage {

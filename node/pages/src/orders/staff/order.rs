@@ -35,7 +35,7 @@ use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
 use crate::support::staff_names::load_account_names;
 
 #[derive(Template)]
-#[template(path = "organizer/order.html")]
+#[template(path = "orders/staff/order.html")]
 struct OrderPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -57,7 +57,7 @@ struct OrderPage {
     documents: PurchaseDocuments,
     /// Link to the venue's documents. `None` for support agents.
     documents_href: Option<String>,
-    letters: Vec<EmailRow>,
+    emails: Vec<EmailRow>,
     history: Vec<HistoryRow>,
     can_undo_scans: bool,
     can_refund_remaining: bool,
@@ -115,7 +115,7 @@ pub(crate) async fn show_order(
         items.push(section);
     }
     let names = load_account_names(&organizer.page_context, accounts.into_iter()).await;
-    let letters = list_emails(&organizer, &purchase).await;
+    let emails = list_emails(&organizer, &purchase).await;
     let at = |at_ms: u64| localizer.format_time(at_ms, &details.zone);
     let orders = purchase.orders();
     let can_edit = organizer.grant.has(Permission::EditOrders);
@@ -168,7 +168,7 @@ pub(crate) async fn show_order(
         documents,
         documents_href: (!organizer.is_support_agent())
             .then(|| format!("/organizer/venues/{}/documents", details.venue.id)),
-        letters,
+        emails,
         history: history_rows(&organizer, &purchase, &items, &names)?,
         can_undo_scans: !organizer.is_support_agent()
             && can_edit

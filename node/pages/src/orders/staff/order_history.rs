@@ -183,13 +183,13 @@ impl<'o> OrderHistory<'o> {
     fn remark_entry(&self, at_ms: u64, remark: &AuditRemark) -> Option<HistoryEntry> {
         let localizer = self.localizer;
         let number = |order: OrderId| BookingNumber::from(order).to_string();
-        let text = match remark.deed {
+        let text = match remark.action {
             // The first entry already names the seller.
             OrderAction::Sold => return None,
             // Another order's payment refunded these tickets, which has its own entry.
             OrderAction::Cancelled { .. }
                 if self.order.remarks().any(|(other_ms, other)| {
-                    other_ms == at_ms && matches!(other.deed, OrderAction::RefundedThrough { .. })
+                    other_ms == at_ms && matches!(other.action, OrderAction::RefundedThrough { .. })
                 }) =>
             {
                 return None;
@@ -378,7 +378,7 @@ fn is_about_payment(event: &OrderEvent<'_>) -> bool {
         event,
         OrderEvent::Refund { .. }
             | OrderEvent::Remark(AuditRemark {
-                deed: OrderAction::PaymentRequested { .. }
+                action: OrderAction::PaymentRequested { .. }
                     | OrderAction::PaidOut(_)
                     | OrderAction::RefundFailed(_)
                     | OrderAction::RefundPaidOtherwise(_)

@@ -42,13 +42,13 @@ impl OrderLinesView {
         let row = |(index, line): (usize, &OrderLine)| {
             let seat = line.ticket().and_then(|index| seats.get(index)).cloned().unwrap_or_default();
             let (label, subject) = match &line.kind {
-                LineKind::Ticket(_) if order.is_given_away() => (seat, localizer.t("comps-badge")),
+                LineKind::Ticket(_) if order.is_complimentary() => (seat, localizer.t("comps-badge")),
                 LineKind::Ticket(_) => (seat, line.name.clone()),
                 LineKind::AddOn { quantity, .. } => (format!("{quantity} × {}", line.name), seat),
                 LineKind::TicketFee(_) | LineKind::OrderFee | LineKind::Donation => (line.name.clone(), seat),
             };
             let mut notes = vec![subject];
-            if line.discount > 0 && !order.is_given_away() {
+            if line.discount > 0 && !order.is_complimentary() {
                 notes.push(localizer.with("order-lines-discount", "amount", &money(line.discount)));
             }
             let current = purchase.account().and_then(|account| account.lines.get(index));

@@ -35,7 +35,7 @@ use crate::support::reservations::ReservationHit;
 const PAGE_SIZE: usize = 50;
 
 #[derive(Template)]
-#[template(path = "organizer/orders.html")]
+#[template(path = "orders/staff/orders.html")]
 struct OrdersPage {
     frame: PageLayout,
     reservations: Vec<ReservationHit>,
@@ -332,7 +332,7 @@ pub(super) fn order_badge(localizer: &Localizer, order: &Order) -> Badge {
 pub(super) fn status_badge(localizer: &Localizer, status: OrderStatus) -> Badge {
     let (name, kind) = match status {
         OrderStatus::AwaitingPayment => (localizer.t("org-order-awaiting"), "warn"),
-        OrderStatus::Lapsed => (localizer.t("org-order-lapsed"), "warn"),
+        OrderStatus::Expired => (localizer.t("org-order-lapsed"), "warn"),
         OrderStatus::Booked => (localizer.t("org-order-booked"), "good"),
         OrderStatus::Declined => (localizer.t("org-order-declined"), "bad"),
         OrderStatus::Unfulfilled => (localizer.t("org-order-unfulfilled"), "bad"),

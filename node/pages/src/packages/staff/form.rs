@@ -9,7 +9,7 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_formats::datetime::{parse_end_ms, parse_instant_ms};
 use marquee_formats::forms::amount::{format_for_input, parse_amount};
-use marquee_formats::forms::series::format_local_minute;
+use marquee_formats::forms::recurrence::format_local_minute;
 use marquee_http::extract::Id;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::packages::{
@@ -188,7 +188,7 @@ impl PackageForm {
         let seller = stored.as_ref().map_or(organizer.grant.organization, |package| package.seller);
         let others = packages::managed_packages(&context, venue.id.partition()).await?;
         let mut earlier: Vec<Package> = others.into_iter().map(|offer| offer.package).collect();
-        earlier.retain(|other| other.is_series() && other.seller == seller && Some(other.id) != id);
+        earlier.retain(|other| other.is_fixed() && other.seller == seller && Some(other.id) != id);
 
         let zone = context.replica().catalog_cache().read().time_zone(venue.id);
         let schedule = Schedule::load(&organizer.page_context, seller, venue.id, uri);
@@ -242,7 +242,7 @@ impl PackageForm {
     async fn submit(&self, posted: &PostedForm<FormValues>) -> Result<Response, Problem> {
         let mut state = FormState::from_submission(posted);
         let definition = self.parse(&mut state);
-        if state.faulty.is_empty() && state.confirm_warnings(self.warnings(&definition)?) {
+        if state.errors.is_empty() && state.confirm_warnings(self.warnings(&definition)?) {
             // A repeated submission no longer differs from the stored dates, but must lead to the same page.
             let keeps_seats = definition.renewal.is_some()
                 || (self.stored.is_some() && state.fields.contains("confirmed_warnings"));
@@ -327,7 +327,7 @@ impl PackageForm {
     fn describe_date_change(&self, definition: &PackageDefinition) -> Result<Vec<String>, Problem> {
         let dates = |known: &PackageDefinition| known.performances.iter().copied().collect::<BTreeSet<_>>();
         let changed =
-            self.stored.clone().filter(|old| old.is_series() && dates(&old.definition) != dates(definition));
+            self.stored.clone().filter(|old| old.is_fixed() && dates(&old.definition) != dates(definition));
         let Some(package) = changed else { return Ok(Vec::new()) };
         let gains_date = !dates(definition).is_subset(&dates(&package.definition));
         let localizer = &self.organizer.localizer;
@@ -363,7 +363,7 @@ impl PackageForm {
         let definition = &package.definition;
         let mut fields =
             FormValues::from_pairs([("name", &definition.name), ("description", &definition.description)]);
-        fields.push("kind", if package.is_series() { "series" } else { "choice" });
+        fields.push("kind", if package.is_fixed() { "series" } else { "choice" });
         if let PackageKind::Choice { min_events } = definition.kind {
             fields.push("min_events", min_events.to_string());
         }
@@ -392,13 +392,13 @@ impl PackageForm {
 
     /// The result is meaningless if errors were recorded. The use case checks the package's rules.
     fn parse(&self, state: &mut FormState) -> PackageDefinition {
-        let FormState { fields, faulty, .. } = state;
+        let FormState { fields, errors, .. } = state;
         self.organizer.localizer.normalize_time_fields(&self.venue.facts.country, fields);
         let kind = match fields.get("kind").as_str() {
             "choice" => {
-                PackageKind::Choice { min_events: fields.parse_number("min_events", faulty).unwrap_or(0) }
+                PackageKind::Choice { min_events: fields.parse_number("min_events", errors).unwrap_or(0) }
             }
-            _series => PackageKind::Series,
+            _series => PackageKind::Fixed,
         };
         let is_chosen = |date: &&PerformanceDetails| {
             fields.get_all(&date.event.id.to_string()).contains(&date.performance.id.to_string())
@@ -417,16 +417,16 @@ impl PackageForm {
                         ticket_type.clone(),
                         amount,
                     )),
-                    Err(error) => faulty.add(name, error.to_string()),
+                    Err(error) => errors.add(name, error.to_string()),
                 }
             }
         }
         let mut time = |name: &str, parse: fn(&str, &TimeZone) -> Result<u64, String>| {
-            parse(&fields.get_non_empty(name)?, &self.zone).map_err(|detail| faulty.add(name, detail)).ok()
+            parse(&fields.get_non_empty(name)?, &self.zone).map_err(|detail| errors.add(name, detail)).ok()
         };
         definition.on_sale_from_ms = time("on_sale_from", parse_instant_ms).unwrap_or(0);
         definition.on_sale_until_ms = time("on_sale_until", parse_end_ms).unwrap_or(u64::MAX);
-        if let Some(previous) = fields.get_non_empty("renewal").filter(|_value| kind == PackageKind::Series) {
+        if let Some(previous) = fields.get_non_empty("renewal").filter(|_value| kind == PackageKind::Fixed) {
             let until_ms = time("renew_until", parse_end_ms).unwrap_or(0);
             let now_ms = self.organizer.localizer.now_ms();
             // A mistyped year must not release all seats.
@@ -436,7 +436,7 @@ impl PackageForm {
                 .and_then(|package| package.definition.renewal)
                 .is_some_and(|terms| terms.until_ms <= now_ms);
             if until_ms <= now_ms && !has_ended {
-                faulty.add("renew_until", self.organizer.localizer.t("renewals-deadline-fault"));
+                errors.add("renew_until", self.organizer.localizer.t("renewals-deadline-fault"));
             }
             definition.renewal = Some(RenewalTerms::new(previous.parse().ok(), until_ms));
         }

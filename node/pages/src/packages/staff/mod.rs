@@ -90,7 +90,7 @@ fn sample_performance(organizer: &OrganizerContext, offer: &PackageOffer) -> Opt
 /// Returns why the remaining performances of a series cannot be sold together, if they cannot.
 fn describe_obstacle(organizer: &OrganizerContext, offer: &PackageOffer) -> Option<String> {
     let localizer = &organizer.localizer;
-    let is_open = offer.package.is_series() && localizer.now_ms() < offer.package.definition.on_sale_until_ms;
+    let is_open = offer.package.is_fixed() && localizer.now_ms() < offer.package.definition.on_sale_until_ms;
     if !is_open || offer.dates.is_empty() || !offer.prices.is_empty() {
         return None;
     }

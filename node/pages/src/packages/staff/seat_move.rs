@@ -5,7 +5,7 @@ use axum::http::Uri;
 use axum::response::Response;
 use marquee_http::extract::Id;
 use marquee_ledger::command::{SeatOrArea, Selection};
-use marquee_ledger::packages::MovableSeries;
+use marquee_ledger::packages::MovableSubscription;
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_services::holds::use_cases::EXCHANGE_PERMISSIONS;
 use marquee_services::orders::access;
@@ -25,7 +25,7 @@ use crate::packages::seats::{PackageSeats, query_values};
 use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/seat_move.html")]
+#[template(path = "packages/staff/seat_move.html")]
 struct SeatMovePage {
     frame: PageLayout,
     back: String,
@@ -38,7 +38,7 @@ struct SeatMovePage {
 struct SeatMove<'o> {
     organizer: &'o OrganizerContext,
     id: OrderId,
-    series: MovableSeries,
+    series: MovableSubscription,
     /// Never empty.
     dates: Vec<PerformanceDetails>,
     /// The positions of the subscription's seats that are given up.
@@ -106,7 +106,7 @@ pub(crate) fn seat_move_href(
     };
     let order = &item.order;
     let is_movable =
-        !organizer.is_support_agent() && app.selling.movable_series(order.id, app.now_ms())?.is_some();
+        !organizer.is_support_agent() && app.selling.movable_subscription(order.id, app.now_ms())?.is_some();
     Ok(is_movable.then(|| format!("{}/seats", organizer.order_path(order.id))))
 }
 
@@ -115,7 +115,7 @@ impl<'o> SeatMove<'o> {
         let app = &organizer.app;
         organizer.load_order(id)?;
         access::authorize_order(&organizer.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
-        let Some(series) = app.selling.movable_series(id, app.now_ms())? else {
+        let Some(series) = app.selling.movable_subscription(id, app.now_ms())? else {
             return Ok(None);
         };
         let dates =
@@ -155,7 +155,7 @@ impl<'o> SeatMove<'o> {
         let first = &self.dates[0].performance;
         let mut others: Vec<PerformanceId> =
             self.series.dates[1..].iter().map(|date| date.performance).collect();
-        others.extend(&self.series.kept_dates);
+        others.extend(&self.series.reserved_dates);
         others.retain(|id| {
             let other = app.selling.performance(*id);
             other.is_some_and(|other| {

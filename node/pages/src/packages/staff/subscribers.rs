@@ -117,7 +117,7 @@ impl SubscriberList {
         let mut halls = Vec::new();
         // Renewals have the seat map of the remaining dates, so those come first.
         let ids = offer.dates.iter().chain(&offer.package.definition.performances);
-        for id in ids.filter(|_id| offer.package.is_series()) {
+        for id in ids.filter(|_id| offer.package.is_fixed()) {
             let Some(date) = context.selling().performance_details_or_draft(*id) else { continue };
             dates.insert(*id, describe_performance(texts, &date, context.now_ms()));
             let seat_map = (date.performance.hall, date.performance.seat_map_version);

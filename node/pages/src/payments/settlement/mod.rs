@@ -27,7 +27,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/settlement.html")]
+#[template(path = "payments/staff/settlement.html")]
 struct SettlementPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -241,7 +241,7 @@ async fn submit_reversal(
         if done.is_err() && max > 0 && amount > Some(max) {
             let localizer = &organizer.localizer;
             let limit = localizer.format_money(max, order.currency);
-            form_state.faulty.add("amount", localizer.with("till-payment-range", "amount", &limit));
+            form_state.errors.add("amount", localizer.with("till-payment-range", "amount", &limit));
         } else if form_state.record_result(done, first_pointer_segment)?.is_some() {
             return Ok(redirect_to(&organizer.order_path(order.id)));
         }
@@ -310,18 +310,18 @@ const fn text_keys(action: DebtAction) -> (&'static str, &'static str) {
 
 /// Returns the action with the amount that was entered.
 fn parse_form(order: &Order, mut action: DebtAction, form_state: &mut FormState) -> Option<DebtAction> {
-    let FormState { fields, faulty, .. } = form_state;
+    let FormState { fields, errors, .. } = form_state;
     if let (DebtAction::InvoicePaid(_), Some(text)) = (action, fields.get_non_empty("amount")) {
         match parse_amount(&text, order.currency) {
-            Ok(0) => faulty.add("amount", "must be greater than zero"),
+            Ok(0) => errors.add("amount", "must be greater than zero"),
             Ok(amount) => action = DebtAction::InvoicePaid(Some(amount)),
-            Err(error) => faulty.add("amount", error.to_string()),
+            Err(error) => errors.add("amount", error.to_string()),
         }
     }
     if let Err(problem) = balances::validate_settlement_reason(action, &fields.get("reason")) {
-        faulty.add_from_problem(problem, first_pointer_segment);
+        errors.add_from_problem(problem, first_pointer_segment);
     }
-    faulty.is_empty().then_some(action)
+    errors.is_empty().then_some(action)
 }
 
 fn build_page(

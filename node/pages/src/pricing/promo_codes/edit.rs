@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::response::Response;
 use marquee_formats::forms::amount::format_for_input;
-use marquee_formats::forms::series::format_local_minute;
+use marquee_formats::forms::recurrence::format_local_minute;
 use marquee_ledger::EventId;
 use marquee_ledger::pricing::promo_codes::PromoCode;
 use marquee_services::pricing::promo_management;
@@ -20,7 +20,7 @@ use crate::site::formatting::url_encode;
 use crate::site::page_context::{NavItem, PageLayout, redirect_to};
 
 #[derive(Template)]
-#[template(path = "organizer/promo_code.html")]
+#[template(path = "pricing/promo_code.html")]
 struct EditPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -53,7 +53,7 @@ pub(super) async fn submit(
     let choices = EventChoices::new(organizer, event);
     let form = parse_form(&mut form_state);
     let current = current_fields(&code, &choices);
-    if form_state.faulty.is_empty() {
+    if form_state.errors.is_empty() {
         let is_changed =
             |name: &str| form_state.fields.contains(name) && form_state.fields.get(name) != current.get(name);
         let mut patch = PromoCodePatch {

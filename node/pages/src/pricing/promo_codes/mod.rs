@@ -70,7 +70,7 @@ const EXPORT: Spreadsheet = Spreadsheet {
 };
 
 #[derive(Template)]
-#[template(path = "organizer/promo_codes.html")]
+#[template(path = "pricing/promo_codes.html")]
 struct CodesPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -165,7 +165,7 @@ pub(crate) async fn submit_codes(
     }
     let mut form_state = FormState::from_submission(&posted);
     let form = parse_form(&mut form_state);
-    if form_state.faulty.is_empty() {
+    if form_state.errors.is_empty() {
         let keys = (posted.idempotency_key(), posted.derive_secret());
         let created = promo_management::create_codes(&context, id, form, keys).await;
         if let Some((first, texts)) = form_state.record_result(created, field_for_pointer)? {
@@ -471,12 +471,12 @@ fn field_for_pointer(pointer: &str) -> String {
 
 /// Converts the fields to the API's form, and records those that cannot be read.
 fn parse_form(form_state: &mut FormState) -> PromoCodeForm {
-    let FormState { fields, faulty, .. } = form_state;
+    let FormState { fields, errors, .. } = form_state;
     let kind = fields.get("discount");
     let value = fields.get(DISCOUNT_VALUE);
     if DISCOUNT_KINDS.contains(&kind.as_str()) {
         if value.is_empty() {
-            faulty.add(DISCOUNT_VALUE, "must not be empty");
+            errors.add(DISCOUNT_VALUE, "must not be empty");
         }
         fields.push(kind, value);
     }
@@ -484,7 +484,7 @@ fn parse_form(form_state: &mut FormState) -> PromoCodeForm {
         match fields.get_non_empty("currency").map(|code| normalize_currency_code(&code).parse::<Currency>())
         {
             Some(Err(error)) => {
-                faulty.add("currency", error.to_string());
+                errors.add("currency", error.to_string());
                 None
             }
             parsed => parsed.and_then(Result::ok),
@@ -492,11 +492,11 @@ fn parse_form(form_state: &mut FormState) -> PromoCodeForm {
     let mut amount = |name: &str| {
         let text = fields.get_non_empty(name)?;
         let Some(currency) = currency else {
-            faulty.add("currency", "is required for an amount or a budget");
+            errors.add("currency", "is required for an amount or a budget");
             return None;
         };
         parse_amount(&text, currency)
-            .map_err(|error| faulty.add(field_for_pointer(name), error.to_string()))
+            .map_err(|error| errors.add(field_for_pointer(name), error.to_string()))
             .ok()
     };
     let amount_off = amount("amount_off");
@@ -505,13 +505,13 @@ fn parse_form(form_state: &mut FormState) -> PromoCodeForm {
     let percent = fields.get_non_empty("percent_off");
     PromoCodeForm {
         code: fields.get_non_empty("code"),
-        count: fields.parse_number("count", faulty),
+        count: fields.parse_number("count", errors),
         percent_off: percent.map(PercentInput::Text),
         amount_off,
         set_price,
         // The form always sends a currency, but only amounts need to match the venue's.
         currency: currency.filter(|_currency| amount_off.or(set_price).or(budget).is_some()),
-        max_uses: fields.parse_number("max_uses", faulty),
+        max_uses: fields.parse_number("max_uses", errors),
         budget,
         valid_from: fields.get_non_empty("valid_from"),
         valid_until: fields.get_non_empty("valid_until"),

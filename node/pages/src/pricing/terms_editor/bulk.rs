@@ -91,30 +91,30 @@ pub(crate) fn parse_prices(
     selected: &[PerformanceDetails],
     state: &mut FormState,
 ) -> Box<PartialTerms> {
-    let FormState { fields, faulty, .. } = state;
+    let FormState { fields, errors, .. } = state;
     let mut terms = PartialTerms { currency: fields.get("currency").parse().ok(), ..PartialTerms::default() };
-    for (name, price) in with_price_table(organizer, selected, fields, |table| table.parse(fields, faulty)) {
+    for (name, price) in with_price_table(organizer, selected, fields, |table| table.parse(fields, errors)) {
         if terms.currency.is_none() || price.category.is_none() || price.amount.is_none() {
-            faulty.add(name, organizer.localizer.t("lists-fault-amount"));
+            errors.add(name, organizer.localizer.t("lists-fault-amount"));
         }
         terms.prices.push(price);
     }
     if terms.prices.is_empty() {
-        faulty.add("prices", "there must be at least one price");
+        errors.add("prices", "there must be at least one price");
     }
     Box::new(terms)
 }
 
 pub(crate) fn parse_policy(localizer: &Localizer, state: &mut FormState) -> Box<PartialTerms> {
-    let FormState { fields, faulty, .. } = state;
+    let FormState { fields, errors, .. } = state;
     let mut form = PartialTermsForm::default();
-    parse_numbers(fields, "refund_hours", &mut form, faulty);
+    parse_numbers(fields, "refund_hours", &mut form, errors);
     let mut faults = FieldFaults::default();
     let mut terms = form.to_terms(None, &TimeZone::UTC, &mut faults);
-    faulty.add_faults(faults, field_for_pointer);
+    errors.add_faults(faults, field_for_pointer);
     terms.retain(&|field| POLICIES.contains(&field));
-    if terms.is_empty() && faulty.is_empty() {
-        faulty.add("refund_hours", localizer.t("bulk-fault-blank"));
+    if terms.is_empty() && errors.is_empty() {
+        errors.add("refund_hours", localizer.t("bulk-fault-blank"));
     }
     Box::new(terms)
 }

@@ -41,7 +41,7 @@ use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout};
 
 #[derive(Template)]
-#[template(path = "organizer/sales_rules.html")]
+#[template(path = "pricing/sales_rules.html")]
 pub(crate) struct TermsPage {
     frame: PageLayout,
     pub(crate) trail: Vec<Breadcrumb>,
@@ -168,7 +168,7 @@ impl TermsEditor {
 
     /// Returns the terms that replace `own`, and records malformed input. The caller validates the result.
     pub(crate) fn parse(&self, state: &mut FormState) -> Option<(PartialTerms, FieldNames)> {
-        let FormState { fields, faulty: errors, .. } = state;
+        let FormState { fields, errors: errors, .. } = state;
         rules_form::remove_unnamed_rows(fields);
         self.read_ticket_types(fields, errors);
         let typed = fields.get_non_empty("currency").map(|text| normalize_currency_code(&text));
@@ -318,7 +318,7 @@ impl TermsEditor {
 
 /// Returns whether the form's values may differ from the editor's terms, because they were not accepted.
 pub(super) const fn is_rejected(state: &FormState) -> bool {
-    !state.faulty.is_empty() || state.problem.is_some()
+    !state.errors.is_empty() || state.problem.is_some()
 }
 
 /// Replaces a valid submission with the fields of its result, which show the new sources and inherited rules.

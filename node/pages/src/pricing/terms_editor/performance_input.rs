@@ -51,7 +51,7 @@ impl EnteredTerms {
         country: &str,
         state: &mut FormState,
     ) -> Box<Self> {
-        let FormState { fields, faulty: errors, .. } = state;
+        let FormState { fields, errors: errors, .. } = state;
         let mut faults = FieldFaults::default();
         if fields.contains("inherit") {
             clear_overrides(fields);
@@ -131,7 +131,7 @@ impl EnteredTerms {
         before: &PartialTerms,
         state: &mut FormState,
     ) -> Option<PerformanceOffer> {
-        let offer = self.to_offer(&self.editor.resolved, &mut state.faulty)?;
+        let offer = self.to_offer(&self.editor.resolved, &mut state.errors)?;
         state
             .confirm_warnings(new_warnings(localizer, &self.editor.resolved.terms, before, self.schedule))
             .then_some(offer)
@@ -144,7 +144,7 @@ impl EnteredTerms {
         state: &mut FormState,
     ) -> Option<PerformanceOffer> {
         let localizer = &organizer.localizer;
-        let offer = self.to_offer(&self.editor.resolved, &mut state.faulty)?;
+        let offer = self.to_offer(&self.editor.resolved, &mut state.errors)?;
         let mut warnings =
             new_warnings(localizer, &self.editor.resolved.terms, &self.editor.inherited.terms, self.schedule);
         if let Some(event) = self.request.event {

@@ -68,14 +68,14 @@ impl SalesChart {
         let measure = |sum: &DaySales| if is_free { sum.tickets } else { sum.sold };
         let most = sums.iter().map(measure).max().unwrap_or(0);
         let top = round_up_axis_max(most);
-        let tell = |amount: i64| match is_free {
+        let notify = |amount: i64| match is_free {
             true => localizer.format_signed(amount),
             false => localizer.format_money(amount, currency),
         };
         let when = |nth: usize| format_day(localizer, first + nth as u32 * step);
         let best =
             sums.iter().enumerate().max_by_key(|(nth, sum)| (measure(sum), std::cmp::Reverse(*nth)))?;
-        let words = localizer.with2("sales-best", "when", &when(best.0), "amount", &tell(most));
+        let words = localizer.with2("sales-best", "when", &when(best.0), "amount", &notify(most));
         let bars = sums.iter().enumerate().map(|(nth, sum)| {
             // Keep every non-zero bar visible, however small.
             let height = (measure(sum) * HEIGHT / top).max(i64::from(measure(sum) > 0));
@@ -92,8 +92,8 @@ impl SalesChart {
         Some(Self {
             width: 10 * sums.len().max(BARS_MIN),
             bars: bars.collect(),
-            top: tell(top),
-            middle: if top % 2 == 0 { tell(top / 2) } else { String::new() },
+            top: notify(top),
+            middle: if top % 2 == 0 { notify(top / 2) } else { String::new() },
             words,
             title,
         })

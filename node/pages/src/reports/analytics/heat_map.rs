@@ -34,7 +34,7 @@ pub(super) struct HeatMap {
     pub(super) dates: String,
     /// Whether the map leaves out some of the event's performances.
     pub(super) is_sample: bool,
-    pub(super) picture: Option<FloorPlan>,
+    pub(super) image: Option<FloorPlan>,
     pub(super) sections: Vec<SectionOccupancy>,
 }
 
@@ -161,7 +161,7 @@ impl HeatMap {
             hall,
             dates: localizer.count("sales-heat-dates", u64::from(sold.performances)),
             is_sample,
-            picture: (map.map.seats.len() <= SEATS_DRAWN_MAX).then(|| FloorPlan::new(map, sold, capacities)),
+            image: (map.map.seats.len() <= SEATS_DRAWN_MAX).then(|| FloorPlan::new(map, sold, capacities)),
             sections: section_occupancy(localizer, map, sold, capacities),
         }
     }

@@ -58,7 +58,7 @@ const CHART_SPAN_DAYS_MAX: u32 = 400;
 const EVENTS_MAX: usize = 25;
 
 #[derive(Template)]
-#[template(path = "organizer/analytics.html")]
+#[template(path = "reports/analytics.html")]
 struct AnalyticsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -298,7 +298,7 @@ impl ReportRequest {
         } else {
             (ReportScope::All, select(None)?)
         };
-        let usual = if matches!(subject, ReportScope::All) { DEFAULT_PERIOD_DAYS } else { 0 };
+        let default = if matches!(subject, ReportScope::All) { DEFAULT_PERIOD_DAYS } else { 0 };
         let zone = last.as_ref().map_or(TimeZone::UTC, |last| catalog().time_zone(last.venue));
         let today = current_day(organizer.localizer.now_ms(), &zone);
         let mut days = None;
@@ -306,7 +306,7 @@ impl ReportRequest {
         let period = match (parse_date_field("from", query), parse_date_field("to", query)) {
             (Ok(None), Ok(None)) => {
                 let known = PRESET_PERIOD_DAYS.into_iter().find(|days| days.to_string() == query.days);
-                let chosen = known.unwrap_or(usual);
+                let chosen = known.unwrap_or(default);
                 days = Some(chosen);
                 match chosen {
                     0 => DayRange::ALL_TIME,

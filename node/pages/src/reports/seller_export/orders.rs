@@ -125,7 +125,7 @@ impl<'t> TicketRows<'t> {
             let entry = exported.used.iter().flatten().find(|(used, _at_ms)| *used == id);
             let mut row = vec![
                 // An imported order has one buyer, who must not get a transferred ticket back.
-                Cell::text(if ticket.gift.is_some() {
+                Cell::text(if ticket.transferred.is_some() {
                     format!("{number}/{}", position + 1)
                 } else {
                     number.to_string()
@@ -170,7 +170,7 @@ impl<'t> TicketRows<'t> {
             serial: ticket.serial,
             starts_at_ms: performance.schedule.starts_at_ms,
         });
-        let series = self.records.series_barcode(order, index)?;
+        let series = self.records.subscription_barcode(order, index)?;
         let old = self.old_barcodes.get(&id).filter(|_barcode| ticket.serial == OLD_BARCODE_SERIAL);
         let mut others = self.selling.possible_ticket_codes(performance, id, ticket.serial);
         others.retain(|code| *code != current);

@@ -78,7 +78,7 @@ impl PackageRows<'_> {
                     buyer: subscription.buyer,
                     contact: subscription.contact,
                     seats: subscription.seats,
-                    seat_map: self.package.is_series().then_some(subscription.seat_map),
+                    seat_map: self.package.is_fixed().then_some(subscription.seat_map),
                 });
             }
             table.write(&self.rows(batch)?)?;

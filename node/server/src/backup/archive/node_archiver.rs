@@ -242,14 +242,14 @@ impl ArchiveContext {
             *archived = Some(BTreeSet::from_iter(self.store.list(&directory, "").await?));
         }
         let archived = archived.get_or_insert_default();
-        let images = Arc::clone(&self.app.pictures.store);
+        let images = Arc::clone(&self.app.images.store);
         let files = tokio::task::spawn_blocking(move || images.masters().list()).await;
         let mut result = Ok(());
         for file in files.map_err(ArchiveError::from_source)?.map_err(ArchiveError::from_source)? {
             if archived.contains(&file.name) || file.name.parse::<ImageHash>().is_err() {
                 continue;
             }
-            let images = Arc::clone(&self.app.pictures.store);
+            let images = Arc::clone(&self.app.images.store);
             let name = file.name.clone();
             let master = tokio::task::spawn_blocking(move || images.masters().read(&name)).await;
             match master.map_err(ArchiveError::from_source)? {

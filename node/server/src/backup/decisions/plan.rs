@@ -13,7 +13,7 @@ use marquee_replication::GroupId;
 use marquee_state::accounts::{self, Account, Accounts, Role, Roles};
 use marquee_state::directory::{self, DIRECTORY_GROUP, Directory, JoiningNodeKey};
 use marquee_state::keys::random_bytes;
-use marquee_state::machine::{Command, RegisteredPart as _};
+use marquee_state::machine::{Command, RegisteredComponent as _};
 use marquee_state::messages::{self, MailboxId, Messages, OptOutScope, OptOuts, Topic};
 use marquee_state::organizations::{self, Edit, MemberRole, Membership, Organizations};
 use marquee_state::shards::ShardStates;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use marquee_state::directory::{Change, Command, ConfinedOffice, Directory, KeyKind, SigningKeyRecord};
 use marquee_state::key_ring::{KeyRing, public_key_of};
 use marquee_state::keys::{KeyError, SecretKey, random_bytes};
-use marquee_state::machine::{self, RegisteredPart as _};
+use marquee_state::machine::{self, RegisteredComponent as _};
 
 pub(super) fn records_of(directory: &[Change], kind: KeyKind) -> Vec<SigningKeyRecord> {
     let keys = directory

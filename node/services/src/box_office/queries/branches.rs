@@ -173,7 +173,7 @@ impl ReadQuery for ClerkOfficesQuery {
         let mut clerks = Vec::new();
         for &venue in &self.venues {
             for (member, creator) in OfficeMembersQuery(OfficeId::for_venue(venue)).read(replica, state)? {
-                if matches!(member.duty, OfficeRole::Clerk { account, .. } if account == Some(self.account)) {
+                if matches!(member.role, OfficeRole::Clerk { account, .. } if account == Some(self.account)) {
                     clerks.push((venue, member, creator));
                 }
             }

@@ -199,7 +199,7 @@ impl OfficeReport {
         if let ReceiptEvent::Closed { session } = receipt.event {
             self.closings.push(TillClosing { till, receipt: receipt.clone(), session });
         }
-        let ReceiptEvent::Traded { sold, returned, tender, .. } = &receipt.event else { return Ok(()) };
+        let ReceiptEvent::Transacted { sold, returned, tender, .. } = &receipt.event else { return Ok(()) };
         for (lines, sign) in [(sold, 1), (returned, -1)] {
             let Some(lines) = lines.as_ref().filter(|lines| lines.amount != 0) else { continue };
             let seller = seller_of(lines.performance);

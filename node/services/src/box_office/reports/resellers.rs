@@ -176,7 +176,7 @@ impl ResellerTotals {
             let moved = posting.lines.iter().filter(|line| line.0 == PostingAccount::Gateway);
             self.voided -= moved.map(|line| line.1.min(0)).sum::<i64>();
             if let Some(remark) = &posting.remark
-                && let OrderAction::PaidOut(amount) = remark.deed
+                && let OrderAction::PaidOut(amount) = remark.action
                 && let Some(Actor::Clerk { receipt: Some((till, _number)), .. }) = &remark.actor
                 && till.office().is_venue_office()
                 && order.choice.method != INVOICE_METHOD

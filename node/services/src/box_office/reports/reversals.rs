@@ -49,7 +49,7 @@ impl Reversals {
         till: TillId,
         receipt: &Receipt,
     ) -> Result<bool, FatalError> {
-        let ReceiptEvent::Traded { returned: Some(lines), .. } = &receipt.event else { return Ok(false) };
+        let ReceiptEvent::Transacted { returned: Some(lines), .. } = &receipt.event else { return Ok(false) };
         let order = ledger.office_order(till.office(), lines.order)?;
         // An exchange that did not take effect has no order. Its own receipt counts, and that of its void does not.
         if order.is_none() && lines.places.is_empty() {

@@ -4,7 +4,7 @@ use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::box_office::OfficeOutcome;
 use marquee_ledger::box_office::till::Tender;
-use marquee_ledger::box_office::till_basket::{BasketAmounts, BasketItem, BasketTrade, TillBasket};
+use marquee_ledger::box_office::till_basket::{BasketAmounts, BasketItem, BasketTransaction, TillBasket};
 use marquee_ledger::command::Secret;
 use marquee_ledger::gift_cards::{CardCode, CardCredential, MAX_CARDS_PER_PAYMENT};
 use marquee_ledger::{Command, OrderId, Outcome, PerformanceId, RequestKey};
@@ -24,7 +24,7 @@ use crate::{Problem, kinds};
 /// A basket to submit or quote.
 pub struct BasketRequest {
     /// The sale, void, credit or exchange.
-    pub transaction: BasketTrade,
+    pub transaction: BasketTransaction,
     /// The means of payment besides gift cards.
     pub tender: Tender,
     /// The secret of the new orders, which is equal for retries.
@@ -45,7 +45,7 @@ pub async fn submit_basket(
     let is_on_invoice = matches!(request.tender, Tender::Invoice { .. });
     let mut basket = build_basket(clerk, request)?;
     basket.expected = expected;
-    if let BasketTrade::Sale(sale) = &mut basket.trade {
+    if let BasketTransaction::Sale(sale) = &mut basket.till_transaction {
         clerk.pick_for_basket(key, customer, sale).await?;
     }
     let outcome = submit(node.selling(), node.replica(), key, basket).await?;
@@ -99,7 +99,7 @@ pub fn preprinted_card(clerk: &TillClerk, code: &CardCode) -> Result<CardCredent
 
 fn build_basket(clerk: &TillClerk, request: BasketRequest) -> Result<TillBasket, Problem> {
     let BasketRequest { transaction, tender, secret } = request;
-    if let BasketTrade::Exchange(sale, back, _cards) = &transaction {
+    if let BasketTransaction::Exchange(sale, back, _cards) = &transaction {
         exchanged_order(clerk.context.node(), clerk.till.office(), Some(back.order), Some(sale.performance))?;
     }
     let mut basket = TillBasket::new(clerk.till, transaction, tender, secret, clerk.staff.name.clone());
@@ -115,7 +115,7 @@ pub(crate) async fn submit(
     basket: TillBasket,
 ) -> Result<Outcome, Problem> {
     let returned = returned_order(replica, &basket)?;
-    let is_void = matches!(basket.trade, BasketTrade::Void { .. });
+    let is_void = matches!(basket.till_transaction, BasketTransaction::Void { .. });
     if let Some(problem) = find_obstacle(selling, replica, &basket, returned)? {
         match refuse_unless_retry(replica, key, basket.till.partition()).await {
             Err(SalesError::Suspended) => return Err(problem),
@@ -123,18 +123,18 @@ pub(crate) async fn submit(
         }
     }
     replica
-        .submit(key, Command::TradeAtTill(Box::new(basket)))
+        .submit(key, Command::TransactAtTill(Box::new(basket)))
         .await?
         .result
         .map_err(|refusal| explain_used_card(replica, returned, is_void, refusal.into()))
 }
 
 fn returned_order(replica: &Replica, basket: &TillBasket) -> Result<Option<OrderId>, Problem> {
-    Ok(if let BasketTrade::Credit(back) = &basket.trade {
+    Ok(if let BasketTransaction::Credit(back) = &basket.till_transaction {
         Some(back.order)
-    } else if let BasketTrade::Exchange(_sale, back, _cards) = &basket.trade {
+    } else if let BasketTransaction::Exchange(_sale, back, _cards) = &basket.till_transaction {
         Some(back.order)
-    } else if let BasketTrade::Void { receipt, .. } = basket.trade {
+    } else if let BasketTransaction::Void { receipt, .. } = basket.till_transaction {
         let found = read_ledger(replica, |ledger| ledger.till_receipt(basket.till, receipt))?;
         found.and_then(|(receipt, _annotations)| receipt.ticket_order_id())
     } else {
@@ -150,9 +150,11 @@ fn find_obstacle(
     returned: Option<OrderId>,
 ) -> Result<Option<Problem>, Problem> {
     let mut sold: Vec<PerformanceId> = Vec::new();
-    if let BasketTrade::Sale(sale) | BasketTrade::PaymentLink { sale, .. } = &basket.trade {
+    if let BasketTransaction::Sale(sale) | BasketTransaction::PaymentLink { sale, .. } =
+        &basket.till_transaction
+    {
         sold.extend(sale.items.iter().flat_map(BasketItem::performances));
-    } else if let BasketTrade::Exchange(sale, ..) = &basket.trade {
+    } else if let BasketTransaction::Exchange(sale, ..) = &basket.till_transaction {
         sold.push(sale.performance);
     }
     let is_comp = matches!(basket.tender, Tender::Free { .. });
@@ -160,15 +162,16 @@ fn find_obstacle(
     let mut lacks_consent = is_comp && sold.iter().any(|id| lacks_comp_consent(replica, *id));
     if let Some(order) = returned.filter(|order| order.partition() == basket.till.partition()) {
         is_stopped |= is_refund_frozen(replica, order)?;
-        is_stopped |=
-            matches!(basket.trade, BasketTrade::Credit(_)) && credit_restriction(replica, order)?.is_some();
+        is_stopped |= matches!(basket.till_transaction, BasketTransaction::Credit(_))
+            && credit_restriction(replica, order)?.is_some();
         lacks_consent |= lacks_refund_consent(replica, order)?;
     }
     Ok(if sold.windows(2).any(|pair| !selling.have_same_seller(pair[0], pair[1])) {
         Some(Problem::new(kinds::PAID_SEPARATELY))
     } else if is_stopped {
         Some(SalesError::Suspended.into())
-    } else if matches!(basket.trade, BasketTrade::PaymentLink { .. }) && !selling.accepts_payment_link(&sold)
+    } else if matches!(basket.till_transaction, BasketTransaction::PaymentLink { .. })
+        && !selling.accepts_payment_link(&sold)
     {
         Some(Problem::new(kinds::NO_PAYMENT_GATEWAY))
     } else {

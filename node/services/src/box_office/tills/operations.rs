@@ -87,7 +87,7 @@ pub async fn record_transaction(
         exchanged_order(clerk.context.node(), office, order, performance)?;
         Operation::Exchange(transaction)
     } else {
-        Operation::Trade(transaction)
+        Operation::Transact(transaction)
     };
     submit(clerk, key, operation, performance, customer).await
 }
@@ -166,7 +166,8 @@ async fn submit(
     {
         return Err(Problem::new(kinds::GUEST_CONSENT_REQUIRED));
     }
-    let transaction = if let Operation::Trade(transaction) = &operation { Some(transaction) } else { None };
+    let transaction =
+        if let Operation::Transact(transaction) = &operation { Some(transaction) } else { None };
     let returned = transaction.and_then(|transaction| transaction.back.as_ref()).map(|back| back.order);
     let number = result.map_err(|problem| explain_used_card(replica, returned, false, problem))?;
     context.wake_till_devices();

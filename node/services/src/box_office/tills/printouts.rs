@@ -45,21 +45,21 @@ pub fn print_receipt(context: &RequestContext, till: TillId, number: u64) -> Res
 impl Printout {
     /// `clerk` is the name of the person who gets the printout. The caller authorizes the request.
     pub fn load(replica: &Replica, till: TillId, number: u64, clerk: &str) -> Result<Self, Problem> {
-        let extension = |number| read_ledger(replica, |ledger| ledger.receipt_extension(till, number));
+        let supplement = |number| read_ledger(replica, |ledger| ledger.receipt_supplement(till, number));
         let numbers =
-            extension(number)?.map_or(number..=number, |basket| basket.first_receipt..=basket.last_receipt);
+            supplement(number)?.map_or(number..=number, |basket| basket.first_receipt..=basket.last_receipt);
         let last = TillReceipt::load(replica, till, *numbers.end())?;
         let is_handout = matches!(last.receipt.event, ReceiptEvent::HandedOut { .. });
         let mut items = Vec::new();
         for number in numbers {
-            if let Some(card) = extension(number)?.and_then(|extension| extension.issued) {
+            if let Some(card) = supplement(number)?.and_then(|supplement| supplement.issued) {
                 items.extend(card_voucher(replica, till, &last.receipt, clerk, card)?);
             } else if let Some(tickets) =
                 ReceiptTickets::load(replica, till, &load_receipt(replica, till, number)?)?
             {
                 let has_voucher = tickets.order.is_package() && !is_handout;
                 let barcodes =
-                    if has_voucher { series_barcodes(replica, &tickets.order)? } else { Vec::new() };
+                    if has_voucher { subscription_barcodes(replica, &tickets.order)? } else { Vec::new() };
                 items.push(PrintedItem::Tickets(Box::new(tickets), barcodes));
             }
         }
@@ -76,7 +76,7 @@ fn listed_orders(replica: &Replica, last: &TillReceipt) -> Result<BTreeMap<Order
     read_ledger(replica, |ledger| {
         let mut orders = BTreeMap::new();
         for part in last.parts() {
-            let ReceiptEvent::Traded { sold, returned, .. } = &part.receipt.event else { continue };
+            let ReceiptEvent::Transacted { sold, returned, .. } = &part.receipt.event else { continue };
             for lines in returned.iter().chain(sold) {
                 orders.extend(
                     ledger.office_order(last.till.office(), lines.order)?.map(|order| (lines.order, order)),
@@ -87,12 +87,12 @@ fn listed_orders(replica: &Replica, last: &TillReceipt) -> Result<BTreeMap<Order
     })
 }
 
-fn series_barcodes(replica: &Replica, order: &Order) -> Result<Vec<(TicketId, String)>, Failure> {
+fn subscription_barcodes(replica: &Replica, order: &Order) -> Result<Vec<(TicketId, String)>, Failure> {
     read_ledger(replica, |ledger| {
         let mut barcodes = Vec::new();
         for index in (0..=u8::MAX).take(order.tickets.len()) {
             barcodes.extend(
-                ledger.series_barcode(order, index)?.map(|barcode| (order.id.ticket(index), barcode)),
+                ledger.subscription_barcode(order, index)?.map(|barcode| (order.id.ticket(index), barcode)),
             );
         }
         Ok(barcodes)
@@ -118,7 +118,7 @@ fn card_voucher(
 /// A code is as good as cash, so only the clerk who sold it can print it, while the customer is still at the open till.
 fn may_print_code(replica: &Replica, till: TillId, receipt: &Receipt, clerk: &str) -> Result<bool, Problem> {
     let current = read_ledger(replica, |ledger| ledger.till(till))?;
-    let basket = read_ledger(replica, |ledger| ledger.receipt_extension(till, receipt.number))?;
+    let basket = read_ledger(replica, |ledger| ledger.receipt_supplement(till, receipt.number))?;
     let confirmed_at_ms = basket.and_then(|basket| basket.confirmed_at_ms);
     Ok(receipt.clerk == clerk
         && current.session.is_some()

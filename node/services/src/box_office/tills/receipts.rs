@@ -156,18 +156,18 @@ impl TillReceipt {
 
     fn read(ledger: &Reader<'_>, till: TillId, number: u64) -> Result<Option<Self>, FatalError> {
         let Some((receipt, annotations)) = ledger.till_receipt(till, number)? else { return Ok(None) };
-        let extension = ledger.receipt_extension(till, number)?;
+        let supplement = ledger.receipt_supplement(till, number)?;
         let is_exchange =
-            matches!(receipt.event, ReceiptEvent::Traded { sold: Some(_), returned: Some(_), .. })
+            matches!(receipt.event, ReceiptEvent::Transacted { sold: Some(_), returned: Some(_), .. })
                 && receipt.paid_order_id().is_none();
         let ended_basket =
-            extension.as_ref().filter(|extension| extension.last_receipt == number && !is_exchange);
-        let basket_start = ended_basket.map(|extension| extension.first_receipt);
+            supplement.as_ref().filter(|supplement| supplement.last_receipt == number && !is_exchange);
+        let basket_start = ended_basket.map(|supplement| supplement.first_receipt);
         let is_exchange_pending = match receipt.ticket_order_id() {
             Some(order) => ledger.quote_exchange_void(till.office(), order)?.is_some(),
             None => false,
         };
-        let has_return = matches!(receipt.event, ReceiptEvent::Traded { returned: Some(_), .. });
+        let has_return = matches!(receipt.event, ReceiptEvent::Transacted { returned: Some(_), .. });
         let closing = if let ReceiptEvent::Closed { session } = &receipt.event {
             ClosingSums::read(ledger, till, session.first_receipt, number)?
         } else {
@@ -178,7 +178,7 @@ impl TillReceipt {
             till,
             receipt,
             annotations,
-            cards: extension.map(|extension| extension.cards).unwrap_or_default(),
+            cards: supplement.map(|supplement| supplement.cards).unwrap_or_default(),
             card_due: unpaid.iter().find(|unpaid| unpaid.receipt == number).map(|unpaid| unpaid.amount),
             is_exchange_pending,
             returned_tax: if has_return { ledger.returned_tax(till, number)? } else { None },

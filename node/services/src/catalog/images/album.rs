@@ -33,7 +33,7 @@ pub struct Album {
 struct AlbumSnapshot {
     owner: AccountId,
     version: u64,
-    pictures: Vec<CatalogImage>,
+    images: Vec<CatalogImage>,
     performers: Vec<String>,
 }
 
@@ -45,7 +45,7 @@ impl Album {
         let copied = AlbumSnapshot::await_version(&writer, of, 1).await.ok_or(match of {
             ImageOwner::Event(_) => Refusal::UnknownEvent,
             ImageOwner::Venue(_) => Refusal::UnknownVenue,
-            ImageOwner::Organization(_) => Refusal::UnknownPicture,
+            ImageOwner::Organization(_) => Refusal::UnknownImage,
         })?;
         if copied.owner != writer.actor().account && !writer.actor().operator {
             return Err(Refusal::NotYours.into());
@@ -56,13 +56,13 @@ impl Album {
     /// Returns the images in gallery order, including the edits made through this album.
     #[must_use]
     pub fn images(&self) -> &[CatalogImage] {
-        &self.copied.pictures
+        &self.copied.images
     }
 
     /// Returns the image with this hash.
     #[must_use]
     pub fn image(&self, hash: ImageHash) -> Option<&CatalogImage> {
-        self.images().iter().find(|picture| picture.hash == hash)
+        self.images().iter().find(|artwork| artwork.hash == hash)
     }
 
     /// Returns the role that suits an image's shape: poster for an event's portrait or square image,
@@ -90,9 +90,9 @@ impl Album {
         self.validate_caption(&mut caption)?;
         // Other images may have been added during the upload.
         self.refresh(1).await;
-        let is_vacant = |role: &ImageRole| self.images().iter().all(|picture| picture.role != *role);
+        let is_vacant = |role: &ImageRole| self.images().iter().all(|artwork| artwork.role != *role);
         let suggested = Some(self.role_by_shape(&master)).filter(is_vacant);
-        let picture = CatalogImage {
+        let artwork = CatalogImage {
             hash: ImageHash::from_content(&master.file),
             bytes: master.file.len() as u32,
             width: master.width,
@@ -102,18 +102,18 @@ impl Album {
             focus: caption.focus.unwrap_or(DEFAULT_FOCUS),
             preview: master.preview.into(),
         };
-        let edit = match self.image(picture.hash) {
-            Some(_known) => ImageEdit::Describe(picture.hash, caption),
+        let edit = match self.image(artwork.hash) {
+            Some(_known) => ImageEdit::Describe(artwork.hash, caption),
             None if self.images().len() < IMAGES_MAX => {
-                let added = CatalogUsage { image_bytes: picture.bytes.into(), ..CatalogUsage::default() };
+                let added = CatalogUsage { image_bytes: artwork.bytes.into(), ..CatalogUsage::default() };
                 self.writer.check_quotas(added)?;
-                ImageEdit::Add(picture.clone())
+                ImageEdit::Add(artwork.clone())
             }
-            None => return Err(WriteError::from(Refusal::TooManyPictures).into()),
+            None => return Err(WriteError::from(Refusal::TooManyImages).into()),
         };
         store.replicate(self.of, master.file.into()).await?;
         self.submit_edit(key, edit).await?;
-        Ok(self.image(picture.hash).cloned().unwrap_or(picture))
+        Ok(self.image(artwork.hash).cloned().unwrap_or(artwork))
     }
 
     /// Updates the fields that are set in `caption`.
@@ -134,7 +134,7 @@ impl Album {
         hashes: Vec<ImageHash>,
     ) -> Result<(), WriteError> {
         if hashes.len() > IMAGES_MAX {
-            return Err(Refusal::TooManyPictures.into());
+            return Err(Refusal::TooManyImages.into());
         }
         self.submit_edit(key, ImageEdit::Order(hashes)).await
     }
@@ -151,7 +151,7 @@ impl Album {
     }
 
     async fn submit_edit(&mut self, key: Option<RequestKey>, edit: ImageEdit) -> Result<(), WriteError> {
-        let outcome = self.writer.write(key, Action::EditPictures { of: self.of, edit }).await?;
+        let outcome = self.writer.write(key, Action::EditImages { of: self.of, edit }).await?;
         if let Outcome::Updated { version } = outcome {
             self.refresh(version).await;
         }
@@ -182,17 +182,17 @@ impl AlbumSnapshot {
 
     fn read(writer: &CatalogWriter, of: ImageOwner) -> Option<Self> {
         let index = writer.replica().catalog_cache().read();
-        let (stamp, pictures, performers) = match of {
+        let (stamp, images, performers) = match of {
             ImageOwner::Event(id) => {
                 let event = index.event_or_draft(id)?;
-                (&event.stamp, &event.showcase.pictures, event.facts.performers.clone())
+                (&event.stamp, &event.showcase.images, event.facts.performers.clone())
             }
             ImageOwner::Venue(id) => {
                 let venue = index.venue(id)?;
-                (&venue.stamp, &venue.pictures, Vec::new())
+                (&venue.stamp, &venue.images, Vec::new())
             }
             ImageOwner::Organization(_) => return None,
         };
-        Some(Self { owner: stamp.owner, version: stamp.version, pictures: pictures.clone(), performers })
+        Some(Self { owner: stamp.owner, version: stamp.version, images: images.clone(), performers })
     }
 }

@@ -45,7 +45,7 @@ pub struct ImageService {
 pub enum AddImageError {
     /// The file is not an accepted image.
     #[error(transparent)]
-    Unfit(#[from] InvalidImage),
+    Invalid(#[from] InvalidImage),
     /// The download failed.
     #[error(transparent)]
     Download(#[from] DownloadError),

@@ -12,7 +12,7 @@ pub(crate) use attempts::PaymentAttempts;
 use attempts::{Payer, Verdict};
 use http::StatusCode;
 use marquee_cluster::payments::card_testing::PaymentOutcome;
-use marquee_ledger::checkout::order_input::OrderPlacement;
+use marquee_ledger::checkout::order_input::NewOrder;
 use marquee_ledger::command::{PaymentChoice, Secret};
 use marquee_ledger::orders::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::{HoldId, OrderId, RequestKey};
@@ -43,7 +43,7 @@ impl SalesService {
         &self,
         network: Option<ClientNetwork>,
         key: Option<RequestKey>,
-        placement: &mut OrderPlacement,
+        placement: &mut NewOrder,
     ) -> Result<PaymentPermit, Problem> {
         if placement.payment.method == BANK_TRANSFER_GATEWAY {
             return Ok(PaymentPermit::Exempt);

@@ -42,7 +42,7 @@ enum Step {
 impl ErasureReview {
     /// Returns the number of seats that go on sale with a renewal's erasure.
     #[must_use]
-    pub fn kept_seats(renewal: &Renewal) -> usize {
+    pub fn reserved_seats(renewal: &Renewal) -> usize {
         if renewal.status == RenewalStatus::Open { renewal.seats.len() } else { 0 }
     }
 }

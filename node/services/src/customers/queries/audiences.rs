@@ -99,7 +99,7 @@ impl SeasonTicket {
         if !order.kind().is_in_package() {
             return Ok(false);
         }
-        let sale = ledger.order_extension(order.id)?.package;
+        let sale = ledger.order_supplement(order.id)?.package;
         Ok(sale.is_some_and(|sale| sale.added_to.is_none() && self.includes(sale.package)))
     }
 }

@@ -94,7 +94,7 @@ impl IndexQuery for WithdrawalsQuery {
                 let email = order.buyer.email.to_lowercase();
                 found.push(Withdrawal { at_ms, order: id, email, reason: WithdrawalReason::Withdrawn });
             }
-            for ended in reader.ledger.order_extension(id)?.ended_consents {
+            for ended in reader.ledger.order_supplement(id)?.ended_consents {
                 if ended.at_ms == at_ms {
                     let is_removed = ended.email.is_empty();
                     let reason =

@@ -49,7 +49,7 @@ impl ReadQuery for CardSalesQuery {
             for (_ticket, index) in order.tickets.iter().zip(0_u8..) {
                 cards.extend(ledger.card(CardId::sold_as(order.id.ticket(index)), replica.now_ms())?);
             }
-            sales.push(CardSale { message: ledger.order_extension(order.id)?.card_message, order, cards });
+            sales.push(CardSale { message: ledger.order_supplement(order.id)?.card_message, order, cards });
         }
         Ok(sales)
     }

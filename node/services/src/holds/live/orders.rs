@@ -37,7 +37,7 @@ struct WatcherTable {
 pub(crate) struct OrderWatch {
     orders: Arc<OrderWatchRegistry>,
     key: (OrderId, u64),
-    told: oneshot::Receiver<()>,
+    notified: oneshot::Receiver<()>,
 }
 
 impl OrderWatchRegistry {
@@ -104,14 +104,14 @@ impl OrderWatchRegistry {
     }
 
     pub(super) fn watch(self: &Arc<Self>, order: OrderId) -> OrderWatch {
-        let (tell, told) = oneshot::channel();
+        let (notify, notified) = oneshot::channel();
         let mut watches = self.watches.lock();
         watches.last += 1;
         let key = (order, watches.last);
-        watches.by_order.insert(key, tell);
+        watches.by_order.insert(key, notify);
         self.count.fetch_add(1, Ordering::SeqCst);
         drop(watches);
-        OrderWatch { orders: Arc::clone(self), key, told }
+        OrderWatch { orders: Arc::clone(self), key, notified }
     }
 
     #[cfg(test)]
@@ -126,14 +126,14 @@ impl OrderWatch {
     /// the queue overflowed or the venue moved to another group, so always reread the order.
     pub(crate) async fn changed(mut self) {
         // The sender is dropped only with the whole registry, and then there is nothing to wait for.
-        _ = (&mut self.told).await;
+        _ = (&mut self.notified).await;
     }
 }
 
 impl Drop for OrderWatch {
     fn drop(&mut self) {
         // The dispatcher removes a watch before it wakes the watcher.
-        if self.told.is_terminated() {
+        if self.notified.is_terminated() {
             return;
         }
         let mut watches = self.orders.watches.lock();

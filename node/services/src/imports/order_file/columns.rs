@@ -254,7 +254,7 @@ impl<F: SheetField> Columns<F> {
         let export =
             F::EXPORTS.iter().find(|export| export.signature.iter().all(|names| find_any(names).is_some()));
         let mut positions = BTreeMap::new();
-        for (&(field, usual), &field_name) in F::ALIASES.iter().zip(F::NAMES) {
+        for (&(field, default), &field_name) in F::ALIASES.iter().zip(F::NAMES) {
             let position = match chosen.get(field_name).map(|name| name.trim()) {
                 Some("") => None,
                 Some(name) => {
@@ -265,7 +265,7 @@ impl<F: SheetField> Columns<F> {
                 None if F::CONTACT_FIELDS.iter().any(|entry| entry.0 == field) => None,
                 None => {
                     let own = export.and_then(|export| export.aliases.iter().find(|entry| entry.0 == field));
-                    find_any(own.map_or(usual, |entry| entry.1))
+                    find_any(own.map_or(default, |entry| entry.1))
                 }
             };
             positions.extend(position.map(|position| (field, position)));
@@ -303,8 +303,8 @@ fn detect_contacts<F: SheetField>(
         if chosen.contains_key(field.api_name()) || (field != main && !positions.contains_key(&main)) {
             continue;
         }
-        let usual = if aliases(field).is_empty() { aliases(main) } else { aliases(field) };
-        let mut candidates = columns(prefix.unwrap_or_default(), usual).chain(columns("", usual));
+        let default = if aliases(field).is_empty() { aliases(main) } else { aliases(field) };
+        let mut candidates = columns(prefix.unwrap_or_default(), default).chain(columns("", default));
         let unused = candidates.find(|position| !positions.values().any(|used| used == position));
         positions.extend(unused.map(|position| (field, position)));
     }

@@ -27,14 +27,14 @@ pub struct ImageImportReport {
 pub async fn import_images(
     checked: &CheckedImport,
     writer: &CatalogWriter,
-    pictures: &ImageService,
+    images: &ImageService,
     update: bool,
 ) -> ImageImportReport {
     let imports = checked.images.0.iter().map(|(of, url)| async move {
         let (key, found) = resolve_image_owner(checked, *of, writer);
         let imported = match found {
             Some(of) => {
-                import_image(writer, pictures, of, url, update).await.map_err(|error| error.to_string())
+                import_image(writer, images, of, url, update).await.map_err(|error| error.to_string())
             }
             None => Err("it has not reached this node yet; run the import again".to_owned()),
         };
@@ -84,7 +84,7 @@ fn resolve_image_owner<'c>(
 /// Imports one image and returns whether it was added.
 async fn import_image(
     writer: &CatalogWriter,
-    pictures: &ImageService,
+    images: &ImageService,
     of: ImageOwner,
     url: &str,
     update: bool,
@@ -92,15 +92,15 @@ async fn import_image(
     let mut album = Album::open(writer.clone(), of).await?;
     // An exported URL points to a resized copy of an existing image. Its hash would differ after download, so
     // look for the hash in the URL.
-    if album.images().iter().any(|picture| !update || url.contains(&picture.hash.to_string())) {
+    if album.images().iter().any(|image| !update || url.contains(&image.hash.to_string())) {
         return Ok(false);
     }
-    let master = pictures.download(url).await?;
+    let master = images.download(url).await?;
     if album.image(ImageHash::from_content(&master.file)).is_some() {
         return Ok(false);
     }
     let caption =
         ImageMetadataEdit { role: Some(album.role_by_shape(&master)), ..ImageMetadataEdit::default() };
-    album.add(&pictures.store, None, master, caption).await?;
+    album.add(&images.store, None, master, caption).await?;
     Ok(true)
 }

@@ -114,17 +114,21 @@ mod tests {
 
     #[test]
     fn plan_names_the_limit_that_binds() {
-        let usual = Planning::default();
-        let stadium = plan_sale(&usual, 50_000, 1_000_000, None);
+        let default = Planning::default();
+        let stadium = plan_sale(&default, 50_000, 1_000_000, None);
         assert_eq!((stadium.email_backlog, stadium.email_drain_seconds), (4_000, 200));
-        let fast_gateway = Planning { charges_per_second: 1_000, purchases_per_second: 100, ..usual };
+        let fast_gateway = Planning { charges_per_second: 1_000, purchases_per_second: 100, ..default };
         for (plan, seconds, limit) in [
             (stadium, Some(800), Some(BindingLimit::Gateway)),
-            (plan_sale(&usual, 50_000, 1_000_000, Some(600)), Some(4_000), Some(BindingLimit::AdmissionRate)),
+            (
+                plan_sale(&default, 50_000, 1_000_000, Some(600)),
+                Some(4_000),
+                Some(BindingLimit::AdmissionRate),
+            ),
             (plan_sale(&fast_gateway, 50_000, 1_000_000, None), Some(200), Some(BindingLimit::Leader)),
-            (plan_sale(&usual, 500, 10_000, None), Some(60), Some(BindingLimit::Seats)),
-            (plan_sale(&usual, 50_000, 10_000, None), None, Some(BindingLimit::Gateway)),
-            (plan_sale(&usual, 500, 20, None), None, None),
+            (plan_sale(&default, 500, 10_000, None), Some(60), Some(BindingLimit::Seats)),
+            (plan_sale(&default, 50_000, 10_000, None), None, Some(BindingLimit::Gateway)),
+            (plan_sale(&default, 500, 20, None), None, None),
         ] {
             assert_eq!((plan.sell_out_seconds, plan.limit), (seconds, limit));
         }

@@ -7,7 +7,7 @@ use marquee_ledger::door::TicketAttendance;
 use marquee_ledger::money::{PurchaseState, PurchaseView};
 use marquee_ledger::orders::answers::AnswerChange;
 use marquee_ledger::orders::purchase::{PurchasePayment, PurchaseRecord};
-use marquee_ledger::orders::supplement::OrderExtension;
+use marquee_ledger::orders::supplement::OrderSupplement;
 use marquee_ledger::packages::PackageSale;
 use marquee_ledger::refunds::remaining_dates::PurchaseCancellation;
 use marquee_ledger::store::read::Reader;
@@ -78,7 +78,8 @@ pub struct OrderRecords {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub later_attendees: Vec<(OrderId, Attendees)>,
     #[serde(default)]
-    extension: Option<OrderExtension>,
+    #[serde(rename = "extension")]
+    supplement: Option<OrderSupplement>,
     // Nodes of the previous release send and read these three fields instead of `extension`. Delete them once a release
     // has `extension`, and add no others.
     #[serde(default)]
@@ -101,13 +102,13 @@ impl OrderRecords {
         let purchase = if has_purchase_record(order) { ledger.purchase(order.id)? } else { None };
         let encode = |payment: PurchasePayment| (payment.order, payment.method, payment.amount);
         let cancellation = if order.purchase.is_some() {
-            ledger.order_extension(order.purchase_id())?.cancellation
+            ledger.order_supplement(order.purchase_id())?.cancellation
         } else {
             None
         };
-        let extension = ledger.order_extension(order.id)?;
+        let supplement = ledger.order_supplement(order.id)?;
         let mut later_attendees = Vec::new();
-        if let Some(sale) = extension.package.as_ref().filter(|sale| sale.is_series)
+        if let Some(sale) = supplement.package.as_ref().filter(|sale| sale.is_fixed)
             && let Some((first, later)) = sale.orders.split_first()
             && first.1 == order.id
         {
@@ -123,10 +124,10 @@ impl OrderRecords {
             is_blocked_by_staff: ledger.door_note(order)?.is_blocked,
             attendances: read_attendances(ledger, order)?,
             answer_changes: ledger.answer_changes(order.id)?,
-            package: extension.package.clone(),
-            card_message: extension.card_message.clone(),
-            attendees: extension.attendees.clone(),
-            extension: Some(extension),
+            package: supplement.package.clone(),
+            card_message: supplement.card_message.clone(),
+            attendees: supplement.attendees.clone(),
+            supplement: Some(supplement),
             later_attendees,
             invoice_due_at_ms: invoice.and_then(|invoice| invoice.payment.due_at_ms),
             state: PurchaseView::new(order, level, || ledger.purchase_state(order.id))?.state().cloned(),
@@ -140,13 +141,13 @@ impl OrderRecords {
 
     /// Returns the order's further fields. Those that the answering node does not send have their defaults.
     #[must_use]
-    pub fn extension(&self) -> OrderExtension {
-        self.extension.clone().unwrap_or_else(|| {
-            let mut extension = OrderExtension::default();
-            extension.package.clone_from(&self.package);
-            extension.card_message.clone_from(&self.card_message);
-            extension.attendees.clone_from(&self.attendees);
-            extension
+    pub fn supplement(&self) -> OrderSupplement {
+        self.supplement.clone().unwrap_or_else(|| {
+            let mut supplement = OrderSupplement::default();
+            supplement.package.clone_from(&self.package);
+            supplement.card_message.clone_from(&self.card_message);
+            supplement.attendees.clone_from(&self.attendees);
+            supplement
         })
     }
 
@@ -201,13 +202,13 @@ mod tests {
     fn order_fields_reach_and_come_from_the_previous_release() {
         let previous = PreviousRecords { card_message: "Enjoy".to_owned(), ..PreviousRecords::default() };
         let mut records: OrderRecords = decode_message(&encode_message(&previous)).unwrap();
-        let mut extension = records.extension();
-        assert_eq!(extension.card_message, "Enjoy");
+        let mut supplement = records.extension();
+        assert_eq!(supplement.card_message, "Enjoy");
 
-        extension.taken_by = Some("Ada".to_owned());
-        records.extension = Some(extension.clone());
+        supplement.taken_by = Some("Ada".to_owned());
+        records.supplement = Some(supplement.clone());
         let message = encode_message(&records);
-        assert_eq!(decode_message::<OrderRecords>(&message).unwrap().extension(), extension);
+        assert_eq!(decode_message::<OrderRecords>(&message).unwrap().extension(), supplement);
         assert_eq!(decode_message::<PreviousRecords>(&message).unwrap().card_message, "Enjoy");
     }
 }

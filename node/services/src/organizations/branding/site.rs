@@ -43,10 +43,10 @@ pub async fn set_logo(
     upload: impl Future<Output = Result<Bytes, Problem>>,
 ) -> Result<(), Problem> {
     require_editable(context)?;
-    let master = context.pictures().receive_logo(upload).await?;
+    let master = context.images().receive_logo(upload).await?;
     let logo = SiteLogo::new(ImageHash::from_content(&master.file).0, master.width, master.height);
     context
-        .pictures()
+        .images()
         .store
         .replicate(SITE_LOGO_OWNER, master.file.into())
         .await

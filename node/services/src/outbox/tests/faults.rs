@@ -47,13 +47,13 @@ enum LeaderBehavior {
 
 /// A gateway that expires keys after a day, settles an object on its second read, and has a lagging search.
 #[derive(Default)]
-struct FaultyGateway {
+struct FailingGateway {
     clock: OnceLock<Arc<AtomicU64>>,
-    accounts: Mutex<FaultyGatewayState>,
+    accounts: Mutex<FailingGatewayState>,
 }
 
 #[derive(Default)]
-struct FaultyGatewayState {
+struct FailingGatewayState {
     calls: usize,
     fault: Option<(usize, Fault)>,
     charges: Vec<GatewayRecord<Intent>>,
@@ -99,10 +99,10 @@ impl GatewayRecord<Refund> {
     }
 }
 
-impl FaultyGateway {
+impl FailingGateway {
     fn respond<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&mut FaultyGatewayState, u64) -> Result<T, GatewayError>,
+        work: impl FnOnce(&mut FailingGatewayState, u64) -> Result<T, GatewayError>,
     ) -> GatewayFuture<'_, T> {
         let now_ms = self.clock.get().unwrap().load(Ordering::Relaxed);
         let mut accounts = self.accounts.lock();
@@ -154,7 +154,7 @@ impl FaultyGateway {
     }
 }
 
-impl PaymentGateway for FaultyGateway {
+impl PaymentGateway for FailingGateway {
     fn name(&self) -> &'static str {
         "faulty"
     }
@@ -260,14 +260,14 @@ struct FaultScenario {
     at: usize,
     home: LeaderBehavior,
     /// Whether webhooks arrive while the leader is polling, or only at the end.
-    tells: bool,
+    sends_webhooks: bool,
 }
 
 impl FaultScenario {
     /// Runs the scenario until the order satisfies `is_wanted`.
     async fn run_until(
         &self,
-        stage: &OutboxFixture<FaultyGateway>,
+        stage: &OutboxFixture<FailingGateway>,
         id: OrderId,
         is_wanted: impl Fn(&Order) -> bool,
     ) -> Order {
@@ -280,7 +280,7 @@ impl FaultScenario {
             {
                 stage.restart_at(START_MS + after_ms).await;
             }
-            if self.tells {
+            if self.sends_webhooks {
                 deliver_all_events(stage).await;
             }
             let order = stage.order(id);
@@ -294,7 +294,7 @@ impl FaultScenario {
 }
 
 /// Delivers every event twice, newest first.
-async fn deliver_all_events(stage: &OutboxFixture<FaultyGateway>) {
+async fn deliver_all_events(stage: &OutboxFixture<FailingGateway>) {
     for event in stage.gateway.events().into_iter().flat_map(|event| [event.clone(), event]) {
         // An event that fails is delivered again in the next round.
         _ = stage.outbox.handle_gateway_event(OPERATOR, event).await;
@@ -303,7 +303,7 @@ async fn deliver_all_events(stage: &OutboxFixture<FaultyGateway>) {
 
 /// Buys two seats and cancels one. Returns whether the faulty call was reached.
 async fn run_scenario(case: FaultScenario) -> bool {
-    let stage = OutboxFixture::<FaultyGateway>::new().await;
+    let stage = OutboxFixture::<FailingGateway>::new().await;
     stage.gateway.clock.set(Arc::clone(&stage.now_ms)).unwrap();
     stage.gateway.accounts.lock().fault = Some((case.at, case.fault));
     stage.outbox.launch();
@@ -347,8 +347,8 @@ async fn nobody_is_charged_or_refunded_twice_whatever_the_gateway_does() {
     let mut happened = BTreeSet::new();
     for (fault, at) in FAULTS.into_iter().flat_map(|fault| (1..=CALLS_MAX).map(move |at| (fault, at))) {
         for home in homes {
-            for tells in [false, true] {
-                if run_scenario(FaultScenario { fault, at, home, tells }).await {
+            for sends_webhooks in [false, true] {
+                if run_scenario(FaultScenario { fault, at, home, sends_webhooks }).await {
                     happened.insert(at);
                 }
             }

@@ -98,7 +98,7 @@ async fn restore_with_dispute(status: DisputeStatus, refunded: i64) -> (Stage, O
 }
 
 fn summarize(page: &ReconciliationPage) -> Vec<(DiscrepancyKind, bool)> {
-    page.differences.iter().map(|found| (found.told, found.is_mended)).collect()
+    page.differences.iter().map(|found| (found.kind, found.is_mended)).collect()
 }
 
 async fn reconcile(stage: &Stage) -> ReconciliationPage {
@@ -448,7 +448,7 @@ async fn refunds_without_metadata_cancel_all_tickets_or_none() {
         let (stage, order) = restore_after(true, tickets).await;
         stage.gateway.0.lock().metadata.clear();
         let differences = reconcile(&stage).await.differences;
-        let is_unclear = differences.iter().any(|found| found.told == DiscrepancyKind::TicketsUnknown);
+        let is_unclear = differences.iter().any(|found| found.kind == DiscrepancyKind::TicketsUnknown);
         assert_eq!(is_unclear, tickets.len() == 1);
         let repeated = is_unclear.then_some((DiscrepancyKind::TicketsUnknown, false));
         assert_eq!(summarize(&reconcile(&stage).await), repeated.as_slice());

@@ -75,7 +75,7 @@ fn first_terms(
     let performances = || catalog.event_schedule(event, 0..u64::MAX);
     let is_in_hall = |performance: &Performance| hall.is_none_or(|hall| hall == performance.hall);
     let first = performances().find(|performance| is_in_hall(performance))?;
-    let own = catalog.performance_extension(first.id).inheritance.as_ref()?;
+    let own = catalog.performance_supplement(first.id).inheritance.as_ref()?;
     let request = TermsRequest::for_performance(&catalog, first)?;
     if matches!(own.price_list, ListChoice::List(_))
         || resolver.resolve(&request).prices().any(|(_price, source)| source != TermsSource::Own)

@@ -393,7 +393,8 @@ fn find_candidates(
 
 /// Returns whether a change of a layer still applies to the performance.
 pub(super) fn follows_layers(catalog: &CatalogIndex, performance: &Performance, now_ms: u64) -> bool {
-    can_still_sell(performance, now_ms) && catalog.performance_extension(performance.id).inheritance.is_some()
+    can_still_sell(performance, now_ms)
+        && catalog.performance_supplement(performance.id).inheritance.is_some()
 }
 
 fn can_still_sell(performance: &Performance, now_ms: u64) -> bool {

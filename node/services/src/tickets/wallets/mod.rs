@@ -5,7 +5,7 @@
 //! barcode instead.
 
 pub mod pass_updates;
-pub mod series;
+pub mod subscriptions;
 pub mod use_cases;
 
 use jiff::Timestamp;
@@ -76,7 +76,7 @@ pub fn pass_ticket_code(
     let holder = CallerCredentials {
         account: order.holder(ticket).account.map(|account| (account, Roles::default())),
         token: Some(order.secret),
-        ticket_token: ticket.gift.as_ref().map(|gift| gift.secret),
+        ticket_token: ticket.transferred.as_ref().map(|transferred| transferred.secret),
     };
     selling.ticket_code(order, index, performance, &holder)
 }

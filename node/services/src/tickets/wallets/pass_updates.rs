@@ -208,7 +208,7 @@ impl UpdateRound<'_> {
             let Some(last) = page.last() else { return Ok(is_done) };
             after = Some(last.key.clone());
             let (ended, page): (Vec<_>, Vec<_>) =
-                page.into_iter().partition(|known| is_over && !known.key.pass.is_for_series());
+                page.into_iter().partition(|known| is_over && !known.key.pass.is_for_subscription());
             self.submit_unless_empty(Command::Unregister, ended.into_iter().map(|known| known.key).collect())
                 .await?;
             let (google, apple): (Vec<_>, Vec<_>) = self

@@ -1,7 +1,7 @@
 //! Adding a ticket to Apple Wallet or Google Wallet.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::packages::SeriesTicket;
+use marquee_ledger::packages::SubscriptionTicket;
 use marquee_ledger::{Order, PerformanceId, TicketId};
 use marquee_state::wallets::{Command, Device, Outcome, PassId, RegistrationKey};
 use marquee_texts::Locale;
@@ -100,10 +100,11 @@ pub async fn build_wallet_pass(
     let sale = records.package_sale(node.selling(), &order)?;
     let barcode = sale.zip(ticket.index()).and_then(|(sale, index)| sale.barcode(&order, index));
     if let Some(barcode) = barcode
-        && let Some(first) = SeriesTicket::first_ticket(&barcode)
+        && let Some(first) = SubscriptionTicket::first_ticket(&barcode)
         && let Some(first_order) = fetch_orders(node.replica(), vec![first.order()]).await?.pop()
     {
-        return compose_pass(node, &first_order, PassId::for_series(first, &barcode, locale.tag())).await;
+        return compose_pass(node, &first_order, PassId::for_subscription(first, &barcode, locale.tag()))
+            .await;
     }
     compose_pass(node, &order, id).await
 }

@@ -65,7 +65,7 @@ impl StepRunner<'_> {
                 self.wait_for(&format!("the new replicas of {id}"), &|cluster| {
                     cluster.groups.iter().filter(|group| group.id == *id).all(|group| {
                         nodes.iter().all(|listed| has_replica(group, listed))
-                            && (stays || (group.told_by == "home" && !has_replica(group, node)))
+                            && (stays || (group.reported_by == "home" && !has_replica(group, node)))
                     })
                 })
                 .await?;

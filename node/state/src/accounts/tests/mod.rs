@@ -13,11 +13,11 @@ use super::command::{
     Change, Command, CreateAccount, OpenSession, Outcome, REFRESH_GRACE_MS, RefreshSession, Refusal,
     SESSIONS_MAX, SessionGrant, TokenLifetimes, UpdateAccount, ZipChange,
 };
+use super::component::Accounts;
 use super::email::EmailAddress;
 use super::email_state::{EmailState, REVERT_WINDOW_MS};
 use super::entity::{Account, Session};
 use super::follows::FollowTarget;
-use super::part::Accounts;
 use super::passwords::{Password, PasswordHash};
 use super::refresh_token::RefreshHash;
 use super::revocations::Revocations;
@@ -25,8 +25,8 @@ use super::roles::{Role, Roles};
 use super::tables::{OperatorCache, PendingDeletion, Snapshot};
 use super::tokens::SessionId;
 use super::user_agent::UserAgent;
+use crate::component::{Component, EntryContext, NoDependencies};
 use crate::levels;
-use crate::part::{EntryContext, NoDependencies, Part};
 
 const NOW_MS: u64 = 1_796_083_200_000;
 const LIFETIMES: TokenLifetimes = TokenLifetimes { access_ms: 900_000, refresh_ms: 86_400_000 };
@@ -742,7 +742,7 @@ fn refusal_codes_are_unique() {
 
 #[test]
 fn cached_operators_follow_role_changes() {
-    for level in [levels::EXTENSIONS, levels::BOUNDED_WORK] {
+    for level in [levels::SUPPLEMENTS, levels::BOUNDED_WORK] {
         let mut fixture = Fixture::new();
         let mut cache = OperatorCache::default();
         fixture.level = level;

@@ -70,7 +70,7 @@ impl EventScope {
         ];
         scopes.extend(event.showcase.is_promoted.then_some(Self::Promoted));
         scopes.extend(facts.performers.iter().map(|name| Self::performer(name)));
-        for image in &event.showcase.pictures {
+        for image in &event.showcase.images {
             if let ImageRole::Portrait(name) = &image.role {
                 scopes.push(Self::portrait(name));
             }

@@ -13,7 +13,7 @@ use crate::catalog::command::Change;
 use crate::catalog::entity::{Event, EventDetails, Hall, Performance, PriceCategory};
 use crate::catalog::presentation::EventPresentation;
 use crate::catalog::seat_map::{SeatColumns, SeatMap, Section, StandingArea};
-use crate::catalog::terms::RecordExtension;
+use crate::catalog::terms::RecordSupplement;
 
 #[derive(Default)]
 pub(super) struct CardProducts {
@@ -113,13 +113,13 @@ impl CatalogIndex {
     pub(super) fn apply_product_change(
         &mut self,
         change: &Change,
-        extension: Option<&RecordExtension>,
+        supplement: Option<&RecordSupplement>,
     ) -> bool {
         if let Change::PerformanceGone(id) = change {
             return self.remove_product(*id);
         }
         let Change::Performance(performance) = change else { return false };
-        let Some(product) = extension.and_then(|extension| extension.card_product.clone()) else {
+        let Some(product) = supplement.and_then(|supplement| supplement.card_product.clone()) else {
             return performance.is_undated();
         };
         let event = Arc::new(Event {

@@ -61,7 +61,7 @@ mod tests {
 
     #[test]
     fn nested_read_sees_the_same_state_and_does_not_block() {
-        let (tell, told) = mpsc::channel();
+        let (publish, reported) = mpsc::channel();
         std::thread::spawn(move || {
             let copy = CatalogCache::default();
             let first = copy.read();
@@ -69,8 +69,8 @@ mod tests {
             let second = copy.read();
             let during = [first.generation(), second.generation()];
             drop((first, second));
-            tell.send((during, copy.read().generation())).unwrap();
+            publish.send((during, copy.read().generation())).unwrap();
         });
-        assert_eq!(told.recv_timeout(Duration::from_secs(30)), Ok(([0, 0], 1)));
+        assert_eq!(reported.recv_timeout(Duration::from_secs(30)), Ok(([0, 0], 1)));
     }
 }

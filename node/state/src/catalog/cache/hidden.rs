@@ -9,7 +9,7 @@ use super::CatalogIndex;
 use super::event_scopes::adjust_count;
 use crate::catalog::command::Change;
 use crate::catalog::entity::Performance;
-use crate::catalog::terms::RecordExtension;
+use crate::catalog::terms::RecordSupplement;
 
 impl CatalogIndex {
     /// Iterates over an event's hidden performances. Their orders need the event, so it cannot be deleted before them.
@@ -18,17 +18,17 @@ impl CatalogIndex {
     }
 
     /// Applies a change if it hides a performance, and returns whether it does.
-    pub(super) fn apply_hiding(&mut self, change: &Change, extension: Option<&RecordExtension>) -> bool {
+    pub(super) fn apply_hiding(&mut self, change: &Change, supplement: Option<&RecordSupplement>) -> bool {
         if let Change::PerformanceGone(id) = change {
             self.remove_hidden(*id);
         }
         let Change::Performance(performance) = change else { return false };
         // A restore can make the performance visible again.
         self.remove_hidden(performance.id);
-        let is_hidden = extension.is_some_and(|extension| extension.is_hidden);
+        let is_hidden = supplement.is_some_and(|supplement| supplement.is_hidden);
         if is_hidden {
             let removal = Change::PerformanceGone(performance.id);
-            self.set_extension(&removal, None);
+            self.set_supplement(&removal, None);
             self.apply_change(removal);
             self.count_hidden(performance, true);
             self.hidden.insert(performance.id, Arc::clone(performance));

@@ -6,7 +6,7 @@ use marquee_ledger::{EventId, VenueId};
 
 use super::{CatalogIndex, CatalogUsage};
 use crate::catalog::entity::{Event, Venue};
-use crate::organizations::{Capability, Organization, OrganizationExtension, Resource};
+use crate::organizations::{Capability, Organization, OrganizationSupplement, Resource};
 
 impl CatalogIndex {
     /// Looks up a published event, unless it is taken down or its organization is not listed.
@@ -25,12 +25,12 @@ impl CatalogIndex {
     pub(super) fn mark_listings_dirty(
         &mut self,
         record: &Organization,
-        extension: Option<&OrganizationExtension>,
+        supplement: Option<&OrganizationSupplement>,
     ) {
         let id = record.id;
         let owner = record.id.owner();
-        self.dirty.events.extend(&self.organizations.extension(id).taken_down);
-        self.dirty.events.extend(extension.into_iter().flat_map(|extension| &extension.taken_down));
+        self.dirty.events.extend(&self.organizations.supplement(id).taken_down);
+        self.dirty.events.extend(supplement.into_iter().flat_map(|supplement| &supplement.taken_down));
         if self.organizations.status(id) != record.status && self.usage(owner) != CatalogUsage::default() {
             self.dirty_organizations.insert(id);
         }

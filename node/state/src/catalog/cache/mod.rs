@@ -59,9 +59,9 @@ use super::command::Change;
 use super::entity::{EntityMetadata, Event, Hall, Performance, Venue};
 use super::images::ImageIndex;
 use super::tables::EntityKind;
-use super::terms::RecordExtension;
-use crate::machine::PublicExtensions;
-use crate::organizations::{OrganizationExtension, OrganizationIndex};
+use super::terms::RecordSupplement;
+use crate::machine::PublicSupplements;
+use crate::organizations::{OrganizationIndex, OrganizationSupplement};
 use crate::reviews::RatingSummary;
 
 /// The number of ids that the Bloom filter is sized for. More ids raise the false positive rate, but never
@@ -72,7 +72,7 @@ const BLOOM_FALSE_POSITIVE_RATE: f64 = 0.01;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
 /// A change with the extension of its record.
-type QueuedChange = (Change, Option<Arc<OrganizationExtension>>, Option<Arc<RecordExtension>>);
+type QueuedChange = (Change, Option<Arc<OrganizationSupplement>>, Option<Arc<RecordSupplement>>);
 
 /// The in-memory copy of the catalog.
 pub struct CatalogCache {
@@ -112,14 +112,14 @@ impl CatalogCache {
 
     /// Queues the changes of a commit. Does not wait for readers.
     pub fn publish(&self, changes: impl IntoIterator<Item = Change>) {
-        self.publish_with_extensions(changes, &PublicExtensions::default());
+        self.publish_with_supplements(changes, &PublicSupplements::default());
     }
 
     /// Like [`publish`](Self::publish). Readers see a record and its extension change together.
-    pub fn publish_with_extensions(
+    pub fn publish_with_supplements(
         &self,
         changes: impl IntoIterator<Item = Change>,
-        extensions: &PublicExtensions,
+        supplements: &PublicSupplements,
     ) {
         let changes = changes.into_iter();
         let mut door = self.door.lock();
@@ -140,14 +140,14 @@ impl CatalogCache {
                 | Change::Organization(_)
                 | Change::OrganizationGone(_) => {}
             }
-            let extension = extensions.organization(&change).cloned();
-            if let Some(hosts) = extension.as_ref().map(|extension| &extension.host_names) {
+            let supplement = supplements.organization(&change).cloned();
+            if let Some(hosts) = supplement.as_ref().map(|supplement| &supplement.host_names) {
                 for name in &hosts.used {
                     self.ids.insert(name.as_str());
                 }
             }
-            let record_extension = extensions.record(&change).cloned();
-            door.push((change, extension, record_extension));
+            let record_extension = supplements.record(&change).cloned();
+            door.push((change, supplement, record_extension));
         }
         self.waiting.store(!door.is_empty(), Ordering::Release);
     }
@@ -168,7 +168,7 @@ impl CatalogCache {
             self.waiting.store(false, Ordering::Release);
             std::mem::take(&mut *door)
         };
-        for (change, extension, record_extension) in changes {
+        for (change, supplement, record_extension) in changes {
             // Timing decides which reader applies a change, so its rows must not count for that reader.
             let _attribution = row_counter(&change).enter();
             if index.apply_product_change(&change, record_extension.as_deref())
@@ -177,10 +177,10 @@ impl CatalogCache {
                 continue;
             }
             if let Change::Organization(record) = &change {
-                index.mark_listings_dirty(record, extension.as_deref());
-                index.organizations.set_extension(record.id, extension);
+                index.mark_listings_dirty(record, supplement.as_deref());
+                index.organizations.set_supplement(record.id, supplement);
             }
-            index.set_extension(&change, record_extension);
+            index.set_supplement(&change, record_extension);
             index.apply_change(change);
         }
         RwLockWriteGuard::downgrade(index)
@@ -253,7 +253,7 @@ pub struct CatalogIndex {
     drafts: drafts::Drafts,
     hidden: BTreeMap<PerformanceId, Arc<Performance>>,
     /// The extensions of events and uncompressed performances, by id.
-    extensions: BTreeMap<u128, Arc<RecordExtension>>,
+    supplements: BTreeMap<u128, Arc<RecordSupplement>>,
     halls: EntityMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,
     /// Entity ids by [`external_key_hash`].
@@ -261,7 +261,7 @@ pub struct CatalogIndex {
     ratings: BTreeMap<EventId, RatingSummary>,
     /// The sum of all events' ratings.
     everybody: RatingSummary,
-    pictures: ImageIndex,
+    images: ImageIndex,
     usage: BTreeMap<AccountId, CatalogUsage>,
     stored_bytes: BTreeMap<AccountId, u64>,
     /// Usage by owner and by the UTC day of its last performance or change, whichever is later.
@@ -363,7 +363,7 @@ impl CatalogIndex {
     /// Returns the index of referenced image files.
     #[must_use]
     pub const fn images(&self) -> &ImageIndex {
-        &self.pictures
+        &self.images
     }
 
     /// Looks up a hall by id.
@@ -503,7 +503,7 @@ impl CatalogIndex {
     }
 
     fn update_entities(&mut self, change: Change) {
-        self.pictures.apply_change(&change);
+        self.images.apply_change(&change);
         self.generation += 1;
         self.mark_dirty(&change);
         match change {

@@ -44,7 +44,7 @@ impl CatalogIndex {
     /// Returns the current slug of a storefront, without percent-encoding.
     #[must_use]
     pub fn storefront_slug(&self, seller: OrganizationId) -> String {
-        if let Some(stored) = self.organizations.extension(seller).slugs.last() {
+        if let Some(stored) = self.organizations.supplement(seller).slugs.last() {
             return stored.clone();
         }
         let code = SlugCode::new(seller.0);

@@ -10,7 +10,7 @@ use super::{CatalogIndex, DAY_MS};
 use crate::catalog::command::Change;
 use crate::catalog::entity::Event;
 use crate::catalog::presentation::CatalogImage;
-use crate::catalog::terms::RecordExtension;
+use crate::catalog::terms::RecordSupplement;
 
 /// An amount of catalog data.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -105,7 +105,7 @@ impl CatalogIndex {
     }
 
     /// Replaces the extension of the event or performance that `change` is about to store or delete.
-    pub(super) fn set_extension(&mut self, change: &Change, extension: Option<Arc<RecordExtension>>) {
+    pub(super) fn set_supplement(&mut self, change: &Change, supplement: Option<Arc<RecordSupplement>>) {
         let entity = CountedEntity::changed_by(change);
         let (id, event) = match entity {
             Some(CountedEntity::Event(id)) => (id.0, Some(id)),
@@ -115,22 +115,22 @@ impl CatalogIndex {
             }
             Some(_) | None => return,
         };
-        if self.extensions.get(&id) == extension.as_ref() {
+        if self.supplements.get(&id) == supplement.as_ref() {
             return;
         }
         self.update_usage(entity, u64::saturating_sub);
         if let Some(event) = event {
             self.set_event_indexed(event, false);
         }
-        self.store_extension(id, extension);
+        self.store_supplement(id, supplement);
         if let Some(event) = event {
             self.set_event_indexed(event, true);
         }
         self.update_usage(entity, u64::saturating_add);
     }
 
-    fn extension_size(&self, id: u128) -> u64 {
-        self.extensions.get(&id).map_or(0, |extension| stored_size(&**extension))
+    fn supplement_size(&self, id: u128) -> u64 {
+        self.supplements.get(&id).map_or(0, |supplement| stored_size(&**supplement))
     }
 
     /// Adds or removes the dated usage of an event whose last performance is on `last_day`.
@@ -139,7 +139,7 @@ impl CatalogIndex {
         let part = PastUsage {
             events: 1,
             performances: 0,
-            bytes: stored_size(event) + self.extension_size(event.id.0),
+            bytes: stored_size(event) + self.supplement_size(event.id.0),
         };
         let combine: fn(u64, u64) -> u64 = if is_present { u64::saturating_add } else { u64::saturating_sub };
         self.update_day(event.stamp.owner, day, part, combine);
@@ -179,9 +179,9 @@ impl CatalogIndex {
         Some(match entity {
             CountedEntity::Venue(id) => stored_size(&**self.venue(id)?),
             CountedEntity::Hall(id) => stored_size(&**self.hall(id)?),
-            CountedEntity::Event(id) => stored_size(&**self.event_or_draft(id)?) + self.extension_size(id.0),
+            CountedEntity::Event(id) => stored_size(&**self.event_or_draft(id)?) + self.supplement_size(id.0),
             CountedEntity::Performance(id) => {
-                stored_size(&**self.performance_or_draft(id)?) + self.extension_size(id.0)
+                stored_size(&**self.performance_or_draft(id)?) + self.supplement_size(id.0)
             }
             CountedEntity::Organization(_) => 0,
         })
@@ -193,7 +193,7 @@ impl CatalogIndex {
         Some(match entity {
             CountedEntity::Venue(id) => {
                 let venue = self.venue(id)?;
-                (venue.stamp.owner, CatalogUsage { venues: 1, image_bytes: size(&venue.pictures), ..none })
+                (venue.stamp.owner, CatalogUsage { venues: 1, image_bytes: size(&venue.images), ..none })
             }
             CountedEntity::Hall(id) => {
                 let hall = self.hall(id)?;
@@ -202,7 +202,7 @@ impl CatalogIndex {
             }
             CountedEntity::Event(id) => {
                 let event = self.event_or_draft(id)?;
-                let image_bytes = size(&event.showcase.pictures);
+                let image_bytes = size(&event.showcase.images);
                 (event.stamp.owner, CatalogUsage { events: 1, image_bytes, ..none })
             }
             CountedEntity::Organization(id) => {

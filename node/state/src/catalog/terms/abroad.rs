@@ -41,7 +41,7 @@ pub(super) fn local_terms(
     let is_local = |performance: &Performance| country_of(performance.venue) == Some(country);
     let has_tax = |terms: &PartialTerms| terms.fields().contains(&TermsField::Tax);
     let follows_event = |performance: &Performance| {
-        let own = catalog.performance_extension(performance.id).inheritance.as_ref();
+        let own = catalog.performance_supplement(performance.id).inheritance.as_ref();
         Some(performance.sale.currency) == event.currency
             && own.is_some_and(|own| !(has_tax(event) && has_tax(&own.overrides)))
     };

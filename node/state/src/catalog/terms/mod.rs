@@ -13,21 +13,21 @@
 //! A performance always stores complete terms. Selling never reads a layer.
 
 mod abroad;
-mod extension;
 mod field;
 pub(super) mod layers;
 mod partial;
 mod request;
 mod resolved;
 mod resolver;
+mod supplement;
 mod ticket_policy;
 
 pub use abroad::country_currency;
-pub use extension::{Inheritance, RecordExtension};
 pub use field::TermsField;
 pub use layers::{ListChoice, ListConditions, TermsLayer, TermsRefusal, TermsScope, check_layer_change};
 pub use partial::{PartialTerms, TermsPrice};
 pub use request::TermsRequest;
 pub use resolved::{ResolvedTerms, TermsSource};
 pub use resolver::Resolver;
+pub use supplement::{Inheritance, RecordSupplement};
 pub use ticket_policy::{NAME_DEADLINE_HOURS_MAX, TicketPolicy};

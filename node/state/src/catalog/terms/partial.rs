@@ -10,7 +10,7 @@ use marquee_ledger::pricing::{PriceList, QuantityLimits, SaleKind, SalesRules, T
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::{RecordExtension, TermsField};
+use super::{RecordSupplement, TermsField};
 use crate::catalog::command::{OfferedPrice, PerformanceOffer};
 use crate::catalog::entity::{PriceCategory, TermsOfSale};
 use crate::catalog::rules::RuleChange;
@@ -100,7 +100,7 @@ impl PartialTerms {
             refund_share_basis_points: Some(10_000),
             ticket_limit: Some(settings.ticket_limit),
             hold_ms: millis(settings.hold),
-            extension_ms: millis(settings.extension),
+            extension_ms: millis(settings.supplement),
             payment_ms: millis(settings.payment),
             rules: vec![
                 RuleChange::Tax(None),
@@ -148,7 +148,7 @@ impl PartialTerms {
     pub(crate) fn from_sale(
         sale: &TermsOfSale,
         categories: &[PriceCategory],
-        extension: &RecordExtension,
+        supplement: &RecordSupplement,
     ) -> Self {
         let price = |price: &Price| {
             let category = categories.get(usize::from(price.category))?;
@@ -167,8 +167,8 @@ impl PartialTerms {
             extension_ms: Some(sale.pace.extension_ms),
             payment_ms: Some(sale.pace.payment_ms),
             rules: sale.all_rules().into_iter().chain(hidden).collect(),
-            limits: extension.limits.clone(),
-            donation_note: extension.donation_note.clone(),
+            limits: supplement.limits.clone(),
+            donation_note: supplement.donation_note.clone(),
         }
     }
 

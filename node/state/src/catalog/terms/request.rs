@@ -91,7 +91,7 @@ impl TermsRequest {
     #[must_use]
     pub fn for_performance(catalog: &CatalogIndex, performance: &Performance) -> Option<Self> {
         let starts_at_ms = performance.schedule.starts_at_ms;
-        let stored = catalog.performance_extension(performance.id).inheritance.clone();
+        let stored = catalog.performance_supplement(performance.id).inheritance.clone();
         let request = Self {
             formats: performance.formats.clone(),
             accessibility: performance.accessibility.clone(),

@@ -6,7 +6,7 @@ use marquee_ledger::PriceListId;
 use marquee_ledger::catalog::terms::RefundPolicy;
 use marquee_ledger::pricing::Tax;
 
-use super::{PartialTerms, RecordExtension, TermsField, TermsPrice, TermsRequest};
+use super::{PartialTerms, RecordSupplement, TermsField, TermsPrice, TermsRequest};
 use crate::catalog::command::{OfferedPrice, PerformanceOffer};
 use crate::catalog::entity::{HoldTimeouts, Schedule};
 use crate::catalog::validation::{FieldFault, FieldFaults, validate_terms};
@@ -109,13 +109,13 @@ impl ResolvedTerms {
 
     /// Returns the data to store together with the [offer](Self::to_offer).
     #[must_use]
-    pub fn extension(&self) -> RecordExtension {
+    pub fn supplement(&self) -> RecordSupplement {
         let inheritance = self.request.inherits.then(|| self.request.inheritance.clone());
-        RecordExtension {
+        RecordSupplement {
             inheritance,
             limits: self.terms.limits.clone(),
             donation_note: self.terms.donation_note.clone(),
-            ..RecordExtension::default()
+            ..RecordSupplement::default()
         }
     }
 

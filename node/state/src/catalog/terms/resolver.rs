@@ -173,7 +173,7 @@ impl<'c> Resolver<'c> {
         let (inherited, sources) = merge(layers, &PartialTerms::default(), &request.categories);
         let copy = |performance: &Performance, is_wanted: &dyn Fn(TermsField) -> bool| {
             let current = catalog.current_terms(performance);
-            let mut own = match &catalog.performance_extension(performance.id).inheritance {
+            let mut own = match &catalog.performance_supplement(performance.id).inheritance {
                 Some(inheritance) => &inheritance.overrides.fields() | &inheritance.copied.fields(),
                 None => current.changes_from(&self.defaults).fields(),
             };

@@ -19,13 +19,13 @@ use super::command::{
     Action, ActionRequest, Actor, Change, Command, CreatedEntity, OfferedPrice, Outcome, PerformanceOffer,
     Refusal,
 };
+use super::component::{Catalog, LedgerAccess};
 use super::entity::{Aid, EventDetails, EventKind, HoldTimeouts, Point, Schedule, VenueDetails, VenueKind};
 use super::example::small_map;
-use super::part::{Catalog, LedgerAccess};
 use super::query::{EventFilter, LocationFilter, PostalCodeArea, TimeBound};
 use super::rules::TaxSetting;
 use super::tables::{EntityKind, Snapshot};
-use crate::part::{EntryContext, NoDependencies, Part};
+use crate::component::{Component, EntryContext, NoDependencies};
 
 const OWNER: Actor = Actor { account: AccountId(1), operator: false };
 const STRANGER: Actor = Actor { account: AccountId(2), operator: false };

@@ -14,8 +14,8 @@ use crate::catalog::terms::{
 };
 use crate::catalog::validation::FieldFaults;
 use crate::catalog::{Command, Outcome};
-use crate::machine::PublicExtensions;
-use crate::organizations::{Organization, OrganizationExtension};
+use crate::machine::PublicSupplements;
+use crate::organizations::{Organization, OrganizationSupplement};
 
 impl Fixture {
     pub(super) fn submit(&mut self, command: &Command) -> Outcome {
@@ -30,17 +30,17 @@ impl Fixture {
         };
         let outcome = self.part.apply(&mut entry, command, &mut changes).unwrap().unwrap();
         write.commit().unwrap();
-        self.copy.publish_with_extensions(changes, &self.part.take_extensions());
+        self.copy.publish_with_supplements(changes, &self.part.take_supplements());
         outcome
     }
 
     fn set_layers(&self, layers: Vec<(TermsScope, TermsLayer)>) {
         let record = Organization::implicit(OrganizationId::from_owner(OWNER.account), String::new());
-        let mut extension = OrganizationExtension::default();
-        let mut extensions = PublicExtensions::default();
-        extension.terms.extend(layers.into_iter().map(|(scope, layer)| (scope, Arc::new(layer))));
-        extensions.set_organization(&record, extension);
-        self.copy.publish_with_extensions([Change::Organization(Arc::new(record))], &extensions);
+        let mut supplement = OrganizationSupplement::default();
+        let mut supplements = PublicSupplements::default();
+        supplement.terms.extend(layers.into_iter().map(|(scope, layer)| (scope, Arc::new(layer))));
+        supplements.set_organization(&record, supplement);
+        self.copy.publish_with_supplements([Change::Organization(Arc::new(record))], &supplements);
     }
 
     fn request(&self, event: EventId, hall: HallId, in_hours: u64) -> TermsRequest {
@@ -59,8 +59,8 @@ impl Fixture {
         let hall = request.hall.unwrap();
         let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
         let command = Box::new(ActionRequest { by: OWNER, action });
-        let extension = Box::new(resolved.extension());
-        let Outcome::Created(created) = self.submit(&Command::WithTerms { command, extension }) else {
+        let supplement = Box::new(resolved.extension());
+        let Outcome::Created(created) = self.submit(&Command::WithTerms { command, supplement }) else {
             panic!()
         };
         created[0].performance().unwrap()
@@ -71,7 +71,7 @@ impl Fixture {
         let write = self.state.begin_write().unwrap();
         let mut all = Vec::new();
         self.part.open(&write, &mut all).unwrap();
-        self.copy.publish_with_extensions(all, &self.part.take_extensions());
+        self.copy.publish_with_supplements(all, &self.part.take_supplements());
         let catalog = self.copy.read();
         let performance = catalog.performance(id).unwrap();
         let request = TermsRequest::for_performance(&catalog, performance).unwrap();

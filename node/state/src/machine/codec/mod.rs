@@ -17,7 +17,7 @@ use marquee_ledger::{FatalError, Request, RequestKey};
 use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
-use super::parts::Kept;
+use super::components::Kept;
 use super::{Answer, Command};
 use crate::sandbox::SandboxRows;
 use crate::{catalog, directory, messages, organizations, webhooks};

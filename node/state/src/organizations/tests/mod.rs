@@ -9,7 +9,7 @@ use redb::Database;
 
 use super::command::{INVITATION_LIFETIME_MS, ORGANIZATIONS_PER_ACCOUNT_MAX};
 use super::*;
-use crate::part::{EntryContext, NoDependencies, Part};
+use crate::component::{Component, EntryContext, NoDependencies};
 use crate::{catalog, levels};
 
 const ANN: AccountId = AccountId::from_parts(1, 3, 1);
@@ -78,10 +78,10 @@ impl Fixture {
         let answer = action(&mut self.part, &mut entry, &mut changes);
         write.commit().unwrap();
         assert!(answer.is_ok() || changes.is_empty(), "a refused command changes nothing");
-        let extensions = self.part.take_extensions();
+        let supplements = self.part.take_supplements();
         for record in changes {
             let change = catalog::Change::Organization(Arc::clone(&record));
-            self.index.set_extension(record.id, extensions.organization(&change).cloned());
+            self.index.set_supplement(record.id, supplements.organization(&change).cloned());
             self.index.insert(record);
         }
         answer

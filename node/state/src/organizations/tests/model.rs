@@ -7,13 +7,13 @@ use marquee_ledger::{AccountId, EventId, OrganizationId};
 use redb::ReadableDatabase as _;
 
 use super::{ANN, BOB, EVE, Fixture, email, invite, role, token_hash};
+use crate::component::Component as _;
 use crate::organizations::MemberRole::{Finance, Manager, Owner};
 use crate::organizations::OrganizationStatus::{Active, Declined, Pending, Suspended};
 use crate::organizations::{
     Capability, Command, Edit, MemberRole, Membership, OrganizationIndex, OrganizationStatus, Outcome,
     PayoutAccount, Snapshot,
 };
-use crate::part::Part as _;
 
 const ACCOUNTS: [AccountId; 3] = [ANN, BOB, EVE];
 const EVENT: EventId = EventId::from_parts(1, 0, 1);
@@ -243,7 +243,7 @@ impl Run {
     fn check(&self) {
         let Self { fixture, id, model, position, .. } = self;
         let record = fixture.index.get(*id).unwrap();
-        let extension = fixture.index.extension(*id);
+        let supplement = fixture.index.supplement(*id);
         let stored = Snapshot::new(&fixture.state.begin_read().unwrap(), "g1").all().unwrap().remove(0);
         assert_eq!(*record, stored, "{position}");
         assert_eq!(record.status.allows(Capability::BePublic), model.was_approved, "{position}");
@@ -256,7 +256,7 @@ impl Run {
             );
         }
         assert_eq!(record.status.allows(Capability::Invite), !model.is_stopped, "{position}");
-        assert_eq!(extension.taken_down.contains(&EVENT), model.is_taken_down, "{position}");
+        assert_eq!(supplement.taken_down.contains(&EVENT), model.is_taken_down, "{position}");
         assert_eq!(record.payout_account, Some(payout_account()), "{position}");
 
         let mut members: Vec<_> =
@@ -265,16 +265,16 @@ impl Run {
         assert_eq!(members, Vec::from_iter(model.members.clone()), "{position}");
         assert!(members.is_empty() || members.iter().any(|(_account, role)| *role == Owner), "{position}");
         let keys =
-            record.api_keys.iter().map(|key| (key.id, extension.api_key_creators.get(&key.id).copied()));
+            record.api_keys.iter().map(|key| (key.id, supplement.api_key_creators.get(&key.id).copied()));
         assert_eq!(keys.collect::<BTreeMap<_, _>>(), model.keys, "{position}");
         for enrollment in &model.enrollments {
             let clerk = OfficeRole::Clerk { account: Some(enrollment.creator), password: None };
-            let revoked = [clerk, OfficeRole::Reseller].map(|duty| {
+            let revoked = [clerk, OfficeRole::Reseller].map(|role| {
                 let name = String::new();
                 let permissions = ClerkPermissions::default();
                 let member =
-                    OfficeMember { number: 1, name, duty, invitation: None, keys: Vec::new(), permissions };
-                extension.has_revoked(1, &member, enrollment.creator, enrollment.team_version)
+                    OfficeMember { number: 1, name, role, invitation: None, keys: Vec::new(), permissions };
+                supplement.has_revoked(1, &member, enrollment.creator, enrollment.team_version)
             });
             assert_eq!(revoked, [enrollment.is_clerk_revoked, enrollment.is_reseller_revoked], "{position}");
         }

@@ -10,7 +10,7 @@
 
 use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_ledger::orders::order::OrderStatus;
-use marquee_ledger::orders::supplement::OrderExtension;
+use marquee_ledger::orders::supplement::OrderSupplement;
 use marquee_ledger::{Currency, FatalError, Order, OrderId};
 use marquee_search::fold::fold;
 
@@ -205,8 +205,13 @@ pub(super) fn add_order(entries: &mut Entries, order: &Order, scope: Scope) {
     }
 }
 
-pub(super) fn add_extension(entries: &mut Entries, order: OrderId, extension: &OrderExtension, scope: Scope) {
-    for ended in &extension.ended_consents {
+pub(super) fn add_supplement(
+    entries: &mut Entries,
+    order: OrderId,
+    supplement: &OrderSupplement,
+    scope: Scope,
+) {
+    for ended in &supplement.ended_consents {
         add_end(entries, ended.at_ms, order, scope);
     }
 }

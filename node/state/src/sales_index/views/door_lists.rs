@@ -12,7 +12,7 @@
 use marquee_ledger::box_office::till::DoorNote;
 use marquee_ledger::imports::OldBarcode;
 use marquee_ledger::orders::order::TicketStatus;
-use marquee_ledger::orders::supplement::OrderExtension;
+use marquee_ledger::orders::supplement::OrderSupplement;
 use marquee_ledger::store::record::encode_without_checksum;
 use marquee_ledger::{FatalError, Order, OrderId, OrganizationId, PerformanceId, TicketId};
 use serde::Serialize;
@@ -80,11 +80,11 @@ pub(super) fn add_order(entries: &mut Entries, order: &Order) {
 }
 
 /// Adds the attendees, and the fields that series barcodes are derived from.
-pub(super) fn add_extension(entries: &mut Entries, order: OrderId, extension: &OrderExtension) {
-    if !extension.attendees.is_empty() {
-        add(entries, order.partition(), extension.attendees.performance, &(order, &extension.attendees));
+pub(super) fn add_supplement(entries: &mut Entries, order: OrderId, supplement: &OrderSupplement) {
+    if !supplement.attendees.is_empty() {
+        add(entries, order.partition(), supplement.attendees.performance, &(order, &supplement.attendees));
     }
-    let Some(sale) = extension.package.as_ref().filter(|sale| sale.is_series) else { return };
+    let Some(sale) = supplement.package.as_ref().filter(|sale| sale.is_fixed) else { return };
     if let Some((performance, _order)) = sale.orders.iter().find(|(_performance, listed)| *listed == order) {
         add(entries, order.partition(), *performance, &(order, sale.orders.first()));
     }

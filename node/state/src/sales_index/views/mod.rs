@@ -126,13 +126,13 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
             lookup::post_order(&mut entries, order);
             phones::post_answers(&mut entries, order);
         }
-        (SourceRow::OrderExtension(order, extension), sale) => {
-            let phone = &extension.contact.phone.text;
+        (SourceRow::OrderSupplement(order, supplement), sale) => {
+            let phone = &supplement.contact.phone.text;
             phones::post(&mut entries, View::OrderPhones, order.partition(), [order.0, 0], phone);
-            door_lists::add_extension(&mut entries, *order, extension);
+            door_lists::add_supplement(&mut entries, *order, supplement);
             if let Some(sale) = sale {
-                terms::post_attendees(&mut entries, *order, &extension.attendees, sale.scope);
-                customers::add_extension(&mut entries, *order, extension, sale.scope);
+                terms::post_attendees(&mut entries, *order, &supplement.attendees, sale.scope);
+                customers::add_supplement(&mut entries, *order, supplement, sale.scope);
             }
         }
         (SourceRow::Renewal(renewal), _) => names::post_renewal(&mut entries, renewal),

@@ -218,10 +218,9 @@ pub(super) fn email_scopes(scopes: &[Scope]) -> Vec<Scope> {
 
 /// Returns the names and e-mail addresses in an order, unfolded and with the buyer's first.
 fn contacts(order: &Order) -> impl Iterator<Item = (&str, &str)> {
-    let holders = order
-        .tickets
-        .iter()
-        .flat_map(|ticket| ticket.gift.iter().map(|gift| &gift.holder).chain(&ticket.offered));
+    let holders = order.tickets.iter().flat_map(|ticket| {
+        ticket.transferred.iter().map(|transferred| &transferred.holder).chain(&ticket.offered)
+    });
     let addressee = order.details.as_ref().and_then(|details| details.billing_address.trim().lines().next());
     std::iter::once((order.buyer.name.as_str(), order.buyer.email.as_str()))
         .chain(holders.map(|holder| (holder.name.as_str(), holder.email.as_str())))

@@ -22,7 +22,7 @@ use crate::audit::{self, AuditEntry, Capacity};
 use crate::directory::{self, DIRECTORY_GROUP, GroupKind, NodeDescription};
 use crate::levels;
 use crate::machine::{
-    self, Answer, GroupStateMachine, RegisteredCommand, RegisteredPart, Subscribers, parts_journal_name,
+    self, Answer, GroupStateMachine, RegisteredCommand, RegisteredComponent, Subscribers, parts_journal_name,
 };
 use crate::messages::{self, MessageDraft, MessageId, MessageSubject};
 use crate::support::command::OpenConversation;
@@ -167,7 +167,7 @@ impl Group {
             ticket: None,
             amount: None,
         };
-        self.submit(webhooks::Command::Tell { account, told: vec![(DeliveryId(1), event)] }).unwrap();
+        self.submit(webhooks::Command::Notify { account, deliveries: vec![(DeliveryId(1), event)] }).unwrap();
         let log = marquee_ledger::OrganizationId::from_owner(account);
         let entry = AuditEntry {
             id: 1,
@@ -316,11 +316,11 @@ fn webhook_creator_moves_only_to_a_group_that_can_store_it() {
     let ann = source.populate(&email("ann"));
     let attempt = destination.prepare(1);
     let batches = source.batches(RowReader::for_copy);
-    assert_eq!(marquee_schema::Stored::required_level(&batches), levels::EXTENSIONS);
+    assert_eq!(marquee_schema::Stored::required_level(&batches), levels::SUPPLEMENTS);
     destination.store(attempt, &batches);
     let state = destination.state.begin_read().unwrap();
-    let extension = webhooks::Snapshot::new(&state, "g3").extension(ann, EndpointId(!ann.0)).unwrap();
-    assert_eq!(extension.creator, Some(ann));
+    let supplement = webhooks::Snapshot::new(&state, "g3").supplement(ann, EndpointId(!ann.0)).unwrap();
+    assert_eq!(supplement.creator, Some(ann));
 }
 
 #[test]

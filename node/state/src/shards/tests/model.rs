@@ -8,7 +8,7 @@ use redb::ReadableDatabase as _;
 use super::{Group, email, moved_shard};
 use crate::accounts::{self, Accounts};
 use crate::levels;
-use crate::machine::RegisteredPart as _;
+use crate::machine::RegisteredComponent as _;
 use crate::shards::ShardPhase::{Absent, Deleting, Draining, Frozen, Received, Receiving, Serving};
 use crate::shards::{Command, RowReader, ShardBatch, ShardState, ShardStates, Step};
 

@@ -67,7 +67,7 @@ async fn import_with_images(house: &TestNode, name: &str, text: &str, update: bo
     let writer = CatalogWriter::new(replica.clone(), owner, false);
     let plan = Plan::new(&checked, replica, owner, now_ms, selling, update).unwrap();
     plan.execute(&writer, &|_progress| ()).await.unwrap();
-    import_images(checked, &writer, &house.app.pictures, update).await
+    import_images(checked, &writer, &house.app.images, update).await
 }
 
 #[tokio::test]
@@ -142,7 +142,7 @@ async fn imports_add_each_image_once_and_survive_a_failed_one() {
     let path = format!("/events/{}", event["id"].as_str().unwrap());
     assert_eq!(olga.public_image_fields(&format!("/v1{path}"), "role").await, json!(["poster", "hero"]));
     let poster = event["pictures"][0]["hash"].as_str().unwrap();
-    let told = format!("\"image\":[\"{}/pictures/{poster}/1920.jpg\"", house.app.public_url);
-    assert!(body_text(&house.get(&path).await).contains(&told));
+    let reported = format!("\"image\":[\"{}/pictures/{poster}/1920.jpg\"", house.app.public_url);
+    assert!(body_text(&house.get(&path).await).contains(&reported));
     house.close().await;
 }

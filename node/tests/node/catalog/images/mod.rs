@@ -63,8 +63,8 @@ impl OrganizerClient {
 
     /// Returns one field of each publicly visible image.
     async fn public_image_fields(&self, of: &str, field: &str) -> Value {
-        let pictures = &self.get(of).await.json()["pictures"];
-        pictures.as_array().into_iter().flatten().map(|picture| picture[field].clone()).collect()
+        let images = &self.get(of).await.json()["pictures"];
+        images.as_array().into_iter().flatten().map(|image| image[field].clone()).collect()
     }
 }
 
@@ -171,7 +171,7 @@ async fn owner_edits_orders_and_removes_images_and_files_are_deleted_later() {
         assert_eq!(house.get(&thumbnail_path(hash)).await.status, status);
     }
     for (days, left) in [(2, [true; 3]), (9, [false, true, true])] {
-        house.app.pictures.store.sweep(SystemTime::now() + Duration::from_secs(days * 86_400)).unwrap();
+        house.app.images.store.sweep(SystemTime::now() + Duration::from_secs(days * 86_400)).unwrap();
         assert_eq!([&one, &two, &three].map(|hash| image_directory(&house.app).join(hash).exists()), left);
     }
     house.close().await;

@@ -37,27 +37,23 @@ async fn wait_until_settled(town: &TestCluster, voters: usize) {
 }
 
 async fn assert_serves(town: &TestCluster, node: u64, hash: &str) {
-    town.wait_until("the image is known", node, |app| {
-        app.pictures.store.is_referenced(hash.parse().unwrap())
-    })
-    .await;
+    town.wait_until("the image is known", node, |app| app.images.store.is_referenced(hash.parse().unwrap()))
+        .await;
     let served = client_for_node(town, node).get(&thumbnail_path(hash)).await;
     assert_eq!((served.status.as_u16(), served.header("vary")), (200, ""), "{served:?}");
 }
 
 /// Asserts that a backup on `node`, which does not have the image, contains it.
 async fn assert_backup_fetches(town: &TestCluster, node: u64, hash: &str) {
-    town.wait_until("the image is known", node, |app| {
-        app.pictures.store.is_referenced(hash.parse().unwrap())
-    })
-    .await;
+    town.wait_until("the image is known", node, |app| app.images.store.is_referenced(hash.parse().unwrap()))
+        .await;
     let app = town.app(node);
     let folder = tempfile::tempdir().unwrap();
-    assert!(!image_directory(app).join(hash).exists() && app.pictures.store.cache().read(hash).is_none());
+    assert!(!image_directory(app).join(hash).exists() && app.images.store.cache().read(hash).is_none());
     let key = write_backup(app, folder.path()).await;
     let mut images = Vec::new();
     let summary = backup::read_records(&folder.path().join("backup"), &key, &mut |record| {
-        if let BackupRecord::Picture(master) = record {
+        if let BackupRecord::Image(master) = record {
             images.push(ImageHash::from_content(master).to_string());
         }
         Ok::<(), FolderError>(())

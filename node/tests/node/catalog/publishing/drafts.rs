@@ -18,7 +18,7 @@ async fn routes_revealing_event(show: &SalesFixture, event: &str, date: &str) ->
     let venue = show.house.app.selling.performance(show.performance).unwrap().venue.to_string();
     let mut stranger = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
     let seller = OrganizationId::from_owner(ORGANIZER).to_string();
-    let mut telling = BTreeSet::new();
+    let mut notifying = BTreeSet::new();
     for route in routes::ALL.iter().filter(|route| route.method == "GET" && !route.path.ends_with("/stream"))
     {
         let id = match route.path.split("/{id}").next().unwrap().rsplit('/').next().unwrap() {
@@ -35,15 +35,16 @@ async fn routes_revealing_event(show: &SalesFixture, event: &str, date: &str) ->
             continue;
         }
         // A search that matches no title reads the word as a city.
-        let told = format!("{path} {}", String::from_utf8_lossy(&answer.body)).replace("Zanzibar, TZ", "");
-        if told.contains("Zanzibar")
-            || told.contains("/zanzibar-")
-            || answer.status == 200 && (told.contains(event) || told.contains(date))
+        let reported =
+            format!("{path} {}", String::from_utf8_lossy(&answer.body)).replace("Zanzibar, TZ", "");
+        if reported.contains("Zanzibar")
+            || reported.contains("/zanzibar-")
+            || answer.status == 200 && (reported.contains(event) || reported.contains(date))
         {
-            telling.insert(route.path);
+            notifying.insert(route.path);
         }
     }
-    telling
+    notifying
 }
 
 #[tokio::test]
@@ -104,7 +105,7 @@ async fn draft_is_hidden_and_not_on_sale_until_published() {
 
     assert_eq!(send_as_organizer(&show, "POST", "/v1/drafts/publication", publication).await.status, 200);
     wait_for_index(&show, async || !result_titles(&search_page(&show, "q=zanzibar").await).is_empty()).await;
-    let told = routes_revealing_event(&show, &event, &date).await;
+    let reported = routes_revealing_event(&show, &event, &date).await;
     for route in [
         "/v1/events",
         "/v1/search",
@@ -120,7 +121,7 @@ async fn draft_is_hidden_and_not_on_sale_until_published() {
         "/performances/{id}",
         "/embed/venues/{id}",
     ] {
-        assert!(told.contains(route), "{route} is not among {told:?}");
+        assert!(reported.contains(route), "{route} is not among {reported:?}");
     }
     assert_eq!(show.post(&holds, &[], &wish).await.status, 201);
     let public = show.house.app.selling.performance(date.parse().unwrap()).unwrap();

@@ -48,7 +48,7 @@ async fn followers_are_notified_at_publication_even_of_older_performances() {
         PublicationAction::Schedule([event].into(), Some(parse_time_ms(due))),
         PublicationAction::PublishDue([event].into()),
     ] {
-        writer.write(None, Action::Programme(act)).await.unwrap();
+        writer.write(None, Action::Publication(act)).await.unwrap();
     }
     for (now, announced_ms, letters) in [
         ("2026-06-02T12:00:00-07:00", None, 0),
@@ -71,7 +71,10 @@ async fn new_leader_publishes_a_draft_scheduled_under_the_old_one() {
     let event = trio.town.create_in_catalog(2, create_draft_action()).await.event().unwrap();
     let at_ms = trio.town.app(1).now_ms() + 1_500;
     trio.town
-        .apply_catalog_action(1, Action::Programme(PublicationAction::Schedule([event].into(), Some(at_ms))))
+        .apply_catalog_action(
+            1,
+            Action::Publication(PublicationAction::Schedule([event].into(), Some(at_ms))),
+        )
         .await;
     trio.town.stop(1).await;
     let announced =

@@ -118,8 +118,8 @@ async fn formats_are_set_by_api_and_imports_and_kept_if_omitted() {
     });
     import_with_update(&show, "screening.jsonld", &screening.to_string(), false).await.unwrap();
     let page = show.get(&format!("/events/{event}"), &[]).await;
-    for told in [r#""videoFormat":["3D","IMAX"]"#, r#""url":"https://example.com/trailer""#] {
-        assert!(body_text(&page).contains(told), "{told}");
+    for reported in [r#""videoFormat":["3D","IMAX"]"#, r#""url":"https://example.com/trailer""#] {
+        assert!(body_text(&page).contains(reported), "{reported}");
     }
     show.close().await;
 }

@@ -61,7 +61,7 @@ fn command_kinds() -> BTreeSet<String> {
             kinds.insert(format!("command {scope} {name}"));
         }
     };
-    for part in variants(&golden, "machine::parts::Command") {
+    for part in variants(&golden, "machine::components::Command") {
         match part {
             "Ledger" => add(part, "command::Command"),
             "Catalog" => {
@@ -70,16 +70,17 @@ fn command_kinds() -> BTreeSet<String> {
             }
             "Sandbox" => {}
             "Shards" => add(part, "shards::command::Step"),
-            "Audit" => add(part, "audit::part::Command"),
+            "Audit" => add(part, "audit::component::Command"),
             _ => add(part, &format!("{}::command::Command", part.to_lowercase())),
         }
     }
-    for scope in variants(&golden, "office::OfficeCommand") {
+    for scope in variants(&golden, "box_office::OfficeCommand") {
         match scope {
-            "Desk" => add(scope, "office::till::DeskCommand"),
-            "Venue" => add(scope, "office::allotment::AllotmentCommand"),
-            "Branch" => add(scope, "office::allotment::BranchCommand"),
-            _ => add(scope, &format!("office::{}::{scope}Command", scope.to_lowercase())),
+            "Desk" => add(scope, "box_office::till::DeskCommand"),
+            "Venue" => add(scope, "box_office::allotment::AllotmentCommand"),
+            "Door" => add(scope, "door::DoorCommand"),
+            "Branch" => add(scope, "box_office::allotment::BranchCommand"),
+            _ => add(scope, &format!("box_office::{}::{scope}Command", scope.to_lowercase())),
         }
     }
     // A box office's commands and the catalog's actions count under their own names.

@@ -27,7 +27,7 @@ enum Reason {
     /// Their only ticket type is sold at tills, or with a promo code.
     HiddenType,
     Allotted,
-    KeptForRenewal,
+    ReservedForRenewal,
     OfferedToParty,
     /// They are a wheelchair space and its companion seat.
     Wheelchair,
@@ -55,7 +55,7 @@ impl Reason {
         Self::Unpriced,
         Self::HiddenType,
         Self::Allotted,
-        Self::KeptForRenewal,
+        Self::ReservedForRenewal,
         Self::OfferedToParty,
         Self::Wheelchair,
         Self::TierSoldOut,
@@ -74,7 +74,7 @@ impl Reason {
             | Self::Unpriced
             | Self::HiddenType
             | Self::Allotted
-            | Self::KeptForRenewal
+            | Self::ReservedForRenewal
             | Self::OfferedToParty
             | Self::Wheelchair
             | Self::StandingFull

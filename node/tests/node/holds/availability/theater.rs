@@ -106,7 +106,7 @@ impl Theater {
         let prices: Vec<Value> = categories.map(price).collect();
         let mut package =
             json!({"name": "Season", "performance_ids": [performance, self.other_date], "prices": prices});
-        if reason == Reason::KeptForRenewal {
+        if reason == Reason::ReservedForRenewal {
             package["renewal"] = json!({"until": "2099-01-01T00:00:00Z"});
         }
         let package = id_of(&self.call("POST", "packages", package).await);
@@ -140,7 +140,7 @@ impl Theater {
                 let allotment = json!({"branch_id": branch["id"], "seats": balcony});
                 self.call("POST", &format!("performances/{id}/allotments"), allotment).await;
             }
-            Reason::KeptForRenewal => {
+            Reason::ReservedForRenewal => {
                 let request =
                     build_request("POST", &format!("/v1/packages/{}/subscriber-imports", show.package))
                         .header("authorization", format!("Bearer {}", self.cluster.operator_token()));
@@ -267,7 +267,7 @@ const fn cheap_price(reason: Reason) -> Option<(&'static str, &'static str)> {
         | Reason::Held
         | Reason::Killed
         | Reason::Allotted
-        | Reason::KeptForRenewal
+        | Reason::ReservedForRenewal
         | Reason::OfferedToParty
         | Reason::TierSoldOut => Some(("balcony", "adult")),
     }

@@ -214,8 +214,8 @@ async fn a_buyer_whose_erasure_waits_for_a_payment_is_left_out() {
         "performance_id": performance, "selection": {"best_available": {"quantity": 1}}, "donation": 1_000,
         "name": "Erasemark", "email": "erasemark@example.com", "contact": {"note": "Call Erasemark"},
     });
-    let trade = json!({"sale": sale, "tender": "invoice", "note": "School, 1 Main St"});
-    let receipt = clerk.post(&till_path(office, "/trades"), trade).await;
+    let till_transaction = json!({"sale": sale, "tender": "invoice", "note": "School, 1 Main St"});
+    let receipt = clerk.post(&till_path(office, "/trades"), till_transaction).await;
     let id: OrderId = expect_str(&receipt["booking"]["id"]).parse().unwrap();
     let stored = || show.house.app.replica.snapshot().unwrap().ledger().unwrap().order(id).unwrap().unwrap();
     let order = stored();

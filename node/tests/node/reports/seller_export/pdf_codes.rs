@@ -19,7 +19,7 @@ pub(crate) async fn ticket_pdf(app: &App, node: SocketAddr, id: TicketId) -> Tes
     let group = context.views.current().group_of_venue(id.partition());
     let (order, _receipt) =
         context.reachable_orders(group, &[id.order()], GROUP_TIMEOUT).await.orders.remove(0);
-    let (header, secret) = match &order.tickets[usize::from(id.index().unwrap())].gift {
+    let (header, secret) = match &order.tickets[usize::from(id.index().unwrap())].transferred {
         Some(transfer) => ("x-ticket-token", transfer.secret),
         None => ("x-order-token", order.secret),
     };

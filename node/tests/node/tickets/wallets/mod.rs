@@ -179,29 +179,31 @@ async fn passes_follow_reschedules_through_an_outage_until_cancellation() {
     assert_eq!(MockPhone(UNREGISTERED_TOKEN, phone.1).send_registration("POST", &pass).await, 201);
 
     // A rate-limited call is retried, and an unchanged class is not patched.
-    providers.told.send_modify(|told| told.rate_limited_calls = 1);
+    providers.state.send_modify(|state| state.rate_limited_calls = 1);
     let (_pass, again) =
         sale.fetch_passes(&providers, &[sale.buyer_headers()[0], ("accept-language", "de")]).await;
     assert_eq!(again, object);
-    assert_eq!(providers.told.borrow().class_patches, 0);
+    assert_eq!(providers.state.borrow().class_patches, 0);
 
     // The fourth reschedule exceeds Google's limit of three notifications.
     for moves in 1..=4 {
         let seen = phone.list_updated_passes(&pass, "").await.json();
-        providers.told.send_modify(|told| (told.is_out, told.pushes) = (moves == 2, Vec::new()));
+        providers.state.send_modify(|state| (state.is_out, state.pushes) = (moves == 2, Vec::new()));
         postpone_performance(show).await;
         if moves == 2 {
-            providers.wait_until("both providers were tried", |told| told.missed.len() >= 2).await;
+            providers.wait_until("both providers were tried", |state| state.missed.len() >= 2).await;
             sale.request_passes(&sale.buyer_headers()).await[1].assert_problem(502, "wallet-failed");
-            providers.told.send_modify(|told| told.is_out = false);
+            providers.state.send_modify(|state| state.is_out = false);
         }
         let ticket = show.get(&sale.ticket_path(""), &sale.buyer_headers()).await.json();
         assert_ne!(ticket["code"], *pass_barcode(&pass));
         providers
-            .wait_until("the new code", |told| told.resources[&object]["barcode"]["value"] == ticket["code"])
+            .wait_until("the new code", |state| {
+                state.resources[&object]["barcode"]["value"] == ticket["code"]
+            })
             .await;
         assert_eq!(sale.wait_until_settled().await.len(), 2, "the unregistered phone is removed");
-        assert!(providers.told.borrow().pushes.contains(&phone.0.to_owned()));
+        assert!(providers.state.borrow().pushes.contains(&phone.0.to_owned()));
         let changed = phone.list_updated_passes(&pass, expect_str(&seen["lastUpdated"])).await.json();
         assert_eq!(changed["serialNumbers"], json!([pass["serialNumber"]]));
         assert_eq!(phone.list_updated_passes(&pass, expect_str(&changed["lastUpdated"])).await.status, 204);
@@ -211,10 +213,10 @@ async fn passes_follow_reschedules_through_an_outage_until_cancellation() {
         let second = |at: &Value| expect_str(at).parse::<jiff::Timestamp>().unwrap().as_second();
         let starts = [&moved["eventTicket"]["secondaryFields"][0]["value"], &class["dateTime"]["start"]];
         assert_eq!(starts.map(second), [second(&ticket["starts_at"]); 2]);
-        assert_eq!(providers.told.borrow().announcements, moves.min(3));
+        assert_eq!(providers.state.borrow().announcements, moves.min(3));
     }
 
-    providers.told.send_modify(|told| told.pushes.clear());
+    providers.state.send_modify(|state| state.pushes.clear());
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     show.post(
         &show.performance_path("cancellation"),
@@ -223,12 +225,12 @@ async fn passes_follow_reschedules_through_an_outage_until_cancellation() {
     )
     .await;
     providers
-        .wait_until("the cancellation", |told| {
-            told.resources[&object]["state"] == "INACTIVE" && told.pushes == ["a1"]
+        .wait_until("the cancellation", |state| {
+            state.resources[&object]["state"] == "INACTIVE" && state.pushes == ["a1"]
         })
         .await;
     assert_eq!(pass_status(&providers.verify_pass(&phone.fetch_pass(&pass).await)), "Abgesagt");
-    assert_eq!(providers.told.borrow().tokens, 1);
+    assert_eq!(providers.state.borrow().tokens, 1);
     sale.show.close().await;
 }
 
@@ -284,7 +286,9 @@ async fn a_pass_never_shows_the_code_of_the_next_holder() {
         [phone.send_registration("POST", &mixed).await, phone.send_registration("DELETE", &mixed).await],
         [401; 2]
     );
-    providers.wait_until("her pass is void", |told| told.resources[&her_object]["state"] == "INACTIVE").await;
+    providers
+        .wait_until("her pass is void", |state| state.resources[&her_object]["state"] == "INACTIVE")
+        .await;
     assert!(!providers.google_resource(&her_object).to_string().contains("MQ1."));
     assert_eq!(providers.google_resource(&his_object)["barcode"]["value"], accepted["code"]);
 
@@ -293,7 +297,7 @@ async fn a_pass_never_shows_the_code_of_the_next_holder() {
     let named = json!({"tickets": [accepted["id"]]});
     assert_eq!(show.post(&cancellation, &[("authorization", &organizer)], &named).await.status, 200);
     assert_eq!(pass_status(&providers.verify_pass(&phone.fetch_pass(&his).await)), "Canceled");
-    providers.wait_until("his pass is void", |told| told.resources[&his_object]["barcode"].is_null()).await;
+    providers.wait_until("his pass is void", |state| state.resources[&his_object]["barcode"].is_null()).await;
     sale.show.close().await;
 }
 
@@ -377,16 +381,16 @@ async fn registrations_are_validated_limited_and_settled_per_revision() {
     assert_eq!(first.send(&pass, "POST", "log", r#"{"logs": ["Hm"]}"#).await.status, 200);
 
     let key = sale.wait_until_settled().await.remove(0).key;
-    providers.told.send_modify(|told| told.is_out = true);
+    providers.state.send_modify(|state| state.is_out = true);
     for command in [Command::Revise(vec![(key.clone(), 2)]), Command::Settle(vec![(key, 1)])] {
         replica.submit(None, command).await.unwrap().unwrap();
     }
     assert!(
         !wait_for_registrations(&sale.show.house.app, sale.show.performance, |_any| true).await[0].is_settled
     );
-    providers.told.send_modify(|told| (told.is_out, told.pushes) = (false, Vec::new()));
+    providers.state.send_modify(|state| (state.is_out, state.pushes) = (false, Vec::new()));
     sale.wait_until_settled().await;
-    assert!(providers.told.borrow().pushes.is_empty(), "unchanged passes trigger no push");
+    assert!(providers.state.borrow().pushes.is_empty(), "unchanged passes trigger no push");
     sale.show.close().await;
 }
 
@@ -421,19 +425,19 @@ async fn new_leader_sends_pending_pass_updates_after_a_venue_move() {
         2
     );
 
-    providers.told.send_modify(|told| (told.is_out, told.pushes) = (true, Vec::new()));
+    providers.state.send_modify(|state| (state.is_out, state.pushes) = (true, Vec::new()));
     let later = expect_str(&pass["relevantDate"]).parse::<jiff::Timestamp>().unwrap()
         + jiff::SignedDuration::from_hours(48);
     let moved =
         trio.send(3, "POST", &format!("{performance}/reschedule"), &json!({"starts_at": later})).await;
     assert_eq!(moved.status, 200, "{moved:?}");
     let next = trio.send(3, "GET", &ticket, &Value::Null).await.json()["code"].take();
-    providers.wait_until("both providers were tried", |told| told.missed.len() >= 2).await;
+    providers.wait_until("both providers were tried", |state| state.missed.len() >= 2).await;
     trio.town.stop(1).await;
-    providers.told.send_modify(|told| told.is_out = false);
+    providers.state.send_modify(|state| state.is_out = false);
     providers
-        .wait_until("both providers were updated", |told| {
-            told.resources[&object]["barcode"]["value"] == next && !told.pushes.is_empty()
+        .wait_until("both providers were updated", |state| {
+            state.resources[&object]["barcode"]["value"] == next && !state.pushes.is_empty()
         })
         .await;
     assert_eq!(*pass_barcode(&providers.verify_pass(&phone.fetch_pass(&pass).await)), next);
@@ -474,12 +478,12 @@ async fn invalid_wallet_settings_are_explained() {
         ("root.pem", "root.key", "push_authority"),
         ("google.json", "google.key", "JSON key"),
     ] {
-        let told = match Settings::parse(&providers.toml.replace(right, wrong), "x") {
+        let state = match Settings::parse(&providers.toml.replace(right, wrong), "x") {
             Ok(settings) => {
                 marquee_wallets::Providers::new(&settings.cluster.wallets).err().unwrap().to_string()
             }
             Err(mistake) => mistake.to_string(),
         };
-        assert!(told.contains(expected), "{wrong}: {told}");
+        assert!(state.contains(expected), "{wrong}: {state}");
     }
 }

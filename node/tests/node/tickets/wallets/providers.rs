@@ -60,7 +60,7 @@ pub(super) struct ProviderState {
 }
 
 pub(crate) struct MockProviders {
-    pub(super) told: watch::Sender<ProviderState>,
+    pub(super) state: watch::Sender<ProviderState>,
     /// Node settings that point at these mocks.
     pub(crate) toml: String,
     pub(super) folder: TempDir,
@@ -85,18 +85,18 @@ impl MockProviders {
              service_url = 'https://tickets.example'\npush_url = 'https://{push}'\npush_authority.file = '{at}/root.pem'\n\
              [cluster.wallets.google]\nissuer = '33'\nservice_account.file = '{at}/google.json'\nurl = 'http://{api}'"
         );
-        let told = watch::Sender::new(ProviderState::default());
-        let telling = told.clone();
+        let state = watch::Sender::new(ProviderState::default());
+        let notifying = state.clone();
         let keys = folder.path().to_owned();
         let router = Router::new().fallback(move |request: Parts, body: String| {
             let mut answer = (500, Value::Null);
-            telling.send_modify(|told| answer = told.handle_request(&keys, &request, &body));
+            notifying.send_modify(|state| answer = state.handle_request(&keys, &request, &body));
             std::future::ready((StatusCode::from_u16(answer.0).unwrap(), axum::Json(answer.1)))
         });
         let mut serving = JoinSet::new();
         serving.spawn(serve_tls(apple, tls_acceptor(folder.path()), router.clone()));
         serving.spawn(async { axum::serve(google, router).await.unwrap() });
-        Self { told, toml, folder, _serving: serving }
+        Self { state, toml, folder, _serving: serving }
     }
 
     pub(crate) fn settings(&self) -> Settings {
@@ -104,7 +104,7 @@ impl MockProviders {
     }
 
     pub(super) async fn wait_until(&self, what: &str, is_so: impl FnMut(&ProviderState) -> bool) {
-        drop(with_timeout(what, self.told.subscribe().wait_for(is_so)).await.unwrap());
+        drop(with_timeout(what, self.state.subscribe().wait_for(is_so)).await.unwrap());
     }
 
     /// Verifies a pass archive's signature chain and manifest, and returns its `pass.json`.
@@ -136,11 +136,11 @@ impl MockProviders {
     }
 
     pub(super) fn google_resource(&self, id: &str) -> Value {
-        self.told.borrow().resources[id].clone()
+        self.state.borrow().resources[id].clone()
     }
 
     pub(super) fn reject_images(&self) {
-        self.told.send_modify(|state| state.rejects_images = true);
+        self.state.send_modify(|state| state.rejects_images = true);
     }
 }
 

@@ -1,7 +1,7 @@
 //! The pass of a seat in a series.
 
 use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_services::tickets::wallets::series::SeriesPass;
+use marquee_services::tickets::wallets::subscriptions::SubscriptionWalletPass;
 use marquee_state::wallets::PassId;
 use serde_json::{Value, json};
 
@@ -41,7 +41,9 @@ async fn a_series_pass_displays_the_next_performance_until_the_buyer_changes() {
     let first = subscription.orders.iter().find(|order| order.id == id.ticket.order()).unwrap();
     for (over, next) in [(hamlet, medea), (faust, faust)] {
         let now_ms = selling.performance(over.performance).unwrap().schedule.ticket_expiry_ms();
-        let later = SeriesPass::read(selling, first, RemoteRecords::none(), &id, now_ms).unwrap().unwrap();
+        let later = SubscriptionWalletPass::read(selling, first, RemoteRecords::none(), &id, now_ms)
+            .unwrap()
+            .unwrap();
         assert_eq!(later.order.id, next.id);
     }
 
@@ -51,7 +53,7 @@ async fn a_series_pass_displays_the_next_performance_until_the_buyer_changes() {
     subscription.cancel_performance(1).await;
     let class = expect_str(&providers.google_resource(&object)["classId"]).to_owned();
     let shows_faust = |class: &Value| class["eventName"]["defaultValue"]["value"] == "Fridays: Faust";
-    providers.wait_until("the next performance", |told| shows_faust(&told.resources[&class])).await;
+    providers.wait_until("the next performance", |state| shows_faust(&state.resources[&class])).await;
     let moved_on = providers.verify_pass(&phone.fetch_pass(&pass).await);
     assert_eq!((title(&moved_on), pass_barcode(&moved_on)), ("Fridays: Faust", pass_barcode(&pass)));
 

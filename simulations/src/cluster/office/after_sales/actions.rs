@@ -36,7 +36,7 @@ impl Workload {
             0..10 => self.buy_online().await.and(Some("web sales")),
             10..16 => {
                 let method = self.pick_method()?;
-                self.trade(method, true, None).await.and(Some("till sales"))
+                self.till_transaction(method, true, None).await.and(Some("till sales"))
             }
             16..18 => self.resell().await.and(Some("reseller sales")),
             18..26 => self.cancel().await.and(Some("cancellations")),
@@ -132,11 +132,16 @@ impl Workload {
         let back =
             Return { order: order.id, tickets, reason: String::new(), frees_used_seats: dice.chance(500) };
         let is_exchange = dice.chance(350);
-        self.trade(method, is_exchange, Some((index, back))).await
+        self.till_transaction(method, is_exchange, Some((index, back))).await
     }
 
     /// Rings up a sale, a return or both, and takes or pays out the amount on the receipt.
-    async fn trade(&mut self, method: Method, is_sale: bool, back: Option<(usize, Return)>) -> Option<()> {
+    async fn till_transaction(
+        &mut self,
+        method: Method,
+        is_sale: bool,
+        back: Option<(usize, Return)>,
+    ) -> Option<()> {
         let tender = match method {
             Method::Card => Tender::Card,
             Method::Invoice | Method::Reseller => Tender::Invoice { to: "School".to_owned() },
@@ -144,11 +149,11 @@ impl Workload {
             Method::Cash | Method::Web => Tender::Cash { given: None },
         };
         let (returned, back) = back.unzip();
-        let trade =
+        let till_transaction =
             TillTransaction { sale: is_sale.then(|| self.random_sale()), back, tender, expected: None };
         let ring = TillCommand::Ring {
             clerk: self.client.name.clone(),
-            operation: Operation::Trade(Box::new(trade)),
+            operation: Operation::Transact(Box::new(till_transaction)),
             job: DeviceJob::default(),
             permissions: if self.client.dice.chance(500) {
                 ClerkPermissions::ALL
@@ -160,7 +165,7 @@ impl Workload {
         let till = self.records.till.number();
         let receipt =
             self.client.send_office_action(office, OfficeCommand::Till(till, ring)).await?.receipt?;
-        let ReceiptEvent::Traded { sold, .. } = &receipt.event else { return None };
+        let ReceiptEvent::Transacted { sold, .. } = &receipt.event else { return None };
         let price = sold
             .as_ref()
             .filter(|_lines| method != Method::Comp)

@@ -6,7 +6,7 @@ use axum::http::Uri;
 use axum::response::Response;
 use jiff::civil::Date;
 use marquee_formats::datetime;
-use marquee_formats::forms::series::format_local_minute;
+use marquee_formats::forms::recurrence::format_local_minute;
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
 use marquee_services::catalog::planner::{Slot, WEEK_DAYS, add_days, minute_of};
 use marquee_services::problem::Problem;
@@ -56,7 +56,7 @@ pub(crate) async fn submit_change(
         (Err(_listed), _) if !obstacles.is_empty() => {}
         (Err(problem), None) => state.problem = Some(problem),
         (Err(problem), Some(time_field)) => {
-            state.problem = state.faulty.add_from_problem(problem, |pointer| {
+            state.problem = state.errors.add_from_problem(problem, |pointer| {
                 let name = first_pointer_segment(pointer);
                 if name == "days" || fields.contains(&name) { name } else { time_field.to_owned() }
             });

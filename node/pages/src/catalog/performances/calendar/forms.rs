@@ -214,7 +214,7 @@ impl Calendar<'_> {
 fn with_defaults(submitted: &FormState, act: &str, defaults: &[(&str, String)]) -> FormState {
     let mut state = FormState::from_fields(submitted.fields.clone());
     if submitted.fields.get("act") == act {
-        state.faulty = submitted.faulty.clone();
+        state.errors = submitted.errors.clone();
     }
     if act == "move" || submitted.fields.get("act") == act {
         state.warnings.clone_from(&submitted.warnings);

@@ -47,7 +47,7 @@ struct Calendar<'o> {
 }
 
 #[derive(Template)]
-#[template(path = "organizer/calendar.html")]
+#[template(path = "catalog/staff/calendar.html")]
 struct CalendarPage {
     frame: PageLayout,
     /// `None` if the caller has no venue.

@@ -23,7 +23,7 @@ const TIMES_MAX: usize = 48;
 const COPIES_NAMED_MAX: usize = 3;
 
 #[derive(Template, Default)]
-#[template(path = "organizer/calendar_preview.html")]
+#[template(path = "catalog/staff/calendar_preview.html")]
 pub(super) struct Preview {
     /// The next free time, as an input's value and as a sentence.
     suggestion: Option<(String, String)>,

@@ -75,7 +75,7 @@ struct ChannelState {
     /// establishes where the channel began.
     complete_after: Option<u64>,
     kept: VecDeque<Arc<SeatEvent>>,
-    kept_seats: usize,
+    reserved_seats: usize,
     base: Option<Arc<SeatSnapshot>>,
     watches: usize,
     unwatched_since: Instant,
@@ -409,7 +409,7 @@ impl SeatChannel {
             state: Mutex::new(ChannelState {
                 complete_after: None,
                 kept: VecDeque::new(),
-                kept_seats: 0,
+                reserved_seats: 0,
                 base: None,
                 watches: 0,
                 unwatched_since: Instant::now(),
@@ -425,11 +425,11 @@ impl SeatChannel {
 impl ChannelState {
     fn buffer_event(&mut self, event: Arc<SeatEvent>) {
         self.viewers.record_event(&event);
-        self.kept_seats += event.weight();
+        self.reserved_seats += event.weight();
         self.kept.push_back(event);
-        while self.kept.len() > MAX_BUFFERED_EVENTS || self.kept_seats > MAX_BUFFERED_SEATS {
+        while self.kept.len() > MAX_BUFFERED_EVENTS || self.reserved_seats > MAX_BUFFERED_SEATS {
             let Some(oldest) = self.kept.pop_front() else { break };
-            self.kept_seats -= oldest.weight();
+            self.reserved_seats -= oldest.weight();
             self.viewers.record_eviction(&oldest);
             self.complete_after = self.complete_after.map(|after| after.max(oldest.seq));
         }

@@ -18,7 +18,7 @@ use marquee_formats::import::fields::ImportField;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, PerformanceOffer};
 use marquee_state::catalog::entity::{Event, Hall, Performance, Schedule, Venue};
-use marquee_state::catalog::terms::RecordExtension;
+use marquee_state::catalog::terms::RecordSupplement;
 use marquee_state::catalog::validation::FieldFault;
 use marquee_state::catalog::{CreatedEntity, EntityKind, Outcome, Refusal};
 use marquee_state::quoted::QuotedText;
@@ -72,7 +72,7 @@ struct PlannedPerformance {
     /// An error if the file's terms do not fit the stored or inherited ones.
     offer: Result<PerformanceOffer, Vec<FieldFault>>,
     /// The inheritance to store, if the performance is new or gets another price list.
-    extension: Option<Arc<RecordExtension>>,
+    supplement: Option<Arc<RecordSupplement>>,
     fields: Arc<[ImportField]>,
     /// Start of the existing performance.
     stored_start_ms: Option<u64>,
@@ -331,31 +331,31 @@ impl<'c> Plan<'c> {
         let writer = &self.check_quotas(writer).map_err(ImportError::for_file)?;
         let total = self.steps().count();
         let done = std::sync::atomic::AtomicUsize::new(0);
-        let tell = |count: usize| {
+        let notify = |count: usize| {
             let before = done.fetch_add(count, std::sync::atomic::Ordering::Relaxed);
             progress(Progress { done: before + count, total });
         };
         let venues: Vec<VenueId> = stream::iter(0..self.venues.len())
             .map(|nth| async move { self.write_venue(writer, nth).await })
             .buffered(CONCURRENT_WRITES_MAX)
-            .inspect(|_venue| tell(1))
+            .inspect(|_venue| notify(1))
             .try_collect()
             .await?;
         let venues = &venues;
-        let tell = &tell;
+        let notify = &notify;
         let halls: Vec<HallId> = stream::iter(0..self.halls.len())
             .map(|nth| async move { self.write_hall(writer, nth, venues).await })
             .buffered(CONCURRENT_WRITES_MAX)
-            .inspect(|_hall| tell(1))
+            .inspect(|_hall| notify(1))
             .try_collect()
             .await?;
-        let events = self.write_events(writer, tell).await?;
+        let events = self.write_events(writer, notify).await?;
         let halls = &halls;
         let events = &events;
         stream::iter(0..self.performances.len())
             .map(|nth| async move { self.write_performance(writer, nth, halls, events).await })
             .buffered(CONCURRENT_WRITES_MAX)
-            .inspect(|_performance| tell(1))
+            .inspect(|_performance| notify(1))
             .try_for_each(|()| std::future::ready(Ok(())))
             .await?;
         Ok(self.preview())
@@ -392,7 +392,7 @@ impl<'c> Plan<'c> {
     async fn write_events(
         &self,
         writer: &CatalogWriter,
-        tell: &(dyn Fn(usize) + Send + Sync),
+        notify: &(dyn Fn(usize) + Send + Sync),
     ) -> Result<Vec<EventId>, ImportError> {
         for (nth, event) in self.checked.events.iter().enumerate() {
             if let Some(action) = self.event_update(writer.replica(), nth) {
@@ -401,7 +401,7 @@ impl<'c> Plan<'c> {
         }
         let mut ids: Vec<Option<EventId>> = self.events.iter().map(|standing| standing.id()).collect();
         let missing = self.missing_events();
-        tell(self.events.len() - missing.len());
+        notify(self.events.len() - missing.len());
         for batch in missing.chunks(EVENT_BATCH_MAX) {
             let what = WriteTarget("event", &self.checked.events[batch[0]].key);
             let action = self.event_creation(batch);
@@ -413,7 +413,7 @@ impl<'c> Plan<'c> {
             for (nth, made) in batch.iter().zip(made) {
                 ids[*nth] = made.event();
             }
-            tell(batch.len());
+            notify(batch.len());
         }
         let whole = |(nth, id): (usize, Option<EventId>)| {
             id.ok_or_else(|| WriteTarget("event", &self.checked.events[nth].key).missing_id_error())
@@ -433,8 +433,10 @@ impl<'c> Plan<'c> {
         let Some(action) = self.performance_action(nth, halls[checked.hall], events[checked.event])? else {
             return Ok(());
         };
-        let result = match &planned.extension {
-            Some(extension) => writer.write_with_terms(None, action, RecordExtension::clone(extension)).await,
+        let result = match &planned.supplement {
+            Some(supplement) => {
+                writer.write_with_terms(None, action, RecordSupplement::clone(supplement)).await
+            }
             None => writer.write(None, action).await,
         };
         match result {

@@ -16,14 +16,14 @@ use marquee_ledger::store::rows_read;
 use super::{CatalogCache, CatalogIndex, DAY_MS};
 use crate::catalog::entity::Performance;
 use crate::catalog::shared_terms::SharedTerms;
-use crate::catalog::terms::RecordExtension;
+use crate::catalog::terms::RecordSupplement;
 
 /// Larger blocks compress better, but make the first lookup slower.
 const BLOCK_LEN: usize = 64;
 const COMPRESSION_LEVEL: i32 = 1;
 const WEEK_MS: u64 = 7 * DAY_MS;
 
-type Record = (Arc<Performance>, Option<Arc<RecordExtension>>);
+type Record = (Arc<Performance>, Option<Arc<RecordSupplement>>);
 
 /// All dated performances. Each visited one is reported to [`rows_read`](marquee_ledger::store::rows_read).
 #[derive(Default)]
@@ -69,13 +69,13 @@ impl Block {
     fn decode(&self) -> Vec<Record> {
         let encoded =
             zstd::bulk::decompress(&self.compressed, self.encoded_len).expect("a block decompresses");
-        let stored: Vec<(Performance, Option<Arc<RecordExtension>>)> =
+        let stored: Vec<(Performance, Option<Arc<RecordSupplement>>)> =
             rmp_serde::from_slice(&encoded).expect("a block decodes");
         let mut terms = SharedTerms::default();
         let mut records: Vec<Record> = Vec::with_capacity(stored.len());
-        for (performance, extension) in stored {
-            let equal = records.iter().find(|other| other.1 == extension).map(|other| other.1.clone());
-            records.push((terms.share(performance), equal.unwrap_or(extension)));
+        for (performance, supplement) in stored {
+            let equal = records.iter().find(|other| other.1 == supplement).map(|other| other.1.clone());
+            records.push((terms.share(performance), equal.unwrap_or(supplement)));
         }
         records
     }
@@ -152,14 +152,14 @@ impl Performances {
 impl CatalogIndex {
     /// Moves a performance and its extension out of their block, if they are in one.
     pub(super) fn decompress_performance(&mut self, id: PerformanceId) {
-        if let Some((performance, extension)) = self.performances.get_compressed(id).cloned() {
+        if let Some((performance, supplement)) = self.performances.get_compressed(id).cloned() {
             self.performances.insert(performance);
-            self.store_extension(id.0, extension);
+            self.store_supplement(id.0, supplement);
         }
     }
 
     fn plain_record(&self, id: PerformanceId) -> Option<Record> {
-        Some((Arc::clone(self.performances.get_plain(id)?), self.extensions.get(&id.0).cloned()))
+        Some((Arc::clone(self.performances.get_plain(id)?), self.supplements.get(&id.0).cloned()))
     }
 
     /// Replaces `records` with their block, unless one of them has changed since it was read.
@@ -171,7 +171,7 @@ impl CatalogIndex {
         self.performances.blocks.insert(number, block);
         for (position, (performance, _extension)) in (0..).zip(records) {
             self.performances.slots.insert(performance.id, Slot::Compressed { block: number, position });
-            self.extensions.remove(&performance.id.0);
+            self.supplements.remove(&performance.id.0);
         }
     }
 }

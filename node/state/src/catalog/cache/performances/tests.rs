@@ -11,7 +11,7 @@ use crate::catalog::entity::{
 };
 use crate::catalog::presentation::EventPresentation;
 use crate::catalog::tables::EntityKind;
-use crate::machine::PublicExtensions;
+use crate::machine::PublicSupplements;
 
 const OWNER: AccountId = AccountId(1);
 const COUNT: u64 = 5 * BLOCK_LEN as u64;
@@ -81,12 +81,12 @@ fn store_performance(cache: &CatalogCache, number: u64, seed: u64) {
         accessibility: BTreeSet::new(),
         formats: Format::ALL.iter().copied().take(random(seed, "formats", 3) as usize).collect(),
     }));
-    let mut extensions = PublicExtensions::default();
+    let mut supplements = PublicSupplements::default();
     let sold_out_tiers = vec!["Early".to_owned(); random(seed, "tiers", 3) as usize];
     if !sold_out_tiers.is_empty() {
-        extensions.set_record(&change, RecordExtension { sold_out_tiers, ..RecordExtension::default() });
+        supplements.set_record(&change, RecordSupplement { sold_out_tiers, ..RecordSupplement::default() });
     }
-    cache.publish_with_extensions([change], &extensions);
+    cache.publish_with_supplements([change], &supplements);
 }
 
 fn filled_cache() -> CatalogCache {
@@ -150,7 +150,7 @@ fn compaction_changes_no_answer_across_edits_and_deletions() {
         assert_eq!(totals(&actual), totals(&expected));
         for number in 0..COUNT {
             let id = performance_id(number);
-            assert_eq!(actual.performance_extension(id), expected.performance_extension(id));
+            assert_eq!(actual.performance_supplement(id), expected.performance_supplement(id));
             let by_key = actual.id_by_external_key(OWNER, EntityKind::Performance, &number.to_string());
             assert_eq!(by_key, expected.performance(id).map(|known| known.id.0));
         }
@@ -163,7 +163,7 @@ fn block_is_decoded_only_while_it_is_read_and_is_freed_with_its_last_performance
     cache.compact(END_MS - 20 * WEEK_MS);
     assert_eq!(block_counts(&cache), (0, 0), "upcoming performances are not compressed");
     cache.compact(LATER_MS);
-    assert!(cache.read().extensions.is_empty());
+    assert!(cache.read().supplements.is_empty());
 
     store_event(&cache, 0);
     store_performance(&cache, COUNT, 0);
