@@ -31,6 +31,7 @@ use crate::pricing::{OrderLine, Pricing, PricingRefusal, SaleKind};
 use crate::refunds::rules::cancellations::resolve_ticket_indices;
 use crate::refusal::Refusal;
 use crate::store::rows::OfficeRows;
+use crate::waitlist::rules::entries::check_no_offers_pending;
 
 const CHANGED_REASON: &str = "The tickets could no longer be exchanged when the payment arrived.";
 const STRANDED_REASON: &str = "The add-on ended with the last ticket for its performance.";
@@ -381,7 +382,7 @@ impl LedgerEntry<'_> {
             return Err(ExchangeRefusal::TicketCount(source.tickets.len() as u32).into());
         }
         if party == Party::Buyer {
-            crate::waitlist::rules::entries::check_no_offers_pending(inventory, now_ms)?;
+            check_no_offers_pending(inventory, now_ms)?;
             steps.check_no_full_refund_gained(source, &offer.terms, now_ms)?;
             if source.gains_hidden_concession(&seats, &offer.terms) {
                 return Err(Refusal::UnknownPrice.into());

@@ -14,7 +14,9 @@ use crate::command::{Outcome, PricedSeat};
 use crate::ids::OrderId;
 use crate::legacy::quotes::full_refund_quote;
 use crate::money::currency::PostingAccount::{Fees, Gateway, Goodwill, Owed, Sales};
-use crate::orders::order::{GatewayRefundState, Order, OrderStatus, RefundId, RefundStatus, TicketStatus};
+use crate::orders::order::{
+    GatewayRefundState, Order, OrderStatus, REFUNDS_MAX, RefundId, RefundStatus, TicketStatus,
+};
 use crate::orders::rules::history::Cause;
 use crate::recovery::lost_payments::{GatewayRefund, PaymentRecovery, UNSENT_REFUND_MESSAGE};
 use crate::recovery::rules::lost_payments::{LOST_ORDER_REASON, LOST_REFUND_REASON};
@@ -86,7 +88,7 @@ impl LedgerEntry<'_> {
             if !(1..=order.total).contains(&refund.amount) {
                 return Err(Refusal::AmountMismatch);
             }
-            if order.refunds.len() >= 2 * crate::orders::order::REFUNDS_MAX {
+            if order.refunds.len() >= 2 * REFUNDS_MAX {
                 return Err(Refusal::HistoryFull);
             }
             let act = if refund.has_failed {

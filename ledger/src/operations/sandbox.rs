@@ -26,7 +26,7 @@ use crate::ids::{CardId, CustomerId, OrderId, PerformanceId, TicketId};
 use crate::imports::records::is_touched;
 use crate::money::Transaction;
 use crate::orders::order::Order;
-use crate::recovery::rollback::{Rollback, RollbackCause};
+use crate::recovery::rollback::{Rollback, RollbackCause, office_partitions};
 use crate::store::read::Reader;
 use crate::store::record;
 use crate::store::rows::{BranchOrder, OfficeRecord, at_go_live};
@@ -254,7 +254,7 @@ impl Reader<'_> {
     pub fn has_lost_history(&self) -> Result<bool, FatalError> {
         let Some(rows) = self.open_office_table()? else { return Ok(false) };
         let is_loss = |rollback: &Rollback| rollback.cause != RollbackCause::Takeover;
-        for partition in crate::recovery::rollback::office_partitions(rows)? {
+        for partition in office_partitions(rows)? {
             if self.rollbacks(partition)?.iter().any(is_loss) {
                 return Ok(true);
             }

@@ -20,6 +20,7 @@ use crate::orders::history::{Actor, AuditRemark};
 use crate::orders::purchase::PurchasePart;
 use crate::packages::SEAT_MOVE_GATEWAY;
 use crate::pricing::Pricing;
+use crate::recovery::rollback::sequence_start;
 
 /// The [gateway](PaymentChoice::gateway) of an online order that is paid by bank transfer.
 pub const BANK_TRANSFER_GATEWAY: &str = "bank_transfer";
@@ -249,7 +250,7 @@ impl Ticket {
 
     /// Gives the ticket a code that it never had, not even in lost history. `epoch` is the venue's rollback epoch.
     pub(crate) fn replace_code(&mut self, epoch: u64) {
-        let skipped = crate::recovery::rollback::sequence_start(epoch).saturating_sub(self.serial);
+        let skipped = sequence_start(epoch).saturating_sub(self.serial);
         self.skipped_serials += skipped;
         self.serial += skipped + 1;
     }

@@ -33,12 +33,13 @@ use serde::Deserialize;
 pub use subscribers::{ActiveSubscription, AddedDateStatus};
 pub(crate) use subscribers::{SeatMap, SubscribedSeats};
 
+use crate::checkout::basket::MAX_HOLDS;
 use crate::ids::{OrderId, OrganizationId, PackageId, PerformanceId};
 use crate::money::currency::Currency;
 use crate::refusal::Refusal;
 
 /// Maximum number of performances in a series, and in a buyer's choice.
-pub const MAX_FIXED_PACKAGE_DATES: usize = crate::checkout::basket::MAX_HOLDS;
+pub const MAX_FIXED_PACKAGE_DATES: usize = MAX_HOLDS;
 /// Maximum number of performances that a buyer can choose from.
 pub const MAX_CHOICE_DATES: usize = 200;
 /// Maximum number of prices per package.

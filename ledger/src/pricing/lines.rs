@@ -14,6 +14,7 @@ use super::sales_rules::{LineRefund, Tax};
 use crate::catalog::terms::PRICE_MAX;
 use crate::command::PricedSeat;
 use crate::ids::TICKETS_PER_ORDER_MAX;
+use crate::orders::order;
 use crate::orders::order::{Order, TicketStatus};
 
 /// Maximum sum of an order's list prices. It leaves room to add up many orders without overflow.
@@ -247,9 +248,7 @@ impl Order {
     pub fn live_lines(&self) -> impl Iterator<Item = &OrderLine> {
         let has_ticket = self.valid_tickets().next().is_some();
         let is_valid = |index| {
-            self.tickets
-                .get(index)
-                .is_some_and(|ticket: &crate::orders::order::Ticket| ticket.status == TicketStatus::Valid)
+            self.tickets.get(index).is_some_and(|ticket: &order::Ticket| ticket.status == TicketStatus::Valid)
         };
         self.lines().iter().filter(move |line| line.ticket().map_or(has_ticket, is_valid))
     }

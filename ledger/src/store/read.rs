@@ -31,7 +31,7 @@ use crate::store::tables::{
     IdKey, InventoryCounts, KillRecord, PairKey, PerformanceRecord, SEATS_PER_BLOCK, TableNames, id_key,
     order_key, split_pair,
 };
-use crate::store::{codec, command_log, record, tables};
+use crate::store::{codec, command_log, record, rows_read, tables};
 
 /// Number of outbox tasks read at a time to find the oldest one with a time.
 const TASK_BATCH_SIZE: usize = 100;
@@ -261,7 +261,7 @@ impl<'t> Reader<'t> {
             // Another venue's counter is only a fallback, because it may come from another group.
             for (skipped, row) in orders.range::<&IdKey>(&first..&end)?.enumerate() {
                 let order = OrderId(u128::from_be_bytes(*row?.0.value()));
-                crate::store::rows_read::count(1);
+                rows_read::count(1);
                 if order.partition() == number.venue || skipped == BOOKING_NUMBER_PROBE_ORDERS {
                     pivot = Some(order);
                     break;
@@ -276,7 +276,7 @@ impl<'t> Reader<'t> {
         let index = self.state.open_table(self.names.performance_orders())?;
         for row in index.iter()?.rev() {
             let order = OrderId(split_pair(row?.0.value()).1);
-            crate::store::rows_read::count(1);
+            rows_read::count(1);
             if BookingNumber::from(order) == number {
                 return Ok(Some(order));
             }

@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use crate::FatalError;
+use crate::store::rows_read::count;
 
 /// Length of the checksum in bytes.
 pub(crate) const CHECKSUM_BYTES: usize = 4;
@@ -120,7 +121,7 @@ pub(crate) fn append_checksum(bytes: &mut Vec<u8>) {
 
 /// Verifies and strips the checksum.
 pub(crate) fn verify_checksum(record: &[u8]) -> Result<&[u8], FatalError> {
-    crate::store::rows_read::count(1);
+    count(1);
     let (content, checksum) = record
         .split_last_chunk::<CHECKSUM_BYTES>()
         .ok_or_else(|| FatalError::damaged("it is shorter than a checksum"))?;

@@ -6,27 +6,25 @@ use axum::response::Response;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
 use marquee_http::waiting_room::passes::pass_from;
-use marquee_http::{App, routes};
-use marquee_ledger::command::{PricedSeat, Selection};
-use marquee_ledger::exchanges::Replacement;
-use marquee_ledger::{Currency, OrderId, PerformanceId, TicketId};
+use marquee_http::{App, api_handler, routes};
+use marquee_ledger::command::PricedSeat;
+use marquee_ledger::{OrderId, PerformanceId, TicketId};
 use marquee_services::RequestContext;
+use marquee_services::holds::use_cases;
 use marquee_services::holds::use_cases::ExchangeInput;
 use marquee_services::orders::access::ActingAs;
-use marquee_services::problem::{Problem, kinds};
+use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::Performance;
 use marquee_views::holds::body::HoldBody;
 use marquee_views::holds::selection::{SeatResolver, SeatSelectionBody};
-use marquee_views::references::MoneyBody;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::created::created_response;
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::BOOKING_EXCHANGES, routes!(start_exchange))
+    Routes::new(app).api_route(&routes::BOOKING_EXCHANGES, api_handler!(start_exchange))
 }
 
 /// Tickets to exchange, and their new seats.
@@ -85,7 +83,7 @@ async fn start_exchange(
     };
     let key = idempotency.key();
     let secret = guest_tokens::new_secret(&idempotency);
-    let (performance, held) = marquee_services::holds::use_cases::start_exchange(
+    let (performance, held) = use_cases::start_exchange(
         &context,
         key,
         secret,

@@ -11,6 +11,7 @@ use serde::ser::Error;
 use serde_json::{Value, json};
 use utoipa::OpenApi;
 
+use crate::catalog::event_request::describe_added_fields;
 use crate::constraints;
 use crate::docs::descriptions;
 
@@ -81,7 +82,7 @@ pub(crate) fn complete_document(document: &utoipa::openapi::OpenApi) -> Result<V
     // stored data may exceed them.
     let schemas = document["components"]["schemas"].clone();
     fix_flattened_schemas(&mut document, &schemas);
-    crate::catalog::event_request::describe_added_fields(&mut document);
+    describe_added_fields(&mut document);
     constraints::add_openapi_constraints(&mut document).map_err(serde_json::Error::custom)?;
     require_kind_of_new_events(&mut document);
     descriptions::add_to(&mut document);

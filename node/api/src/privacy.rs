@@ -2,20 +2,21 @@
 
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::privacy::erasure::ErasureObstacle;
 use marquee_ledger::{OrderId, TicketId, VenueId};
 use marquee_services::RequestContext;
+use marquee_services::privacy::use_cases;
+use marquee_services::privacy::use_cases::erase_guest_and_attendee;
 use marquee_services::problem::Problem;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::BOOKING_ERASURE, routes!(erase_booking))
-        .api_route(&routes::TICKET_ERASURE, routes!(erase_ticket))
-        .api_route(&routes::GUEST_ERASURES, routes!(erase_guest))
+        .api_route(&routes::BOOKING_ERASURE, api_handler!(erase_booking))
+        .api_route(&routes::TICKET_ERASURE, api_handler!(erase_ticket))
+        .api_route(&routes::GUEST_ERASURES, api_handler!(erase_guest))
 }
 
 /// The result of an erasure in one order.
@@ -97,7 +98,7 @@ async fn erase_booking(
     context: RequestContext,
     _harmless_twice: IdempotencyKey,
 ) -> Result<axum::Json<ErasureBody>, Problem> {
-    let report = marquee_services::privacy::use_cases::erase_booking(&context, id).await?;
+    let report = use_cases::erase_booking(&context, id).await?;
     Ok(axum::Json(ErasureBody {
         retained: Some(report.retained.names()),
         ..ErasureBody::new(id, report.obstacle)
@@ -140,12 +141,7 @@ async fn erase_guest(
     _harmless_twice: IdempotencyKey,
     Json(form): Json<GuestErasureForm>,
 ) -> Result<axum::Json<GuestErasureBody>, Problem> {
-    let report = marquee_services::privacy::use_cases::erase_guest_and_attendee(
-        &context,
-        &form.email,
-        &form.attendee_name,
-    )
-    .await?;
+    let report = erase_guest_and_attendee(&context, &form.email, &form.attendee_name).await?;
     let result = report.erasure;
     let unavailable_venues = report.unavailable_venues;
     let erased = result.erased.iter().map(|order| ErasureBody::new(*order, None));

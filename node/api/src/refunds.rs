@@ -6,7 +6,7 @@ use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
 use marquee_services::problem::Problem;
-use marquee_services::refunds::use_cases::{RefundInput, RefundScope};
+use marquee_services::refunds::use_cases::{RefundInput, RefundScope, refund};
 use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -52,6 +52,6 @@ pub(super) async fn cancel_purchase(
         reason: Some(body.reason),
         is_credit: body.as_credit,
     };
-    marquee_services::refunds::use_cases(&context, idempotency.key(), id, input).await?;
+    refund(&context, idempotency.key(), id, input).await?;
     order_response(&app, id, &context)
 }

@@ -11,20 +11,27 @@ use marquee_http::extract::IfNoneMatch;
 use marquee_http::responses::precompressed::CachedBody;
 use marquee_http::routing::Routes;
 use marquee_http::routing::documentation::Documentation;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::problem::Problem;
 use tokio::sync::OnceCell;
 
+use crate::accounting::{balances, items, journal, statements};
 use crate::accounts::{export, follows, lists, sessions};
-use crate::catalog::{events, halls, images, performances, repetitions, reviews, seating_plans, venues};
+use crate::catalog::{
+    capacity, events, halls, images, performances, publishing, repetitions, reviews, seating_plans, venues,
+};
+use crate::gift_cards::{cards, imports, products};
 use crate::holds::{kills, seats};
+use crate::imports::{schedule, subscribers};
 use crate::messaging::{announcements, notifications, preferences, scheduled};
 use crate::operations::nearest;
+use crate::organizations::audit_log;
 use crate::payments::gateway;
+use crate::pricing::{promo_codes, terms};
 use crate::reports::analytics;
 use crate::tickets::wallets;
-use crate::waitlist::notifications as waitlist;
+use crate::waiting_room::{queue, settings};
+use crate::waitlist::{notifications as waitlist, offers};
 use crate::webhooks::{endpoints, incoming};
 use crate::{accounts, box_office, docs, holds, openapi, operations, orders, search, support, tickets};
 
@@ -66,13 +73,13 @@ async fn serve_json(
 /// Merges the `router()` of every resource.
 fn api_routes(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::HEALTH, routes!(check_health))
+        .api_route(&routes::HEALTH, api_handler!(check_health))
         .merge(accounts::router(app))
         .merge(sessions::router(app))
         .merge(accounts::second_factor::router(app))
         .merge(incoming::router(app))
         .merge(events::router(app))
-        .merge(crate::catalog::publishing::router(app))
+        .merge(publishing::router(app))
         .merge(search::router(app))
         .merge(reviews::router(app))
         .merge(follows::router(app))
@@ -82,40 +89,40 @@ fn api_routes(app: &App) -> Routes {
         .merge(announcements::router(app))
         .merge(scheduled::router(app))
         .merge(waitlist::router(app))
-        .merge(crate::waitlist::offers::router(app))
-        .merge(crate::waiting_room::queue::router(app))
-        .merge(crate::waiting_room::settings::router(app))
+        .merge(offers::router(app))
+        .merge(queue::router(app))
+        .merge(settings::router(app))
         .merge(wallets::router(app))
         .merge(endpoints::router(app))
         .merge(crate::organizations::router(app))
-        .merge(crate::organizations::audit_log::router(app))
+        .merge(audit_log::router(app))
         .merge(export::router(app))
         .merge(support::router(app))
         .merge(venues::router(app))
         .merge(images::router(app))
         .merge(halls::router(app))
         .merge(seating_plans::router(app))
-        .merge(crate::imports::schedule::router(app))
+        .merge(schedule::router(app))
         .merge(performances::router(app))
         .merge(repetitions::router(app))
-        .merge(crate::pricing::terms::router(app))
+        .merge(terms::router(app))
         .merge(analytics::router(app))
-        .merge(crate::accounting::journal::router(app))
-        .merge(crate::accounting::balances::router(app))
-        .merge(crate::accounting::items::router(app))
-        .merge(crate::accounting::statements::router(app))
+        .merge(journal::router(app))
+        .merge(balances::router(app))
+        .merge(items::router(app))
+        .merge(statements::router(app))
         .merge(kills::router(app))
-        .merge(crate::catalog::capacity::router(app))
+        .merge(capacity::router(app))
         .merge(crate::packages::router(app))
         .merge(crate::imports::orders::router(app))
-        .merge(crate::gift_cards::cards::router(app))
-        .merge(crate::gift_cards::imports::router(app))
-        .merge(crate::imports::subscribers::router(app))
-        .merge(crate::pricing::promo_codes::router(app))
+        .merge(cards::router(app))
+        .merge(imports::router(app))
+        .merge(subscribers::router(app))
+        .merge(promo_codes::router(app))
         .merge(box_office::router(app))
         .merge(seats::router(app))
         .merge(holds::router(app))
-        .merge(crate::gift_cards::products::router(app))
+        .merge(products::router(app))
         .merge(orders::router(app))
         .merge(tickets::router(app))
         .merge(nearest::router(app))

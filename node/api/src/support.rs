@@ -5,35 +5,30 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Caller, Id, IdempotencyKey, Json, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{ConversationId, OrderId};
 use marquee_services::orders::search::keywords::Keywords;
 use marquee_services::problem::{Problem, kinds};
-use marquee_services::support::identity::RequesterIdentity;
 use marquee_services::support::open_count::OpenCountCache;
-use marquee_services::support::queries::{ConversationSearchQuery, ConversationThread};
+use marquee_services::support::queries::ConversationSearchQuery;
 use marquee_services::support::use_cases::{self, Side, SupportRequest};
 use marquee_services::{RequestContext, support as service};
-use marquee_state::support::{
-    Author, Conversation, ConversationStatus as Standing, QueueCursor, SupportMessage,
-};
+use marquee_state::support::{ConversationStatus as Standing, QueueCursor};
 use marquee_views::support::bodies::ConversationBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::SUPPORT, routes!(list_conversations))
-        .api_route(&routes::SUPPORT_POST, routes!(open_conversation))
-        .api_route(&routes::SUPPORT_WAITING, routes!(count_open_conversations))
-        .api_route(&routes::CONVERSATION, routes!(read_conversation))
-        .api_route(&routes::CONVERSATION_PATCH, routes!(update_conversation))
-        .api_route(&routes::CONVERSATION_MESSAGES, routes!(add_message))
+        .api_route(&routes::SUPPORT, api_handler!(list_conversations))
+        .api_route(&routes::SUPPORT_POST, api_handler!(open_conversation))
+        .api_route(&routes::SUPPORT_WAITING, api_handler!(count_open_conversations))
+        .api_route(&routes::CONVERSATION, api_handler!(read_conversation))
+        .api_route(&routes::CONVERSATION_PATCH, api_handler!(update_conversation))
+        .api_route(&routes::CONVERSATION_MESSAGES, api_handler!(add_message))
         .with_extension(OpenCountCache::default())
 }
 

@@ -38,6 +38,7 @@ use super::queries::{Query, RemoteQuery};
 use super::rpc::leader_client::{LeaderClient, RpcError};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
 use crate::box_office::assignments::Assignments;
+use crate::box_office::venue_secrets::VenueSecrets;
 use crate::load::LoadShedder;
 use crate::load::pacing::Pacer;
 use crate::load::sales_rush::RushDetector;
@@ -95,7 +96,7 @@ pub struct NodeContext {
     pub load: LoadShedder,
     /// The work that self-repair has postponed, while this node leads the directory.
     pub(crate) repair_waits: Mutex<Vec<Wait>>,
-    pub(crate) venue_secrets: crate::box_office::venue_secrets::VenueSecrets,
+    pub(crate) venue_secrets: VenueSecrets,
     homes: RwLock<BTreeMap<GroupId, Replica>>,
     assignments: RwLock<Arc<Assignments>>,
     price_rule: RwLock<Option<PriceValidator>>,
@@ -152,7 +153,7 @@ impl NodeContext {
             workers: Workers::default(),
             load: LoadShedder::default(),
             repair_waits: Mutex::default(),
-            venue_secrets: crate::box_office::venue_secrets::VenueSecrets::default(),
+            venue_secrets: VenueSecrets::default(),
             homes: RwLock::default(),
             assignments: RwLock::default(),
             price_rule: RwLock::default(),

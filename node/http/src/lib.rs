@@ -40,6 +40,7 @@ use holds::remote_seat_maps::RemoteSeatMapCache;
 use holds::seat_map_cache::SeatMapCache;
 use limits::rate_limits::RateLimiter;
 use listener::tls;
+use marquee_cluster::box_office::confinement::is_remote_box_office;
 use marquee_cluster::geo::GeoRouter;
 use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::opaque_arc::OpaqueArc;
@@ -230,12 +231,7 @@ impl App {
     pub fn is_remote_box_office(&self, group: GroupId) -> bool {
         let view = self.replica.context().views.current();
         let membership = self.net.as_ref().map(|net| &*net.belonging);
-        marquee_cluster::box_office::confinement::is_remote_box_office(
-            &view,
-            membership,
-            self.geo.local_node_id(),
-            group,
-        )
+        is_remote_box_office(&view, membership, self.geo.local_node_id(), group)
     }
 
     /// Returns whether `node` is a live peer. A peer that is only suspected of having failed counts as live.

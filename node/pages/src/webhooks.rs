@@ -28,7 +28,7 @@ const DELIVERIES_PER_PAGE: usize = 50;
 const HOUR_MS: u64 = 3_600_000;
 
 #[derive(Template)]
-#[template(path = "webhooks.rs/staff/webhooks.html")]
+#[template(path = "webhooks/webhooks.html")]
 struct EndpointListPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
@@ -40,7 +40,7 @@ struct EndpointListPage {
 }
 
 #[derive(Template)]
-#[template(path = "webhooks.rs/staff/webhook.html")]
+#[template(path = "webhooks/webhook.html")]
 struct EndpointPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,

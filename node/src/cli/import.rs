@@ -15,6 +15,7 @@ use marquee_formats::import::{
 use marquee_formats::jsonld::parse_terms;
 use marquee_ledger::plural::counted;
 use marquee_ledger::{AccountId, OrganizationId};
+use marquee_search::places::geonames;
 use marquee_server::node::Node;
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::imports::schedule::importer::{
@@ -126,7 +127,7 @@ pub(super) fn run(settings: Settings, wanted: &ImportArgs) -> Result<ExitCode, C
     for (name, guess) in std::mem::take(&mut input.guessed_encodings) {
         output::notice(&format!("{name} is not UTF-8; reading it as {guess} (override with --encoding)"));
     }
-    marquee_search::places::geonames::load(&settings.storage.data_dir)?;
+    geonames::load(&settings.storage.data_dir)?;
     // A catalog document is self-contained, so validate it before opening the node.
     let documents =
         input.check_documents(&settings.cluster.selling).map(map_validation_errors).transpose()?;

@@ -10,6 +10,7 @@ use marquee_cluster::membership::identity::ClusterMembership;
 use marquee_config::{
     ByteSize, Encryption, FailoverMode, GatewayKind, NodeNetwork, Settings, SettingsSource,
 };
+use marquee_http::listener::server::bind;
 use marquee_replication::{QuarantinedFile, StoreOptions, quarantine_corrupt_state};
 use marquee_server::node::{Node, is_replicated_elsewhere, store_options, with_replicated_settings};
 use marquee_server::shutdown::leave_service;
@@ -164,7 +165,7 @@ fn move_corrupt_state_aside(settings: &Settings, options: &StoreOptions) {
 
 pub(super) fn bind_http(settings: &Settings) -> Result<TcpListener, CliError> {
     let address = settings.http.listen.socket_addr();
-    marquee_http::listener::server::bind(address).map_err(|error| {
+    bind(address).map_err(|error| {
         CliError::new(format!("cannot listen on {address}: {error}; choose another http.listen"))
     })
 }

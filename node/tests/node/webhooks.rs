@@ -26,6 +26,7 @@ use tokio::task::JoinHandle;
 
 use crate::back_office::{expect_redirect, signed_in_browser};
 use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
 use crate::messaging::notifications::ReplicaFixture;
 use crate::web::pages::{Browser, body_text};
 
@@ -352,11 +353,7 @@ async fn organizers_manage_endpoints_through_pages() {
 }
 
 /// Polls a page until it contains `said`.
-async fn poll_page(
-    browser: &mut Browser<'_>,
-    path: &str,
-    said: &str,
-) -> crate::fixtures::test_node::TestResponse {
+async fn poll_page(browser: &mut Browser<'_>, path: &str, said: &str) -> TestResponse {
     let looks = async {
         loop {
             let page = browser.get(path).await;

@@ -24,7 +24,7 @@ use marquee_ledger::money::currency::PostingAccount;
 use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::pricing::LineRefund;
 use marquee_ledger::store::command_log;
-use marquee_ledger::store::read::Reader;
+use marquee_ledger::store::read::{AreaCounts, Reader};
 use marquee_ledger::{Change, HoldId, Order, OrderId, PerformanceId, command};
 use marquee_replication::{GroupId, LeaderView, NodeId};
 use marquee_state::machine::CommitListener;
@@ -587,12 +587,7 @@ impl AuditRecords {
         Ok(())
     }
 
-    fn check_area(
-        &self,
-        show: &PerformanceSpec,
-        area: Option<&marquee_ledger::store::read::AreaCounts>,
-        wrong: &mut Vec<String>,
-    ) {
+    fn check_area(&self, show: &PerformanceSpec, area: Option<&AreaCounts>, wrong: &mut Vec<String>) {
         let name = show.performance;
         let area = area.copied().unwrap_or_default();
         if area.free + area.held + area.booked != show.area {

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
+use crate::fleet::buyer;
 use crate::load::connection::Connection;
 use crate::load::customer::{AcquiredSeats, has_valid_tickets};
 use crate::load::request::Request;
@@ -176,7 +177,7 @@ impl Buyer {
             tokio::time::sleep(RETRY_DELAY).await;
             let seen = self.send_with_retries(&request, 200).await?;
             let order: Order<'_> = serde_json::from_slice(&seen).map_err(|error| error.to_string())?;
-            is_booked = crate::fleet::buyer::is_booked(&order)?;
+            is_booked = buyer::is_booked(&order)?;
         }
         Ok(())
     }

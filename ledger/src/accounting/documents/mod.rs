@@ -26,6 +26,7 @@ use crate::money::currency::Currency;
 use crate::orders::order::{Order, OrderStatus};
 use crate::pricing::{Percent, TaxTotal};
 use crate::privacy::erasure::ErasureObstacle;
+use crate::recovery::rollback::office_partitions;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 
@@ -421,7 +422,7 @@ impl Reader<'_> {
     /// Fails on a storage error or a corrupt record.
     pub fn venues_with_documents(&self) -> Result<Vec<u32>, FatalError> {
         let mut venues = Vec::new();
-        for venue in self.with_office_table(crate::recovery::rollback::office_partitions)? {
+        for venue in self.with_office_table(office_partitions)? {
             if self.read_office_record::<NumberSequence>(OfficeId::for_venue(venue).0, 0)?.is_some()
                 && self.migration_state(venue)?.is_selling()
             {

@@ -11,12 +11,12 @@ use crate::box_office::OfficeRefusal;
 use crate::catalog::capacity::counts_after_layout_change;
 use crate::catalog::compiled_layout;
 use crate::catalog::compiled_layout::CompiledLayout;
-use crate::catalog::layout::{Layout, SeatIndex};
+use crate::catalog::layout::{Layout, Row, SeatIndex};
 use crate::catalog::terms::{PerformanceStatus, Terms};
 use crate::change::{Change, OutboxTask, SeatStatus, SellerEvent};
 use crate::command::{Outcome, SeatOrArea};
 use crate::error::FatalError;
-use crate::holds::hold::Hold;
+use crate::holds::hold::{CustomerKey, Hold};
 use crate::holds::inventory::{Inventory, SeatOwner};
 use crate::ids::{HallId, HoldId, OrderId, PerformanceId};
 use crate::levels;
@@ -179,8 +179,8 @@ impl LedgerEntry<'_> {
         let first = block_key(performance, 0);
         let last = block_key(performance, u32::MAX);
         self.tables.seats.remove_range(&first, &last)?;
-        let first = customer_key(performance, crate::holds::hold::CustomerKey(0));
-        let last = customer_key(performance, crate::holds::hold::CustomerKey(u128::MAX));
+        let first = customer_key(performance, CustomerKey(0));
+        let last = customer_key(performance, CustomerKey(u128::MAX));
         self.tables.customers.remove_range(&first, &last)?;
         for id in kills {
             self.tables.kills.remove(&id_key(id))?;
@@ -434,7 +434,7 @@ fn check_append_only(what: &str, before: &[String], after: &[String]) -> Result<
 }
 
 pub(crate) fn seat_names(layout: &Layout) -> Vec<(&str, &str, &str)> {
-    let section = |row: &crate::catalog::layout::Row| layout.sections[usize::from(row.section)].as_str();
+    let section = |row: &Row| layout.sections[usize::from(row.section)].as_str();
     let rows = layout.rows.iter();
     rows.flat_map(|row| {
         row.seats.iter().map(move |seat| (section(row), row.label.as_str(), seat.label.as_str()))

@@ -18,6 +18,7 @@ use crate::pricing::{Pricing, SaleKind};
 use crate::refusal::Refusal;
 use crate::store::tables;
 use crate::waiting_room::RoomPass;
+use crate::waitlist::rules::entries::check_no_offers_pending;
 
 /// A validated hold request with its selected seats.
 pub(crate) struct ValidatedHold {
@@ -51,7 +52,7 @@ impl LedgerEntry<'_> {
         let with_code = if request.options.is_some() { self.select_with_code(request)? } else { None };
         let inventory = self.inventory(request.performance)?;
         let places = with_code.map_or_else(|| select_on_sale(inventory, limits, request, now_ms), Ok)?;
-        crate::waitlist::rules::entries::check_no_offers_pending(inventory, now_ms)?;
+        check_no_offers_pending(inventory, now_ms)?;
         let terms = &inventory.offer.terms;
         let mut granted = ValidatedHold {
             places,

@@ -180,7 +180,7 @@ impl LedgerEntry<'_> {
         let rows = &mut self.tables.offices;
         let office = OfficeId::for_venue(import.venue).0;
         rows.pack_records::<Transaction>(office, orders)?;
-        rows.pack_records::<money::LostPurchase>(office, orders)?;
+        rows.pack_records::<money::Purchase>(office, orders)?;
         rows.pack_records::<OrderSales>(office, orders)?;
         rows.pack_records::<OrderOrigin>(office, orders)?;
         rows.pack_records::<CampaignOrder>(office, orders)?;

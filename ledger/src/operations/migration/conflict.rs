@@ -4,6 +4,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::ids::OrderId;
+use crate::orders::order;
 use crate::orders::order::{Order, RefundStatus};
 
 /// An order that the venue's new owner does not have, or has only in an older version.
@@ -88,7 +89,7 @@ impl Order {
     /// they wait for the customer to collect them.
     #[must_use]
     pub fn has_pending_gateway_work(&self) -> bool {
-        let is_open = |refund: &crate::orders::order::Refund| refund.status == RefundStatus::Requested;
+        let is_open = |refund: &order::Refund| refund.status == RefundStatus::Requested;
         self.charge_task.is_some() || (!self.is_paid_without_gateway() && self.refunds.iter().any(is_open))
     }
 

@@ -35,6 +35,7 @@ use crate::command::RequestKey;
 use crate::error::FatalError;
 use crate::log_position::LogPosition;
 use crate::operations::migration::{Blob, StoredAnswer};
+use crate::store::record::encode_without_checksum;
 use crate::store::visitor::TableVisitor;
 
 /// Result of looking up an idempotency key.
@@ -320,10 +321,7 @@ pub fn answer_at(
 #[must_use]
 pub fn hash_command(command: &impl Serialize) -> u128 {
     let mut hash = [0; 16];
-    blake3::Hasher::new()
-        .update(&crate::store::record::encode_without_checksum(command))
-        .finalize_xof()
-        .fill(&mut hash);
+    blake3::Hasher::new().update(&encode_without_checksum(command)).finalize_xof().fill(&mut hash);
     u128::from_le_bytes(hash)
 }
 

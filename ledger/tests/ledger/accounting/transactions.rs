@@ -10,8 +10,8 @@ use marquee_ledger::money::quote::Payout;
 use marquee_ledger::money::{ChangeContext, Item, OrderAccount, PurchaseChange, PurchaseView, Tender, plan};
 use marquee_ledger::orders::eligibility::Prohibition;
 use marquee_ledger::orders::history::Actor;
-use marquee_ledger::orders::order::GatewayRefundState;
 use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, Refunded};
+use marquee_ledger::orders::order::{GatewayRefundState, RefundId};
 use marquee_ledger::payments::debts::{DebtAction, DebtSettlement};
 use marquee_ledger::pricing::{FeeScope, LineRefund};
 use marquee_ledger::refunds::command::RefundCommand;
@@ -248,7 +248,7 @@ fn pending_refund_that_fails_stays_owed_less_the_chargeback() {
         let mut booking = Booking::new(&tickets(2), 100);
         assert_eq!(booking.cancel(&[0], Seller), 5_000);
         booking.report(DisputeLost, chargeback);
-        let refund = marquee_ledger::orders::order::RefundId(0);
+        let refund = RefundId(0);
         let result = Err("disputed".to_owned());
         booking.apply(Command::SettleRefund { order: booking.id, refund, result }).unwrap();
         assert_eq!((booking.tickets_and_refunds(), booking.account().charged_back), (expected, 0));

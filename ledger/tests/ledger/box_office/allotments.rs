@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::allotment::{AllotmentCommand, BranchRequest, CounterSale, SalesLogEntry};
+use marquee_ledger::box_office::payments::PaymentTotals;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::operations::migration::{ConflictVerdict, MigrationAction, OrderImport};
 
@@ -414,6 +415,6 @@ fn void_of_a_partly_returned_sale_reverses_each_tender_once() {
         ",
     );
     let order = house.venue.read(|ledger| ledger.order(house.orders[0])).unwrap().unwrap();
-    let held: marquee_ledger::box_office::payments::PaymentTotals = order.till_payments().iter().collect();
+    let held: PaymentTotals = order.till_payments().iter().collect();
     assert_eq!([held.card, held.cash, held.rounding], [0; 3]);
 }

@@ -4,7 +4,7 @@ use marquee_ledger::command::CancellingParty;
 use marquee_ledger::exchanges::ExchangeRequest;
 use marquee_ledger::orders::eligibility::Prohibition;
 use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, Refunded};
-use marquee_ledger::orders::order::Order;
+use marquee_ledger::orders::order::{Order, RefundId};
 use marquee_ledger::privacy::erasure::Erasure;
 use marquee_ledger::{Command, OrderId};
 
@@ -164,7 +164,7 @@ fn refund_that_fails_during_a_chargeback_is_owed_again_when_the_bank_reverses_it
         amount: 2_000,
         act,
     };
-    let refund = marquee_ledger::orders::order::RefundId(0);
+    let refund = RefundId(0);
     let result = Err("declined".to_owned());
     for command in [
         dispute("first", DisputeLost),

@@ -10,6 +10,7 @@ use marquee_ledger::box_office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::door::{Denial, DoorCommand, Scan};
 use marquee_ledger::money::{PaymentReversal, TillSettlement};
+use marquee_ledger::orders::order::RefundId;
 use marquee_ledger::payments::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::pricing::{Donation, FeeScope, Percent, Tax, TaxRounding};
 use marquee_ledger::recovery::rollback::RollbackCause;
@@ -505,7 +506,7 @@ fn a_till_pays_a_failed_card_refund_once_unless_the_gateway_may_have_paid_it() {
         let payout = TillSettlement::new(till, order, -1_000, CASH, "Kim".to_owned(), ClerkPermissions::ALL);
         let payout = Command::SettleAtTill(Box::new(payout));
         assert!(theater.0.submit(None, &payout).is_err(), "the refund is still pending");
-        let refund = marquee_ledger::orders::order::RefundId(0);
+        let refund = RefundId(0);
         theater.apply(Command::SettleRefund { order, refund, result: Err(message.to_owned()) }).unwrap();
         for is_accepted in [is_payable, false] {
             assert_eq!(theater.0.submit(None, &payout).is_ok(), is_accepted);

@@ -33,6 +33,7 @@ use marquee_ledger::{
     levels,
 };
 
+use crate::accounting::documents::document_request;
 use crate::checkout::baskets::basket;
 use crate::checkout::phone_orders::{link_command, reserve_command};
 use crate::exchanges::prices::fee;
@@ -515,7 +516,7 @@ fn an_invoice_for_cards_needs_no_tax_exemption_from_level_21() {
         let hold = shop.hold_card(5_000);
         let order = shop.order_holds(&[hold], &[]).unwrap();
         shop.capture(order, 5_000);
-        let mut document = crate::accounting::documents::document_request(1, order, "Acme, 1 Main St");
+        let mut document = document_request(1, order, "Acme, 1 Main St");
         document.tickets.truncate(1);
         document.heading.street_address = "Mill Lane 4".to_owned();
         document.heading.tax_number = "DE1".to_owned();

@@ -53,7 +53,7 @@ pub(super) struct World {
     /// Rollbacks leave them in place.
     pub(super) quotes: BTreeMap<OrderId, Quote>,
     pub(super) is_cancelled: bool,
-    pub(super) purchases: Vec<LostPurchase>,
+    pub(super) purchases: Vec<Purchase>,
     pub(super) gateway: Vec<GatewayItem>,
     /// The data that the gateway stores with each payment.
     pub(super) charges: BTreeMap<OrderId, lost_payments::LostPurchase>,
@@ -88,7 +88,7 @@ pub(super) struct World {
 
 /// A purchase as the buyer and the seller experienced it. Amounts are in minor units.
 #[derive(Clone)]
-pub(super) struct LostPurchase {
+pub(super) struct Purchase {
     pub(super) id: OrderId,
     pub(super) method: Method,
     pub(super) seats: Vec<SeatIndex>,
@@ -192,7 +192,7 @@ impl Method {
     }
 }
 
-impl LostPurchase {
+impl Purchase {
     pub(super) fn new(id: OrderId, method: Method, seats: Vec<SeatIndex>, placed_at_ms: u64) -> Self {
         Self {
             id,
@@ -470,7 +470,7 @@ impl World {
         self.check_unique(Identifier::BookingNumber(BookingNumber::from(id).to_string()));
         let key = ((!self.counters.is_branch_order(id)).then(|| locate(&seats).0), seats[0] % SEAT_COUNT);
         self.quotes.entry(id).or_insert_with(|| self.shop.quotes[&key].1.clone());
-        let mut purchase = LostPurchase::new(id, method, seats, self.ledger.now_ms);
+        let mut purchase = Purchase::new(id, method, seats, self.ledger.now_ms);
         if self.counters.is_branch_order(id) {
             purchase.lines = self.branch_lines(id);
         } else if let Some(order) = self.ledger.read(|reader| reader.order(id)).unwrap() {
@@ -499,16 +499,15 @@ impl World {
         (!items.is_empty()).then(|| items.swap_remove(self.rng.usize(..items.len())))
     }
 
-    pub(super) fn pick_purchase(&mut self, fits: impl Fn(&LostPurchase) -> bool) -> Option<usize> {
+    pub(super) fn pick_purchase(&mut self, fits: impl Fn(&Purchase) -> bool) -> Option<usize> {
         self.pick((0..self.purchases.len()).filter(|index| fits(&self.purchases[*index])).collect())
     }
 
     /// Picks one or two seats that appear to be for sale at the venue or at the branch, in ascending order.
     pub(super) fn pick_seats(&mut self, is_branch: bool) -> Option<Vec<SeatIndex>> {
         let is_free = |seat: &SeatIndex| {
-            let is_sold = |purchase: &LostPurchase| {
-                purchase.valid_tickets().any(|ticket| purchase.seats[ticket] == *seat)
-            };
+            let is_sold =
+                |purchase: &Purchase| purchase.valid_tickets().any(|ticket| purchase.seats[ticket] == *seat);
             match is_branch {
                 true => self.counters.unsold_at_branch.contains(seat),
                 false => {

@@ -2,7 +2,7 @@
 
 use marquee_ledger::audit::{audit_arriving_venue, find_ownership_conflicts};
 use marquee_ledger::operations::migration::{
-    Cutover, DestinationProgress, MigrationAction, MigrationPhase as At, MigrationState, MigrationStep,
+    Blob, Cutover, DestinationProgress, MigrationAction, MigrationPhase as At, MigrationState, MigrationStep,
     RowBatch, RowUpdate, check_untrusted_batch,
 };
 use marquee_ledger::{Command, FatalError, Outcome, Refusal};
@@ -51,10 +51,7 @@ impl TestCoordinator {
             let mut rows = Vec::new();
             if through == 0 {
                 let all = reader.each_row::<FatalError>(VENUE, |name, value| {
-                    rows.push(RowUpdate {
-                        name,
-                        value: Some(marquee_ledger::operations::migration::Blob(value)),
-                    });
+                    rows.push(RowUpdate { name, value: Some(Blob(value)) });
                     Ok(())
                 });
                 all.unwrap();

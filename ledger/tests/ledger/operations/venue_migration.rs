@@ -1,6 +1,7 @@
 //! Venue migration, including retries, aborts and corrupt or missing data.
 
 use marquee_ledger::audit::find_ownership_conflicts;
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::change::Change;
 use marquee_ledger::operations::migration::{MigrationAction, MigrationPhase as At, RowBatch, RowUpdate};
 use marquee_ledger::{Command, HallId, Outcome, PerformanceId, Refusal, Request, RequestKey};
@@ -239,7 +240,7 @@ fn migration_does_not_affect_other_venues() {
     let other = PerformanceId::from_parts(2, VENUE + 1, 2);
     let layout = fixture::parse_layout("....");
     to.apply_command(Command::DefineLayout { hall: other_hall, version: 1, layout }).unwrap();
-    let terms = marquee_ledger::catalog::terms::Terms { hall: other_hall, ..fixture::default_terms() };
+    let terms = Terms { hall: other_hall, ..fixture::default_terms() };
     to.apply_command(Command::OpenPerformance { performance: other, terms }).unwrap();
     let wish = |seat| {
         let hold = fixture::hold_seats("zoe", &[seat]);

@@ -1,5 +1,6 @@
 //! Every order can be looked up by its booking number.
 
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::{BookingNumber, Command, OrderId, Outcome, PerformanceId};
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
@@ -14,7 +15,7 @@ fn orders_are_found_by_number_across_performances() {
     for (performance, starts_at_ms) in
         [(PERFORMANCE, fixture::SHOW_START_MS), (other, fixture::SHOW_START_MS + 86_400_000)]
     {
-        let terms = marquee_ledger::catalog::terms::Terms { starts_at_ms, ..fixture::default_terms() };
+        let terms = Terms { starts_at_ms, ..fixture::default_terms() };
         stage.apply_command(Command::OpenPerformance { performance, terms }).unwrap();
     }
     for seat in 0..40 {

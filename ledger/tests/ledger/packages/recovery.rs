@@ -10,7 +10,7 @@ use marquee_ledger::{Command, OrderId, levels};
 use super::added_dates::ADDED;
 use super::remaining_dates::subscription;
 use super::{DEADLINE_MS, NEXT, SERIES, renewal_request, request};
-use crate::checkout::baskets::Shop;
+use crate::checkout::baskets::{Shop, basket};
 use crate::fixture::{self, VENUE};
 use crate::recovery::two_histories::{Fork, PATHS, Path};
 
@@ -42,7 +42,7 @@ fn a_renewal_takes_its_own_kept_seats_unless_it_is_being_paid_again() {
             if attempt != "none" {
                 let holds = current.hold_set(NEXT, renewal_request(&renewal, &[0, 1])).unwrap();
                 if attempt == "ordered" {
-                    current.place(crate::checkout::baskets::basket(&holds)).unwrap();
+                    current.place(basket(&holds)).unwrap();
                 }
             }
 

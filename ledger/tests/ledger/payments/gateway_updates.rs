@@ -1,7 +1,7 @@
 //! Gateway-initiated refunds and disputes are recorded exactly once, even if events are duplicated, late or
 //! reordered.
 
-use marquee_ledger::orders::order::{GatewayRefundState, Order, OrderStatus};
+use marquee_ledger::orders::order::{GatewayRefundState, Order, OrderStatus, RefundId};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
 use marquee_ledger::{Command, OrderId, Outcome, Refusal};
 
@@ -78,7 +78,7 @@ fn gateway_refund_racing_with_a_local_refund_keeps_the_order_balanced() {
     let all = Command::RefundOrder { order, amount: None, reason: "sorry".to_owned(), by: None };
     stage.apply_command(all).unwrap();
     record_gateway_update(&mut stage, order, "re_1", 2_000, GatewayRefundState::Refunded).unwrap();
-    let refund = marquee_ledger::orders::order::RefundId(0);
+    let refund = RefundId(0);
     let result = Err("nothing is left".to_owned());
     stage.apply_command(Command::SettleRefund { order, refund, result }).unwrap();
     stage.audit();

@@ -1,6 +1,7 @@
 //! The audit detects both corrupt records and edited records that have a valid checksum.
 
 use marquee_ledger::audit::{IncrementalCheck, Report, audit};
+use marquee_ledger::catalog::terms::Terms;
 use marquee_ledger::command::{CancellingParty, SeatOrArea};
 use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::reports::sales_totals::UtcOffsets;
@@ -25,7 +26,7 @@ fn ledger_with_sales() -> TestLedger {
     let mut stage = TestLedger::new();
     let layout = fixture::parse_layout("........ area:5");
     stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
-    let terms = marquee_ledger::catalog::terms::Terms { ticket_limit: 9, ..fixture::default_terms() };
+    let terms = Terms { ticket_limit: 9, ..fixture::default_terms() };
     stage.apply_command(Command::OpenPerformance { performance: PERFORMANCE, terms }).unwrap();
     let seats = vec![7];
     let reason = "broken".to_owned();

@@ -2,8 +2,7 @@
 
 use marquee_http::extract::{Access, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{Currency, OrganizationId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::accounting::balances::{BalanceDay, BalanceReport};
@@ -14,8 +13,8 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ACCOUNTING_BALANCES, routes!(read_accounting_balances))
-        .api_route(&routes::SELLER_BALANCES, routes!(read_seller_balances))
+        .api_route(&routes::ACCOUNTING_BALANCES, api_handler!(read_accounting_balances))
+        .api_route(&routes::SELLER_BALANCES, api_handler!(read_seller_balances))
 }
 
 /// The balances at the end of a day or a closed period. Amounts are in minor units, such as cents.

@@ -3,8 +3,7 @@
 use axum::response::{IntoResponse, Response};
 use marquee_http::extract::{Access, Json, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::RequestContext;
 use marquee_services::accounting::daily_summary::{DailySummary, FileChoice};
 use marquee_services::organizations::account_mapping::{AccountMappingForm, read_mapping, save_mapping};
@@ -18,10 +17,10 @@ use crate::organizations::OrganizationRequest;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ACCOUNT_MAPPING, routes!(read_account_mapping))
-        .api_route(&routes::ACCOUNT_MAPPING_PUT, routes!(set_account_mapping))
-        .api_route(&routes::DAILY_SUMMARY, routes!(list_daily_summary_files))
-        .api_route(&routes::DAILY_SUMMARY_CSV, routes!(export_daily_summary))
+        .api_route(&routes::ACCOUNT_MAPPING, api_handler!(read_account_mapping))
+        .api_route(&routes::ACCOUNT_MAPPING_PUT, api_handler!(set_account_mapping))
+        .api_route(&routes::DAILY_SUMMARY, api_handler!(list_daily_summary_files))
+        .api_route(&routes::DAILY_SUMMARY_CSV, api_handler!(export_daily_summary))
 }
 
 /// The files that an accounting program imports for a period.

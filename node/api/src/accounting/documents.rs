@@ -3,38 +3,29 @@
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_compile_once::compile_once;
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
-use marquee_ledger::accounting::documents::{
-    Document, DocumentDetails, DocumentNumber, MissingContent, TaxDescription,
-};
+use marquee_http::{App, api_handler, routes};
+use marquee_ledger::accounting::documents::{Document, DocumentNumber, MissingContent};
 use marquee_ledger::{BookingNumber, OrderId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::accounting::document_use_cases;
-use marquee_services::orders::permissions::CallerCredentials;
-use marquee_services::problem::{Problem, kinds};
-use marquee_views::accounting::document_pdf::{document_response, render_joined};
+use marquee_services::problem::Problem;
 use marquee_views::accounting::documents::{
     BillingDocumentBody, document_pdf_response, purchase_documents_response, render_document,
 };
-use marquee_views::references::MoneyBody;
-use marquee_views::tickets::pdf::named_pdf_response;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::BOOKING_DOCUMENTS, routes!(list_booking_documents))
-        .api_route(&routes::BOOKING_DOCUMENTS_POST, routes!(issue_document))
-        .api_route(&routes::BOOKING_DOCUMENT_PDF, routes!(download_document))
-        .api_route(&routes::BOOKING_DOCUMENTS_PDF, routes!(download_purchase_documents))
-        .api_route(&routes::VENUE_DOCUMENTS, routes!(list_venue_documents))
-        .api_route(&routes::VENUE_WAITING_INVOICES, routes!(list_waiting_invoices))
-        .api_route(&routes::VENUE_WAITING_INVOICES_POST, routes!(issue_waiting_invoices))
+        .api_route(&routes::BOOKING_DOCUMENTS, api_handler!(list_booking_documents))
+        .api_route(&routes::BOOKING_DOCUMENTS_POST, api_handler!(issue_document))
+        .api_route(&routes::BOOKING_DOCUMENT_PDF, api_handler!(download_document))
+        .api_route(&routes::BOOKING_DOCUMENTS_PDF, api_handler!(download_purchase_documents))
+        .api_route(&routes::VENUE_DOCUMENTS, api_handler!(list_venue_documents))
+        .api_route(&routes::VENUE_WAITING_INVOICES, api_handler!(list_waiting_invoices))
+        .api_route(&routes::VENUE_WAITING_INVOICES_POST, api_handler!(issue_waiting_invoices))
 }
 
 /// A request for a receipt or invoice.

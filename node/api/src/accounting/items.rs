@@ -3,8 +3,7 @@
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Access, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::money::TransactionCause;
 use marquee_ledger::{BookingNumber, Currency, EventId, OrderId, VenueId};
 use marquee_services::RequestContext;
@@ -19,8 +18,8 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ACCOUNTING_DONATIONS, routes!(list_donations))
-        .api_route(&routes::ACCOUNTING_TICKET_REVENUE, routes!(read_ticket_revenue))
+        .api_route(&routes::ACCOUNTING_DONATIONS, api_handler!(list_donations))
+        .api_route(&routes::ACCOUNTING_TICKET_REVENUE, api_handler!(read_ticket_revenue))
 }
 
 /// A donation, or a change to one. Amounts are in minor units, such as cents.

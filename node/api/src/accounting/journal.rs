@@ -6,8 +6,7 @@ use marquee_http::extract::{
     Access, Id, IdempotencyKey, Json, PagedList, Pagination, Query, selected_organization,
 };
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::accounting::{AccountingPeriod, Method};
 use marquee_ledger::{AccountId, BookingNumber, Currency, OrderId, OrganizationId, VenueId};
 use marquee_services::RequestContext;
@@ -31,10 +30,10 @@ const DIFFERENCES_MAX: usize = 1_000;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ACCOUNTING_JOURNAL, routes!(list_journal_entries))
-        .api_route(&routes::ACCOUNTING_SETTLEMENT, routes!(read_settlement_report))
-        .api_route(&routes::ACCOUNTING_PERIODS, routes!(list_accounting_periods))
-        .api_route(&routes::VENUE_PERIODS_POST, routes!(close_accounting_period))
+        .api_route(&routes::ACCOUNTING_JOURNAL, api_handler!(list_journal_entries))
+        .api_route(&routes::ACCOUNTING_SETTLEMENT, api_handler!(read_settlement_report))
+        .api_route(&routes::ACCOUNTING_PERIODS, api_handler!(list_accounting_periods))
+        .api_route(&routes::VENUE_PERIODS_POST, api_handler!(close_accounting_period))
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

@@ -3,8 +3,7 @@
 use axum::http::StatusCode;
 use marquee_http::extract::{Access, IdempotencyKey, Json, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::Currency;
 use marquee_services::RequestContext;
 use marquee_services::accounting::statements;
@@ -17,9 +16,9 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::STATEMENT_ENTRIES, routes!(list_statement_entries))
-        .api_route(&routes::STATEMENT_ENTRIES_POST, routes!(record_statement_entry))
-        .api_route(&routes::STATEMENT_REVERSALS_POST, routes!(reverse_statement_entry))
+        .api_route(&routes::STATEMENT_ENTRIES, api_handler!(list_statement_entries))
+        .api_route(&routes::STATEMENT_ENTRIES_POST, api_handler!(record_statement_entry))
+        .api_route(&routes::STATEMENT_REVERSALS_POST, api_handler!(reverse_statement_entry))
 }
 
 /// The amounts that were recorded under one reference.

@@ -3,30 +3,25 @@
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Caller, Id, IdempotencyKey, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::EventId;
 use marquee_services::RequestContext;
 use marquee_services::accounts::interests::{self, parse_follow_target};
 use marquee_services::problem::Problem;
-use marquee_state::accounts::{Follow, FollowTarget};
-use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::accounts::FollowTarget;
 use marquee_views::accounts::bodies::FollowBody;
-use serde::Serialize;
-use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::FOLLOWS, routes!(list_follows))
-        .api_route(&routes::FOLLOW_PUT, routes!(follow))
-        .api_route(&routes::FOLLOW_DELETE, routes!(unfollow))
-        .api_route(&routes::EVENT_NOTIFY, routes!(subscribe_to_event))
-        .api_route(&routes::EVENT_NOTIFY_DELETE, routes!(unsubscribe_from_event))
-        .api_route(&routes::MOVIE_NOTIFY, routes!(subscribe_to_movie))
-        .api_route(&routes::MOVIE_NOTIFY_DELETE, routes!(unsubscribe_from_movie))
+        .api_route(&routes::FOLLOWS, api_handler!(list_follows))
+        .api_route(&routes::FOLLOW_PUT, api_handler!(follow))
+        .api_route(&routes::FOLLOW_DELETE, api_handler!(unfollow))
+        .api_route(&routes::EVENT_NOTIFY, api_handler!(subscribe_to_event))
+        .api_route(&routes::EVENT_NOTIFY_DELETE, api_handler!(unsubscribe_from_event))
+        .api_route(&routes::MOVIE_NOTIFY, api_handler!(subscribe_to_movie))
+        .api_route(&routes::MOVIE_NOTIFY_DELETE, api_handler!(unsubscribe_from_movie))
 }
 
 /// List your follows

@@ -4,31 +4,24 @@
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
-use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Caller, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
-use marquee_ledger::command::Secret;
-use marquee_ledger::{AccountId, EventId};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::RequestContext;
 use marquee_services::accounts::interests;
-use marquee_services::problem::{Problem, kinds};
-use marquee_state::accounts::event_lists::{EventList, ListEdit};
-use marquee_state::keys::random_bytes;
+use marquee_services::problem::Problem;
+use marquee_state::accounts::event_lists::ListEdit;
 use marquee_views::accounts::bodies::EventListBody;
 use marquee_views::accounts::event_lists::{new_share_edit, parse_event_id};
-use serde::Serialize;
-use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::LISTS, routes!(read_my_lists))
-        .api_route(&routes::LIST_DELETE, routes!(delete_list))
-        .api_route(&routes::LIST_ADD, routes!(add_to_list))
-        .api_route(&routes::LIST_REMOVE, routes!(remove_from_list))
-        .api_route(&routes::LIST_SHARE, routes!(share_list))
-        .api_route(&routes::LIST_UNSHARE, routes!(unshare_list))
+        .api_route(&routes::LISTS, api_handler!(read_my_lists))
+        .api_route(&routes::LIST_DELETE, api_handler!(delete_list))
+        .api_route(&routes::LIST_ADD, api_handler!(add_to_list))
+        .api_route(&routes::LIST_REMOVE, api_handler!(remove_from_list))
+        .api_route(&routes::LIST_SHARE, api_handler!(share_list))
+        .api_route(&routes::LIST_UNSHARE, api_handler!(unshare_list))
 }
 
 /// Get your watchlist and other lists

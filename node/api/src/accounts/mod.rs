@@ -12,14 +12,12 @@ use axum::extract::{FromRequestParts, Path, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{
     Caller, ClientIp, ETag, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query, RawBody,
     VerifiedClaims, parse_json,
 };
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::AccountId;
 use marquee_services::RequestContext;
 use marquee_services::accounts::{AccountPatch, NewAccount, authentication, use_cases};
@@ -27,19 +25,19 @@ use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::{Account, EmailAddress, Password, Role};
 use marquee_texts::Locale;
 use marquee_views::accounts::bodies::{AccountBody, RoleName, account_body, deserialize_password};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer};
 use utoipa::ToSchema;
 use zeroize::Zeroizing;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ACCOUNTS, routes!(sign_up))
-        .api_route(&routes::ACCOUNT_SEARCH, routes!(find_accounts))
-        .api_route(&routes::ACCOUNT, routes!(read_account))
-        .api_route(&routes::ACCOUNT_PATCH, routes!(update_account))
-        .api_route(&routes::ACCOUNT_DELETE, routes!(delete_account))
-        .api_route(&routes::ACCOUNT_ROLES, routes!(set_roles))
-        .api_route(&routes::ACCOUNT_SIGN_OUT, routes!(sign_out_account))
+        .api_route(&routes::ACCOUNTS, api_handler!(sign_up))
+        .api_route(&routes::ACCOUNT_SEARCH, api_handler!(find_accounts))
+        .api_route(&routes::ACCOUNT, api_handler!(read_account))
+        .api_route(&routes::ACCOUNT_PATCH, api_handler!(update_account))
+        .api_route(&routes::ACCOUNT_DELETE, api_handler!(delete_account))
+        .api_route(&routes::ACCOUNT_ROLES, api_handler!(set_roles))
+        .api_route(&routes::ACCOUNT_SIGN_OUT, api_handler!(sign_out_account))
 }
 
 /// Details of a new account.

@@ -1,19 +1,16 @@
 //! Routes for two-factor authentication, and the confirmation of sensitive changes.
 
 use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_http::extract::{Caller, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::RequestContext;
 use marquee_services::accounts::second_factor::Status;
 use marquee_services::accounts::use_cases;
-use marquee_services::organizations::branding::Branding;
 use marquee_services::problem::Problem;
-use marquee_state::accounts::second_factor::{SecondFactorNotice, TotpSecret};
-use marquee_state::accounts::{EmailAddress, Password};
+use marquee_state::accounts::Password;
 use marquee_views::accounts::bodies::deserialize_password;
 use marquee_views::accounts::second_factor::enrollment_url;
 use serde::{Deserialize, Serialize};
@@ -23,12 +20,12 @@ use super::TargetAccount;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::TWO_FACTOR, routes!(read_two_factor))
-        .api_route(&routes::TWO_FACTOR_KEY, routes!(read_enrollment_key))
-        .api_route(&routes::TWO_FACTOR_POST, routes!(enable_two_factor))
-        .api_route(&routes::TWO_FACTOR_DELETE, routes!(disable_two_factor))
-        .api_route(&routes::RECOVERY_CODES, routes!(replace_recovery_codes))
-        .api_route(&routes::TWO_FACTOR_RESET, routes!(reset_two_factor))
+        .api_route(&routes::TWO_FACTOR, api_handler!(read_two_factor))
+        .api_route(&routes::TWO_FACTOR_KEY, api_handler!(read_enrollment_key))
+        .api_route(&routes::TWO_FACTOR_POST, api_handler!(enable_two_factor))
+        .api_route(&routes::TWO_FACTOR_DELETE, api_handler!(disable_two_factor))
+        .api_route(&routes::RECOVERY_CODES, api_handler!(replace_recovery_codes))
+        .api_route(&routes::TWO_FACTOR_RESET, api_handler!(reset_two_factor))
 }
 
 /// The state of your two-factor authentication.

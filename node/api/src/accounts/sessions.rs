@@ -8,13 +8,12 @@ use marquee_http::credentials::cookies;
 use marquee_http::extract::headers::user_agent;
 use marquee_http::extract::{Caller, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::accounts::sign_in::SessionRequest;
 use marquee_services::accounts::{Error, SessionTokens, authentication};
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::second_factor::OneTimeCode;
-use marquee_state::accounts::{Claims, Password, RefreshToken, Session, SessionId, UserAgent};
+use marquee_state::accounts::{Password, RefreshToken, SessionId};
 use marquee_views::accounts::bodies::{SessionInfoBody, deserialize_password};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -23,12 +22,12 @@ use crate::accounts::GuestContext;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::SESSIONS, routes!(list_sessions))
-        .api_route(&routes::SESSIONS_POST, routes!(sign_in))
-        .api_route(&routes::SESSIONS_DELETE, routes!(sign_out_everywhere))
-        .api_route(&routes::SESSION_REFRESH, routes!(refresh_session))
-        .api_route(&routes::SESSION_CURRENT, routes!(sign_out))
-        .api_route(&routes::SESSION, routes!(end_session))
+        .api_route(&routes::SESSIONS, api_handler!(list_sessions))
+        .api_route(&routes::SESSIONS_POST, api_handler!(sign_in))
+        .api_route(&routes::SESSIONS_DELETE, api_handler!(sign_out_everywhere))
+        .api_route(&routes::SESSION_REFRESH, api_handler!(refresh_session))
+        .api_route(&routes::SESSION_CURRENT, api_handler!(sign_out))
+        .api_route(&routes::SESSION, api_handler!(end_session))
 }
 
 /// Sign-in credentials.

@@ -4,8 +4,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::box_office::allotment::{
     AllotmentSeats, AllotmentStatus, AutoAllotmentRule, Branch, SeatShare,
 };
@@ -29,11 +28,11 @@ const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::BRANCHES, routes!(list_branches))
-        .api_route(&routes::BRANCHES_POST, routes!(upsert_branch))
-        .api_route(&routes::ALLOTMENTS, routes!(list_allotments))
-        .api_route(&routes::ALLOTMENTS_POST, routes!(allot_seats))
-        .api_route(&routes::ALLOTMENT_RECALL, routes!(recall_allotment))
+        .api_route(&routes::BRANCHES, api_handler!(list_branches))
+        .api_route(&routes::BRANCHES_POST, api_handler!(upsert_branch))
+        .api_route(&routes::ALLOTMENTS, api_handler!(list_allotments))
+        .api_route(&routes::ALLOTMENTS_POST, api_handler!(allot_seats))
+        .api_route(&routes::ALLOTMENT_RECALL, api_handler!(recall_allotment))
 }
 
 /// A counter or reseller that sells seats allotted to it.

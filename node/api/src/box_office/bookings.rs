@@ -9,8 +9,7 @@ use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::box_office::till::{DoorNote, Reservation};
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::money::quote::Payout;
@@ -51,10 +50,10 @@ use crate::door::sync::parse_performance_ids;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::OFFICE_BOOKINGS, routes!(search_bookings))
-        .api_route(&routes::BOOKING_NOTE_PUT, routes!(set_door_note))
-        .api_route(&routes::RESERVATIONS_POST, routes!(create_reservation))
-        .api_route(&routes::RESERVATION_DELETE, routes!(release_reservation))
+        .api_route(&routes::OFFICE_BOOKINGS, api_handler!(search_bookings))
+        .api_route(&routes::BOOKING_NOTE_PUT, api_handler!(set_door_note))
+        .api_route(&routes::RESERVATIONS_POST, api_handler!(create_reservation))
+        .api_route(&routes::RESERVATION_DELETE, api_handler!(release_reservation))
 }
 
 /// A booking as shown to box office staff.

@@ -5,8 +5,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{AllotmentId, OrderId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::allotments;
@@ -22,10 +21,10 @@ use super::tills::SaleForm;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::BRANCH_STOCK, routes!(list_stock))
-        .api_route(&routes::BRANCH_RELINQUISHMENTS, routes!(return_allotment))
-        .api_route(&routes::BRANCH_SALES, routes!(sell_as_reseller))
-        .api_route(&routes::BRANCH_VOIDS, routes!(void_reseller_sale))
+        .api_route(&routes::BRANCH_STOCK, api_handler!(list_stock))
+        .api_route(&routes::BRANCH_RELINQUISHMENTS, api_handler!(return_allotment))
+        .api_route(&routes::BRANCH_SALES, api_handler!(sell_as_reseller))
+        .api_route(&routes::BRANCH_VOIDS, api_handler!(void_reseller_sale))
 }
 
 /// The unsold seats of an allotment.

@@ -2,8 +2,7 @@
 
 use marquee_http::extract::{Id, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::RequestContext;
 use marquee_services::box_office::contact_privacy;
 use marquee_services::box_office::customer_picks::format_pick;
@@ -15,7 +14,7 @@ use utoipa::ToSchema;
 use super::staff::OfficePathId;
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::OFFICE_CUSTOMERS, routes!(find_customers))
+    Routes::new(app).api_route(&routes::OFFICE_CUSTOMERS, api_handler!(find_customers))
 }
 
 #[derive(Deserialize, utoipa::IntoParams)]

@@ -1,7 +1,6 @@
 //! Signs and prints receipts on the leader of the till's group. Pending jobs are stored in the ledger, so
 //! they survive a printer running out of paper and a power failure.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::FutureExt;
@@ -21,10 +20,6 @@ use marquee_services::box_office::tills::signer;
 use marquee_services::problem::Problem;
 use marquee_texts::{Language, Texts};
 use marquee_views::tickets::pdf;
-use parking_lot::Mutex;
-use serde::Serialize;
-use tokio::sync::watch;
-use utoipa::ToSchema;
 
 use super::receipt_layout::build_printout;
 use super::receipts::TillReceiptBody;

@@ -6,8 +6,7 @@ use axum::http::StatusCode;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Caller, ClientIp, Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OfficeId;
 use marquee_ledger::box_office::member::{ClerkPermission, ClerkPermissions, OfficeRole};
 use marquee_print::qr_code::QrMatrix;
@@ -27,13 +26,13 @@ use super::staff::{IdAndNumber, OfficePathId};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::OFFICE_MEMBERS, routes!(list_members))
-        .api_route(&routes::OFFICE_MEMBERS_POST, routes!(add_member))
-        .api_route(&routes::OFFICE_MEMBER_DELETE, routes!(remove_member))
-        .api_route(&routes::OFFICE_PERMISSIONS_PUT, routes!(set_permissions))
-        .api_route(&routes::OFFICE_SHIFTS_POST, routes!(begin_shift))
-        .api_route(&routes::OFFICE_KEYS_POST, routes!(set_up_device))
-        .api_route(&routes::OFFICE_KEY_DELETE, routes!(revoke_key))
+        .api_route(&routes::OFFICE_MEMBERS, api_handler!(list_members))
+        .api_route(&routes::OFFICE_MEMBERS_POST, api_handler!(add_member))
+        .api_route(&routes::OFFICE_MEMBER_DELETE, api_handler!(remove_member))
+        .api_route(&routes::OFFICE_PERMISSIONS_PUT, api_handler!(set_permissions))
+        .api_route(&routes::OFFICE_SHIFTS_POST, api_handler!(begin_shift))
+        .api_route(&routes::OFFICE_KEYS_POST, api_handler!(set_up_device))
+        .api_route(&routes::OFFICE_KEY_DELETE, api_handler!(revoke_key))
 }
 
 /// The role of a box office member.

@@ -3,8 +3,7 @@
 use axum::extract::State;
 use marquee_http::extract::{Id, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{OfficeId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::clerk_offices::list_hosted_offices;
@@ -17,9 +16,9 @@ use utoipa::ToSchema;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::LOCAL_OFFICES, routes!(list_local_offices))
-        .api_route(&routes::BOX_OFFICE_NODE, routes!(read_box_office_node))
-        .api_route(&routes::BOX_OFFICE_NODE_PUT, routes!(switch_box_office_node))
+        .api_route(&routes::LOCAL_OFFICES, api_handler!(list_local_offices))
+        .api_route(&routes::BOX_OFFICE_NODE, api_handler!(read_box_office_node))
+        .api_route(&routes::BOX_OFFICE_NODE_PUT, api_handler!(switch_box_office_node))
 }
 
 /// The state that a box office should have.

@@ -3,8 +3,7 @@
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Id, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::box_office::till::Till;
 use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::pricing::{PriceList, SaleKind};
@@ -13,6 +12,7 @@ use marquee_services::RequestContext;
 use marquee_services::box_office::office_overview::{OfferedPerformance, OfficeOverview};
 use marquee_services::box_office::{clerk_offices, office_overview};
 use marquee_services::problem::Problem;
+use marquee_views::catalog::display_text::title_with_formats;
 use marquee_views::references::VenueReference;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -22,9 +22,9 @@ use super::staff::OfficePathId;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::OFFICES, routes!(list_offices))
-        .api_route(&routes::OFFICE, routes!(read_office))
-        .api_route(&routes::OFFICE_PERFORMANCES, routes!(list_office_performances))
+        .api_route(&routes::OFFICES, api_handler!(list_offices))
+        .api_route(&routes::OFFICE, api_handler!(read_office))
+        .api_route(&routes::OFFICE_PERFORMANCES, api_handler!(list_office_performances))
 }
 
 /// A venue's own box office.
@@ -239,7 +239,7 @@ async fn list_office_performances(
         let closes_at_ms = performance.schedule.starts_at_ms.saturating_add(admission.closes_ms_after);
         items.push(OfficePerformance {
             id: performance.id,
-            title: marquee_views::catalog::display_text::title_with_formats(texts, &details),
+            title: title_with_formats(texts, &details),
             hall: details.hall.name.clone(),
             starts_at: format_timestamp(performance.schedule.starts_at_ms),
             ends_at: performance.schedule.known_end_ms().map(format_timestamp),

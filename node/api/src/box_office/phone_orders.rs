@@ -6,10 +6,8 @@ use marquee_formats::timestamps::format_timestamp;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
-use marquee_ledger::box_office::phone_orders::{LINK_MINUTES_MAX, PhoneOrder, link_token};
-use marquee_ledger::packages::Renewal;
+use marquee_http::{App, api_handler, routes};
+use marquee_ledger::box_office::phone_orders::{LINK_MINUTES_MAX, PhoneOrder};
 use marquee_ledger::{HoldId, PackageId, PerformanceId, RenewalId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::phone_orders;
@@ -30,9 +28,9 @@ const DEFAULT_MINUTES: u32 = 24 * 60;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PAYMENT_LINK_POST, routes!(send_payment_link))
-        .api_route(&routes::TILL_PAYMENT_LINKS, routes!(send_basket_link))
-        .api_route(&routes::TILL_RENEWAL_LINKS, routes!(send_renewal_link))
+        .api_route(&routes::PAYMENT_LINK_POST, api_handler!(send_payment_link))
+        .api_route(&routes::TILL_PAYMENT_LINKS, api_handler!(send_basket_link))
+        .api_route(&routes::TILL_RENEWAL_LINKS, api_handler!(send_renewal_link))
 }
 
 /// The recipient and the deadline of a payment link.

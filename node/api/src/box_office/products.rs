@@ -3,8 +3,7 @@
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Json, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::gift_cards::CardState;
 use marquee_ledger::gift_cards::products::CardProductKind;
@@ -26,9 +25,9 @@ use super::tills::TillContext;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::TILL_PRODUCTS, routes!(list_till_products))
-        .api_route(&routes::TILL_RENEWALS, routes!(find_till_renewals))
-        .api_route(&routes::TILL_BALANCE_CHECKS, routes!(check_balance_at_till))
+        .api_route(&routes::TILL_PRODUCTS, api_handler!(list_till_products))
+        .api_route(&routes::TILL_RENEWALS, api_handler!(find_till_renewals))
+        .api_route(&routes::TILL_BALANCE_CHECKS, api_handler!(check_balance_at_till))
 }
 
 /// The products that a till sells besides single tickets.

@@ -2,8 +2,7 @@
 
 use marquee_http::extract::Json;
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::box_office::payments::PaymentTotals;
 use marquee_ledger::box_office::till_basket::BasketAmounts;
 use marquee_ledger::checkout::input::HoldOptions;
@@ -25,7 +24,7 @@ use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::tills::{TenderType, TillContext};
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::TILL_QUOTES, routes!(quote_transaction))
+    Routes::new(app).api_route(&routes::TILL_QUOTES, api_handler!(quote_transaction))
 }
 
 /// A sale, a return, or both, to price.

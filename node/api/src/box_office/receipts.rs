@@ -11,8 +11,7 @@ use marquee_formats::timestamps::format_timestamp;
 use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::box_office::payments::{PaymentTotals, SPLIT_METHOD};
 use marquee_ledger::box_office::till::{ReceiptEvent, ReceiptLines, Session, Tender};
 use marquee_ledger::ids::CardId;
@@ -43,11 +42,11 @@ use super::staff::IdAndNumber;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::TILL_RECEIPTS, routes!(list_receipts))
-        .api_route(&routes::RECEIPT_PDF, routes!(download_receipt_pdf))
-        .api_route(&routes::RECEIPT_SESSION, routes!(export_session_csv))
-        .api_route(&routes::RECEIPT_CARD, routes!(settle_card_payment))
-        .api_route(&routes::RECEIPT_PRINT_DELETE, routes!(skip_print))
+        .api_route(&routes::TILL_RECEIPTS, api_handler!(list_receipts))
+        .api_route(&routes::RECEIPT_PDF, api_handler!(download_receipt_pdf))
+        .api_route(&routes::RECEIPT_SESSION, api_handler!(export_session_csv))
+        .api_route(&routes::RECEIPT_CARD, api_handler!(settle_card_payment))
+        .api_route(&routes::RECEIPT_PRINT_DELETE, api_handler!(skip_print))
 }
 
 /// The immutable record of a till operation.

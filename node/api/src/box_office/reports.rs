@@ -3,8 +3,7 @@
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Id, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{Currency, OfficeId, OrganizationId, TillId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::venue_report;
@@ -15,7 +14,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::VENUE_REPORTS, routes!(read_venue_report))
+    Routes::new(app).api_route(&routes::VENUE_REPORTS, api_handler!(read_venue_report))
 }
 
 /// Box office figures for a period. Amounts are in minor units, such as cents.

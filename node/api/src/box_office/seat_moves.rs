@@ -4,8 +4,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
 use marquee_services::box_office::tills::products;
@@ -15,7 +14,7 @@ use marquee_views::packages::seat_moves::{SeatMoveForm, describe_refusal};
 use super::fields::RequestLanguage;
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::BOOKING_TILL_SEAT_MOVE, routes!(move_subscriber_at_till))
+    Routes::new(app).api_route(&routes::BOOKING_TILL_SEAT_MOVE, api_handler!(move_subscriber_at_till))
 }
 
 /// Move a subscriber to other seats at a till

@@ -2,10 +2,8 @@
 
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, header};
 use marquee_http::App;
 use marquee_ledger::{OfficeId, VenueId};
-use marquee_services::box_office::staff::MemberKey;
 use marquee_services::problem::{Problem, kinds};
 
 /// A box office id parsed from a path. A venue id is also accepted, and means that venue's own box office.

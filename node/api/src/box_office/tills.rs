@@ -7,8 +7,7 @@ use marquee_http::box_office::devices::DeviceFault;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::box_office::payments::MAX_CASH_INCREMENT;
 use marquee_ledger::box_office::till::{Operation, RequestedSeats, Return, Sale, Tender};
 use marquee_ledger::catalog::terms::PRICE_MAX;
@@ -36,13 +35,13 @@ use crate::customers::contacts::ContactDetailsForm;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::TILL, routes!(read_till))
-        .api_route(&routes::TILL_OPENING, routes!(open_till))
-        .api_route(&routes::TILL_MOVEMENTS, routes!(move_cash))
-        .api_route(&routes::TILL_TRANSACTIONS, routes!(record_transaction))
-        .api_route(&routes::TILL_SETTLEMENTS, routes!(settle_at_till))
-        .api_route(&routes::TILL_HANDOUTS, routes!(hand_out_tickets))
-        .api_route(&routes::TILL_CLOSING, routes!(close_till))
+        .api_route(&routes::TILL, api_handler!(read_till))
+        .api_route(&routes::TILL_OPENING, api_handler!(open_till))
+        .api_route(&routes::TILL_MOVEMENTS, api_handler!(move_cash))
+        .api_route(&routes::TILL_TRANSACTIONS, api_handler!(record_transaction))
+        .api_route(&routes::TILL_SETTLEMENTS, api_handler!(settle_at_till))
+        .api_route(&routes::TILL_HANDOUTS, api_handler!(hand_out_tickets))
+        .api_route(&routes::TILL_CLOSING, api_handler!(close_till))
 }
 
 /// The current state of a till.

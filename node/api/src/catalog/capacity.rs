@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::catalog::capacity;
@@ -19,9 +18,9 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCE_CAPACITY, routes!(read_capacity))
-        .api_route(&routes::PERFORMANCE_CAPACITY_PATCH, routes!(change_capacity))
-        .api_route(&routes::EVENT_CAPACITY_PATCH, routes!(change_event_capacity))
+        .api_route(&routes::PERFORMANCE_CAPACITY, api_handler!(read_capacity))
+        .api_route(&routes::PERFORMANCE_CAPACITY_PATCH, api_handler!(change_capacity))
+        .api_route(&routes::EVENT_CAPACITY_PATCH, api_handler!(change_event_capacity))
 }
 
 /// New numbers for a general admission area. An omitted number stays as it is.

@@ -4,8 +4,6 @@ use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
-use jiff::Timestamp;
-use marquee_formats::datetime::{self, ParseDateTimeError};
 use marquee_formats::forms::EventForm;
 use marquee_formats::timestamps::{format_local_time, format_timestamp};
 use marquee_http::caches::shared_cache::{ListCache, unversioned_response, versioned_response};
@@ -14,8 +12,7 @@ use marquee_http::extract::{
     Pagination, Query,
 };
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::matching;
 use marquee_services::catalog::CatalogWriter;
@@ -25,7 +22,7 @@ use marquee_services::reports::params::{invalid_param, non_empty_param};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX, Outcome};
 use marquee_state::catalog::entity::{Event, Performance};
-use marquee_state::catalog::query::{CursorPosition, EventCursor, EventFilter, TimeBound};
+use marquee_state::catalog::query::{CursorPosition, EventCursor, EventFilter};
 use marquee_state::catalog::{CreatedEntity, EventKind};
 use marquee_state::organizations::{Grant, Permission, Resource};
 use marquee_views::catalog::availability::AvailabilityBody;
@@ -47,22 +44,22 @@ use crate::catalog::venues::location_filter;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::EVENTS, routes!(list_all_events))
-        .api_route(&routes::EVENTS_POST, routes!(create_event))
-        .api_route(&routes::EVENT, routes!(read_event))
-        .api_route(&routes::EVENT_PUT, routes!(update_event))
-        .api_route(&routes::EVENT_DELETE, routes!(delete_event))
-        .api_route(&routes::EVENT_DETAILS, routes!(read_event_details))
-        .api_route(&routes::EVENT_PERFORMANCES, routes!(list_event_performances))
-        .api_route(&routes::MOVIES, routes!(list_movies))
-        .api_route(&routes::MOVIES_POST, routes!(create_movie))
-        .api_route(&routes::MOVIE, routes!(read_movie))
-        .api_route(&routes::MOVIE_PUT, routes!(update_movie))
-        .api_route(&routes::MOVIE_DELETE, routes!(delete_movie))
-        .api_route(&routes::MOVIE_DETAILS, routes!(read_movie_details))
-        .api_route(&routes::MOVIE_PERFORMANCES, routes!(list_movie_performances))
+        .api_route(&routes::EVENTS, api_handler!(list_all_events))
+        .api_route(&routes::EVENTS_POST, api_handler!(create_event))
+        .api_route(&routes::EVENT, api_handler!(read_event))
+        .api_route(&routes::EVENT_PUT, api_handler!(update_event))
+        .api_route(&routes::EVENT_DELETE, api_handler!(delete_event))
+        .api_route(&routes::EVENT_DETAILS, api_handler!(read_event_details))
+        .api_route(&routes::EVENT_PERFORMANCES, api_handler!(list_event_performances))
+        .api_route(&routes::MOVIES, api_handler!(list_movies))
+        .api_route(&routes::MOVIES_POST, api_handler!(create_movie))
+        .api_route(&routes::MOVIE, api_handler!(read_movie))
+        .api_route(&routes::MOVIE_PUT, api_handler!(update_movie))
+        .api_route(&routes::MOVIE_DELETE, api_handler!(delete_movie))
+        .api_route(&routes::MOVIE_DETAILS, api_handler!(read_movie_details))
+        .api_route(&routes::MOVIE_PERFORMANCES, api_handler!(list_movie_performances))
         .with_extension(ListCache::new())
-        .api_route(&routes::EVENTS_BATCH, routes!(create_event_batch))
+        .api_route(&routes::EVENTS_BATCH, api_handler!(create_event_batch))
 }
 
 /// An event.

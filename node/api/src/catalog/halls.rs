@@ -3,35 +3,32 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
-use marquee_formats::drawing::form::CategoryForm;
 use marquee_formats::drawing::{Drawing, build_seat_map, to_drawing};
 use marquee_http::caches::shared_cache::{unversioned_response, versioned_response};
 use marquee_http::catalog::hall_body::{HallBody, run_blocking};
 use marquee_http::catalog::layout_cache::{HallLayoutCache, LayoutFormat, SerializedLayout};
 use marquee_http::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{HallId, VenueId};
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::command::Action;
-use marquee_state::catalog::entity::Hall;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::catalog::organizer_access::{created_response, expected_version, updated_response, validate_form};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::VENUE_HALLS, routes!(list_halls))
-        .api_route(&routes::VENUE_HALLS_POST, routes!(create_hall))
-        .api_route(&routes::HALL, routes!(read_hall))
-        .api_route(&routes::HALL_PUT, routes!(rename_hall))
-        .api_route(&routes::HALL_DELETE, routes!(delete_hall))
-        .api_route(&routes::HALL_SEAT_MAP, routes!(read_seat_map))
-        .api_route(&routes::HALL_SEAT_MAP_PUT, routes!(put_seat_map))
+        .api_route(&routes::VENUE_HALLS, api_handler!(list_halls))
+        .api_route(&routes::VENUE_HALLS_POST, api_handler!(create_hall))
+        .api_route(&routes::HALL, api_handler!(read_hall))
+        .api_route(&routes::HALL_PUT, api_handler!(rename_hall))
+        .api_route(&routes::HALL_DELETE, api_handler!(delete_hall))
+        .api_route(&routes::HALL_SEAT_MAP, api_handler!(read_seat_map))
+        .api_route(&routes::HALL_SEAT_MAP_PUT, api_handler!(put_seat_map))
 }
 
 /// Details of a new hall.

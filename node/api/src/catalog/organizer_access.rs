@@ -4,6 +4,7 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use marquee_http::extract::{ETag, IfMatch};
 use marquee_services::problem::Problem;
+use marquee_services::problem::kinds::INVALID;
 use marquee_state::catalog::validation::FieldFaults;
 use serde::Serialize;
 
@@ -20,7 +21,7 @@ pub(crate) fn validate_form<T>(read: impl FnOnce(&mut FieldFaults) -> Option<T>)
     let mut faults = FieldFaults::default();
     let made = read(&mut faults);
     faults.finish().map_err(Problem::invalid_fields)?;
-    made.ok_or_else(|| Problem::new(marquee_services::problem::kinds::INVALID))
+    made.ok_or_else(|| Problem::new(INVALID))
 }
 
 /// Records an error if an update changes the item's key, which is immutable.

@@ -19,8 +19,7 @@ use marquee_http::extract::{
     Access, Caller, DraftAccess, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, Query,
 };
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::catalog::terms::{PerformanceStatus, Price};
 use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
@@ -51,12 +50,12 @@ const MINUTE_MS: u64 = 60 * 1_000;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCES, routes!(create_performance))
-        .api_route(&routes::PERFORMANCE, routes!(read_performance))
-        .api_route(&routes::PERFORMANCE_PUT, routes!(update_performance))
-        .api_route(&routes::PERFORMANCE_DELETE, routes!(delete_performance))
-        .api_route(&routes::PERFORMANCE_CANCELLATION, routes!(cancel_performance))
-        .api_route(&routes::PERFORMANCE_RESCHEDULE, routes!(reschedule_performance))
+        .api_route(&routes::PERFORMANCES, api_handler!(create_performance))
+        .api_route(&routes::PERFORMANCE, api_handler!(read_performance))
+        .api_route(&routes::PERFORMANCE_PUT, api_handler!(update_performance))
+        .api_route(&routes::PERFORMANCE_DELETE, api_handler!(delete_performance))
+        .api_route(&routes::PERFORMANCE_CANCELLATION, api_handler!(cancel_performance))
+        .api_route(&routes::PERFORMANCE_RESCHEDULE, api_handler!(reschedule_performance))
 }
 
 /// A performance: one dated showing of an event in one hall.
@@ -533,7 +532,7 @@ impl PerformanceForm {
         let resolved = resolver.resolve(&request.with_overrides(stated));
         times.and(Some((
             resolved.to_offer(schedule, faults)?,
-            OfferTerms::Resolved(Box::new(resolved.extension())),
+            OfferTerms::Resolved(Box::new(resolved.supplement())),
         )))
     }
 

@@ -13,8 +13,7 @@ use marquee_formats::forms::EventForm;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::EventId;
 use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
@@ -34,15 +33,15 @@ use crate::catalog::organizer_access::{created_response, updated_response, valid
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::DRAFTS, routes!(list_drafts))
-        .api_route(&routes::DRAFTS_POST, routes!(create_draft))
-        .api_route(&routes::DRAFTS_PUBLICATION, routes!(publish_drafts))
-        .api_route(&routes::EVENT_PUBLICATION_DELETE, routes!(unschedule_publication))
-        .api_route(&routes::EVENT_PREVIEW, routes!(renew_preview_link))
-        .api_route(&routes::EVENT_PROMOTION_PUT, routes!(begin_promotion))
-        .api_route(&routes::EVENT_PROMOTION_DELETE, routes!(end_promotion))
-        .api_route(&routes::EVENT_TAKEDOWN_PUT, routes!(take_event_down))
-        .api_route(&routes::EVENT_TAKEDOWN_DELETE, routes!(restore_event))
+        .api_route(&routes::DRAFTS, api_handler!(list_drafts))
+        .api_route(&routes::DRAFTS_POST, api_handler!(create_draft))
+        .api_route(&routes::DRAFTS_PUBLICATION, api_handler!(publish_drafts))
+        .api_route(&routes::EVENT_PUBLICATION_DELETE, api_handler!(unschedule_publication))
+        .api_route(&routes::EVENT_PREVIEW, api_handler!(renew_preview_link))
+        .api_route(&routes::EVENT_PROMOTION_PUT, api_handler!(begin_promotion))
+        .api_route(&routes::EVENT_PROMOTION_DELETE, api_handler!(end_promotion))
+        .api_route(&routes::EVENT_TAKEDOWN_PUT, api_handler!(take_event_down))
+        .api_route(&routes::EVENT_TAKEDOWN_DELETE, api_handler!(restore_event))
 }
 
 /// Draft details of an unpublished event.

@@ -5,8 +5,7 @@ use marquee_formats::forms::RecurrenceForm;
 use marquee_formats::forms::recurrence::{RecurrenceStart, WEEKDAYS, interval_times};
 use marquee_http::extract::{Access, Caller, Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::terms::HallOccupancy;
 use marquee_services::catalog::CatalogWriter;
@@ -24,7 +23,7 @@ use crate::catalog::organizer_access::validate_form;
 use crate::catalog::performances::find_performance;
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::PERFORMANCE_REPETITIONS, routes!(repeat_performance))
+    Routes::new(app).api_route(&routes::PERFORMANCE_REPETITIONS, api_handler!(repeat_performance))
 }
 
 /// The days and times on which to repeat a performance, in the venue's time zone.
@@ -124,7 +123,7 @@ impl RepetitionForm {
         for start in starts {
             let resolved = resolver.resolve(&request.clone().at(start.at_ms));
             let offer = resolved.to_offer(self.shift(model.schedule, start.at_ms), faults)?;
-            performances.push(NewPerformance::new(model.event, model.hall, offer, resolved.extension()));
+            performances.push(NewPerformance::new(model.event, model.hall, offer, resolved.supplement()));
         }
         Some(Repetition::new(&catalog, performances, window))
     }

@@ -5,33 +5,30 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use marquee_cluster::replica::Failure;
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::caches::shared_cache::unversioned_response;
 use marquee_http::extract::{Caller, Id, IfNoneMatch, Json, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::EventId;
 use marquee_services::catalog::reviews as service;
 use marquee_services::catalog::reviews::validate_text;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::Role;
-use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::reviews::entity::{OrganizerReply, Review, Stars};
+use marquee_state::reviews::entity::{Review, Stars};
 use marquee_views::catalog::reviews::{RatingBody, ReviewBody};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::EVENT_REVIEWS, routes!(list_reviews))
-        .api_route(&routes::EVENT_REVIEW_OWN, routes!(read_own_review))
-        .api_route(&routes::EVENT_REVIEW_OWN_PUT, routes!(put_own_review))
-        .api_route(&routes::EVENT_REVIEW_OWN_DELETE, routes!(delete_own_review))
-        .api_route(&routes::EVENT_REVIEW_ANSWER_PUT, routes!(put_reply))
-        .api_route(&routes::EVENT_REVIEW_ANSWER_DELETE, routes!(delete_reply))
-        .api_route(&routes::EVENT_REVIEW_HIDDEN_PUT, routes!(hide_review))
-        .api_route(&routes::EVENT_REVIEW_HIDDEN_DELETE, routes!(unhide_review))
+        .api_route(&routes::EVENT_REVIEWS, api_handler!(list_reviews))
+        .api_route(&routes::EVENT_REVIEW_OWN, api_handler!(read_own_review))
+        .api_route(&routes::EVENT_REVIEW_OWN_PUT, api_handler!(put_own_review))
+        .api_route(&routes::EVENT_REVIEW_OWN_DELETE, api_handler!(delete_own_review))
+        .api_route(&routes::EVENT_REVIEW_ANSWER_PUT, api_handler!(put_reply))
+        .api_route(&routes::EVENT_REVIEW_ANSWER_DELETE, api_handler!(delete_reply))
+        .api_route(&routes::EVENT_REVIEW_HIDDEN_PUT, api_handler!(hide_review))
+        .api_route(&routes::EVENT_REVIEW_HIDDEN_DELETE, api_handler!(unhide_review))
 }
 
 /// A page of an event's reviews.

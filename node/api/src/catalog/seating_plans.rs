@@ -11,8 +11,7 @@ use marquee_http::catalog::hall_body::{HallBody, run_blocking};
 use marquee_http::catalog::layout_cache::{HallLayoutCache, LayoutFormat, SerializedLayout};
 use marquee_http::extract::{Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Query, RawBody, parse_json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{HallId, VenueId};
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::problem::{Problem, kinds};
@@ -30,9 +29,9 @@ const LEFT_OUT_HEADER: HeaderName = HeaderName::from_static("x-left-out");
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::HALL_PLAN, routes!(export_seating_plan))
-        .api_route(&routes::HALL_PLAN_PUT, routes!(replace_seating_plan))
-        .api_route(&routes::VENUE_HALL_PLANS, routes!(create_hall_from_plan))
+        .api_route(&routes::HALL_PLAN, api_handler!(export_seating_plan))
+        .api_route(&routes::HALL_PLAN_PUT, api_handler!(replace_seating_plan))
+        .api_route(&routes::VENUE_HALL_PLANS, api_handler!(create_hall_from_plan))
 }
 
 /// The dry-run option of a plan import.

@@ -11,8 +11,7 @@ use marquee_http::extract::{
     Access, Id, IdempotencyKey, IfMatch, IfNoneMatch, Json, PagedList, Pagination, Query,
 };
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{OrganizationId, VenueId};
 use marquee_search::matching;
 use marquee_search::places::{CityName, PlaceResolver};
@@ -48,15 +47,15 @@ pub(crate) const RADIUS_KM_MAX: f64 = 20_040.0;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::VENUES, routes!(list_venues))
-        .api_route(&routes::VENUES_POST, routes!(create_venue))
-        .api_route(&routes::VENUE, routes!(read_venue))
-        .api_route(&routes::VENUE_PUT, routes!(update_venue))
-        .api_route(&routes::VENUE_DELETE, routes!(delete_venue))
-        .api_route(&routes::VENUE_EVENTS, routes!(list_venue_events))
-        .api_route(&routes::THEATERS, routes!(list_theaters))
-        .api_route(&routes::THEATER, routes!(read_theater))
-        .api_route(&routes::THEATER_MOVIES, routes!(list_theater_movies))
+        .api_route(&routes::VENUES, api_handler!(list_venues))
+        .api_route(&routes::VENUES_POST, api_handler!(create_venue))
+        .api_route(&routes::VENUE, api_handler!(read_venue))
+        .api_route(&routes::VENUE_PUT, api_handler!(update_venue))
+        .api_route(&routes::VENUE_DELETE, api_handler!(delete_venue))
+        .api_route(&routes::VENUE_EVENTS, api_handler!(list_venue_events))
+        .api_route(&routes::THEATERS, api_handler!(list_theaters))
+        .api_route(&routes::THEATER, api_handler!(read_theater))
+        .api_route(&routes::THEATER_MOVIES, api_handler!(list_theater_movies))
         .with_extension(ListCache::new())
 }
 

@@ -5,8 +5,7 @@ use axum::response::Response;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::checkout::comps::CompRequest;
 use marquee_ledger::command::Secret;
 use marquee_ledger::orders::order::Buyer;
@@ -27,7 +26,7 @@ use crate::created::created_response;
 use crate::orders::order_response;
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::PERFORMANCE_COMPS, routes!(create_comps))
+    Routes::new(app).api_route(&routes::PERFORMANCE_COMPS, api_handler!(create_comps))
 }
 
 /// Complimentary tickets to issue. Specify exactly one of `seats`, `best_available` and `areas`.

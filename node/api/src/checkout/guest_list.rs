@@ -3,8 +3,7 @@
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::checkout::guest_lines::GuestLine;
@@ -16,8 +15,8 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCE_GUESTS, routes!(list_guests))
-        .api_route(&routes::PERFORMANCE_GUESTS_POST, routes!(add_guests))
+        .api_route(&routes::PERFORMANCE_GUESTS, api_handler!(list_guests))
+        .api_route(&routes::PERFORMANCE_GUESTS_POST, api_handler!(add_guests))
 }
 
 /// An entry of a guest list.

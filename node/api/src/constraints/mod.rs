@@ -15,6 +15,7 @@ mod terms;
 
 use std::ops::RangeInclusive;
 
+use marquee_state::accounts::email::BYTES_MAX;
 use serde_json::{Map, Value, json};
 
 /// Control characters, for use in a negated character class.
@@ -173,10 +174,7 @@ const ID_SUFFIX_PATTERN: &str = "[0-7][0-9a-hjkmnp-tv-z]{25}";
 
 /// An e-mail address.
 fn email_constraint() -> Value {
-    combine_constraints(
-        length_range(5..=marquee_state::accounts::email::BYTES_MAX),
-        json!({"format": "email"}),
-    )
+    combine_constraints(length_range(5..=BYTES_MAX), json!({"format": "email"}))
 }
 
 /// A secret of 16 bytes in base64url.

@@ -1,15 +1,10 @@
 //! Routes that merge, move and erase a customer, and that confirm a customer's new e-mail address.
 
-use axum::extract::{FromRequestParts, Path};
 use axum::http::StatusCode;
-use axum::http::request::Parts;
 use marquee_http::extract::{IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OrderId;
-use marquee_ledger::customers::CustomerRef;
-use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_services::RequestContext;
 use marquee_services::customers::actions;
 use marquee_services::customers::actions::{EmailConfirmation, ErasureReview, MERGE_FIELDS};
@@ -20,11 +15,11 @@ use utoipa::ToSchema;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::CUSTOMER_MERGE, routes!(merge_customers))
-        .api_route(&routes::CUSTOMER_MOVE, routes!(move_record))
-        .api_route(&routes::CUSTOMER_ERASURE, routes!(review_erasure))
-        .api_route(&routes::CUSTOMER_ERASURE_POST, routes!(erase_customer))
-        .api_route(&routes::CUSTOMER_EMAIL_CONFIRMATIONS, routes!(confirm_email))
+        .api_route(&routes::CUSTOMER_MERGE, api_handler!(merge_customers))
+        .api_route(&routes::CUSTOMER_MOVE, api_handler!(move_record))
+        .api_route(&routes::CUSTOMER_ERASURE, api_handler!(review_erasure))
+        .api_route(&routes::CUSTOMER_ERASURE_POST, api_handler!(erase_customer))
+        .api_route(&routes::CUSTOMER_EMAIL_CONFIRMATIONS, api_handler!(confirm_email))
 }
 
 /// Two customers that are one person.

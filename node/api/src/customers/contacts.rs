@@ -4,10 +4,9 @@ use axum::extract::Path;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OrderId;
-use marquee_ledger::customers::contact::{ContactDetails, ContactInput};
+use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_services::RequestContext;
 use marquee_services::customers::actions::{CustomerEdit, NewEmail};
@@ -21,10 +20,10 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::BOOKING_CUSTOMER, routes!(read_customer))
-        .api_route(&routes::BOOKING_CUSTOMER_PATCH, routes!(correct_customer))
-        .api_route(&routes::RENEWAL_CUSTOMER_PATCH, routes!(correct_subscriber))
-        .api_route(&routes::RENEWAL_CUSTOMER, routes!(read_subscriber))
+        .api_route(&routes::BOOKING_CUSTOMER, api_handler!(read_customer))
+        .api_route(&routes::BOOKING_CUSTOMER_PATCH, api_handler!(correct_customer))
+        .api_route(&routes::RENEWAL_CUSTOMER_PATCH, api_handler!(correct_subscriber))
+        .api_route(&routes::RENEWAL_CUSTOMER, api_handler!(read_subscriber))
         .merge(super::actions::router(app))
         .merge(super::export::router(app))
 }

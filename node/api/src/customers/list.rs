@@ -4,8 +4,7 @@ use axum::extract::State;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Access, Pagination, Query, encode_cursor};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OrderId;
 use marquee_ledger::customers::marketing::MarketingChoice;
 use marquee_services::customers::audiences::{AudienceParams, WithdrawalParams};
@@ -20,8 +19,8 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::CUSTOMERS, routes!(list_customers))
-        .api_route(&routes::CONSENT_WITHDRAWALS, routes!(list_withdrawals))
+        .api_route(&routes::CUSTOMERS, api_handler!(list_customers))
+        .api_route(&routes::CONSENT_WITHDRAWALS, api_handler!(list_withdrawals))
 }
 
 #[derive(Deserialize)]

@@ -1,12 +1,11 @@
 //! A performance's attendance and scan conflicts, and undoing its scans.
 
-use marquee_http::catalog::hall_body::run_blocking;
 use jiff::Timestamp;
 use marquee_formats::timestamps::format_timestamp;
+use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::door::{GatePassage, UndoneScan};
 use marquee_services::RequestContext;
@@ -22,9 +21,9 @@ use crate::box_office::fields::RequestLanguage;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::DOOR_COUNT, routes!(read_attendance))
-        .api_route(&routes::DOOR_OBJECTIONS, routes!(list_scan_conflicts))
-        .api_route(&routes::DOOR_UNDO, routes!(undo_scans))
+        .api_route(&routes::DOOR_COUNT, api_handler!(read_attendance))
+        .api_route(&routes::DOOR_OBJECTIONS, api_handler!(list_scan_conflicts))
+        .api_route(&routes::DOOR_UNDO, api_handler!(undo_scans))
 }
 
 /// Attendance counts and the number of tickets sold.
@@ -149,11 +148,11 @@ async fn list_scan_conflicts(
     let conflicts = attendance::list_conflicts(&context, id).await?;
     let now_ms = context.now_ms();
     run_blocking(move || {
-    let items = conflicts.into_iter().map(|(ticket, used)| ScanConflict {
-        ticket: ticket.map(|ticket| ScannedTicket::new(ticket, texts, now_ms)),
-        passages: used.scans().into_iter().map(|(scan, undone)| GateScan::new(scan, undone)).collect(),
-    });
-    Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
+        let items = conflicts.into_iter().map(|(ticket, used)| ScanConflict {
+            ticket: ticket.map(|ticket| ScannedTicket::new(ticket, texts, now_ms)),
+            passages: used.scans().into_iter().map(|(scan, undone)| GateScan::new(scan, undone)).collect(),
+        });
+        Ok(axum::Json(PagedList::new(items.collect(), None::<()>)))
     })
     .await
 }

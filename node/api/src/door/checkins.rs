@@ -5,8 +5,7 @@ use marquee_formats::timestamps::format_timestamp;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::door::{Denial, Visitors};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::RequestContext;
@@ -31,9 +30,9 @@ pub(crate) const BATCH_SCANS_MAX: usize = 100;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::CHECKINS, routes!(check_in))
-        .api_route(&routes::CHECKINS_BATCH, routes!(check_in_batch))
-        .api_route(&routes::CHECKINS_UNDO, routes!(undo_check_in))
+        .api_route(&routes::CHECKINS, api_handler!(check_in))
+        .api_route(&routes::CHECKINS_BATCH, api_handler!(check_in_batch))
+        .api_route(&routes::CHECKINS_UNDO, api_handler!(undo_check_in))
 }
 
 /// A scanned ticket.

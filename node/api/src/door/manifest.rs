@@ -6,8 +6,7 @@ use marquee_formats::timestamps::format_timestamp;
 use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::extract::{Id, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::door::TicketAttendance;
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::RequestContext;
@@ -22,7 +21,7 @@ use super::barcodes::DoorBarcodes;
 use crate::box_office::fields::RequestLanguage;
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::DOOR, routes!(read_door_manifest))
+    Routes::new(app).api_route(&routes::DOOR, api_handler!(read_door_manifest))
 }
 
 /// Everything a scanner needs to validate a performance's tickets offline. It contains no names.

@@ -3,8 +3,7 @@
 use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::extract::{Id, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::RequestContext;
 use marquee_services::door::names::NameBatch;
@@ -18,7 +17,7 @@ use super::checkins::TicketHolderInfo;
 use crate::box_office::fields::RequestLanguage;
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::DOOR_NAMES, routes!(list_encrypted_holders))
+    Routes::new(app).api_route(&routes::DOOR_NAMES, api_handler!(list_encrypted_holders))
 }
 
 /// A ticket holder's details, encrypted so that only the ticket's code can decrypt them.

@@ -3,8 +3,7 @@
 use axum::http::StatusCode;
 use marquee_http::extract::{Id, Json, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::box_office::till::LATE_SALE_WINDOW_MS;
 use marquee_ledger::door::AdmissionRules;
@@ -23,8 +22,8 @@ pub(crate) const GATES_MAX: usize = 256;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::DOOR_RULES, routes!(read_door_rules))
-        .api_route(&routes::DOOR_RULES_PUT, routes!(put_door_rules))
+        .api_route(&routes::DOOR_RULES, api_handler!(read_door_rules))
+        .api_route(&routes::DOOR_RULES_PUT, api_handler!(put_door_rules))
 }
 
 /// The admission rules of a venue.

@@ -8,8 +8,7 @@ use std::collections::BTreeSet;
 use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::extract::{Id, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::door::attendance;
@@ -41,9 +40,9 @@ const SCAN_OVERLAP_MS: u64 = 60_000;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::OFFICE_DOOR_COUNTS, routes!(list_counts))
-        .api_route(&routes::OFFICE_DOOR_MANIFESTS, routes!(list_manifest_updates))
-        .api_route(&routes::OFFICE_DOOR_NAMES, routes!(list_name_batches))
+        .api_route(&routes::OFFICE_DOOR_COUNTS, api_handler!(list_counts))
+        .api_route(&routes::OFFICE_DOOR_MANIFESTS, api_handler!(list_manifest_updates))
+        .api_route(&routes::OFFICE_DOOR_NAMES, api_handler!(list_name_batches))
 }
 
 /// The attendance of one performance.

@@ -5,8 +5,7 @@ use marquee_formats::datetime;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::VenueId;
 use marquee_ledger::gift_cards::{CardEntry, CardState, CardTerms};
 use marquee_ledger::ids::CardId;
@@ -19,12 +18,12 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::GIFT_CARDS_POST, routes!(issue_card))
-        .api_route(&routes::GIFT_CARD, routes!(get_card))
-        .api_route(&routes::GIFT_CARD_CHANGES, routes!(change_card))
-        .api_route(&routes::GIFT_CARD_WRITE_OFFS, routes!(write_off_expired))
-        .api_route(&routes::GIFT_CARD_SEARCHES, routes!(search_cards))
-        .api_route(&routes::GIFT_CARD_LOOKUPS, routes!(look_up_card))
+        .api_route(&routes::GIFT_CARDS_POST, api_handler!(issue_card))
+        .api_route(&routes::GIFT_CARD, api_handler!(get_card))
+        .api_route(&routes::GIFT_CARD_CHANGES, api_handler!(change_card))
+        .api_route(&routes::GIFT_CARD_WRITE_OFFS, api_handler!(write_off_expired))
+        .api_route(&routes::GIFT_CARD_SEARCHES, api_handler!(search_cards))
+        .api_route(&routes::GIFT_CARD_LOOKUPS, api_handler!(look_up_card))
 }
 
 /// A gift card, credit or pass. Amounts are in minor units of `currency`.

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::extract::{Access, Id, IdempotencyKey, Query, RawBody};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::VenueId;
 use marquee_ledger::gift_cards::{CardDifference, CardField, ImportedCard};
 use marquee_services::RequestContext;
@@ -31,7 +30,7 @@ const COMPARED_FIELDS: [(CardField, &str); 4] = [
 ];
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::GIFT_CARD_IMPORTS, routes!(import_cards))
+    Routes::new(app).api_route(&routes::GIFT_CARD_IMPORTS, api_handler!(import_cards))
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

@@ -6,8 +6,7 @@ use axum::response::Response;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::gift_cards::products::{CardHoldRequest, CardProduct, CardProductKind};
 use marquee_ledger::{OrderId, PerformanceId, VenueId};
 use marquee_services::RequestContext;
@@ -25,12 +24,12 @@ use crate::created::created_response;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::CARD_PRODUCTS, routes!(list_card_products))
-        .api_route(&routes::CARD_PRODUCTS_POST, routes!(create_card_product))
-        .api_route(&routes::CARD_PRODUCT_PUT, routes!(replace_card_product))
-        .api_route(&routes::CARD_PRODUCT_DELETE, routes!(delete_card_product))
-        .api_route(&routes::CARD_PRODUCT_HOLDS, routes!(hold_cards))
-        .api_route(&routes::BOOKING_CARDS_PDF, routes!(download_cards_pdf))
+        .api_route(&routes::CARD_PRODUCTS, api_handler!(list_card_products))
+        .api_route(&routes::CARD_PRODUCTS_POST, api_handler!(create_card_product))
+        .api_route(&routes::CARD_PRODUCT_PUT, api_handler!(replace_card_product))
+        .api_route(&routes::CARD_PRODUCT_DELETE, api_handler!(delete_card_product))
+        .api_route(&routes::CARD_PRODUCT_HOLDS, api_handler!(hold_cards))
+        .api_route(&routes::BOOKING_CARDS_PDF, api_handler!(download_cards_pdf))
 }
 
 /// A gift card or pass to sell. Specify exactly one of `gift_card` and `pass`.

@@ -4,8 +4,7 @@ use axum::http::StatusCode;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_services::RequestContext;
@@ -19,9 +18,9 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCE_KILLS, routes!(list_killed_seats))
-        .api_route(&routes::PERFORMANCE_KILLS_POST, routes!(kill_seats))
-        .api_route(&routes::PERFORMANCE_KILLS_DELETE, routes!(revive_seats))
+        .api_route(&routes::PERFORMANCE_KILLS, api_handler!(list_killed_seats))
+        .api_route(&routes::PERFORMANCE_KILLS_POST, api_handler!(kill_seats))
+        .api_route(&routes::PERFORMANCE_KILLS_DELETE, api_handler!(revive_seats))
 }
 
 /// Seats to take off sale.

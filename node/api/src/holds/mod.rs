@@ -10,23 +10,20 @@ use marquee_formats::timestamps::format_timestamp;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
 use marquee_http::waiting_room::passes::pass_from;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::checkout::input::{HoldOptions, Repricing};
-use marquee_ledger::command::{HoldRequest, PlacedHold, PricedSeat, SeatOrArea, Secret};
-use marquee_ledger::pricing::PricingRefusal;
-use marquee_ledger::{Currency, Hold, HoldId, Money, OrderId, PerformanceId};
+use marquee_ledger::command::HoldRequest;
+use marquee_ledger::{HoldId, PerformanceId};
 use marquee_services::RequestContext;
+use marquee_services::holds::use_cases;
+use marquee_services::holds::use_cases::{load_hold, place_hold};
 use marquee_services::problem::Problem;
 use marquee_views::checkout::input::{AddOnChoice, merge_options};
-use marquee_views::exchanges::body::ExchangeBody;
 use marquee_views::holds::body::HoldBody;
 use marquee_views::holds::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
 };
-use marquee_views::orders::lines::{OrderLineBody, PriceBreakdown, TaxTotalBody};
-use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
@@ -34,11 +31,11 @@ use crate::created::created_response;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCE_HOLDS, routes!(create_hold))
-        .api_route(&routes::HOLD, routes!(read_hold))
-        .api_route(&routes::HOLD_PATCH, routes!(change_hold))
-        .api_route(&routes::HOLD_DELETE, routes!(release_hold))
-        .api_route(&routes::HOLD_EXTENSION, routes!(extend_hold))
+        .api_route(&routes::PERFORMANCE_HOLDS, api_handler!(create_hold))
+        .api_route(&routes::HOLD, api_handler!(read_hold))
+        .api_route(&routes::HOLD_PATCH, api_handler!(change_hold))
+        .api_route(&routes::HOLD_DELETE, api_handler!(release_hold))
+        .api_route(&routes::HOLD_EXTENSION, api_handler!(extend_hold))
 }
 
 /// The seats to hold, and the choices that change their price. Specify exactly one of `seats`, `best_available` and
@@ -121,9 +118,7 @@ async fn create_hold(
     let pass = pass_from(&app, &headers, id).map(str::to_owned);
     // The headers would keep the request's read buffer allocated until the commit.
     drop(headers);
-    let held =
-        marquee_services::holds::use_cases::place_hold(&context, idempotency.key(), request, pass.as_deref())
-            .await?;
+    let held = place_hold(&context, idempotency.key(), request, pass.as_deref()).await?;
     created_response(format!("/v1/holds/{}", held.hold), &resolver.render_new_hold(&held, secret))
 }
 
@@ -146,7 +141,7 @@ async fn read_hold(
     headers: HeaderMap,
 ) -> Result<impl IntoResponse, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
-    let hold = marquee_services::holds::use_cases::load_hold(&context, id, token)?;
+    let hold = load_hold(&context, id, token)?;
     let resolver = SeatResolver::for_published_or_draft(&app, hold.performance)?;
     Ok(axum::Json(resolver.render_hold(id, hold)).into_response())
 }
@@ -174,7 +169,7 @@ async fn change_hold(
     Json(body): Json<HoldPatch>,
 ) -> Result<impl IntoResponse, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
-    let hold = marquee_services::holds::use_cases::load_hold(&context, id, token)?;
+    let hold = load_hold(&context, id, token)?;
     let resolver = SeatResolver::for_published_or_draft(&app, hold.performance)?;
     let concessions =
         body.concessions.map(|keys| resolver.resolve_seat_concessions(&keys, hold.places.len()));
@@ -207,7 +202,7 @@ async fn release_hold(
     headers: HeaderMap,
 ) -> Result<StatusCode, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
-    marquee_services::holds::use_cases::release_hold(&context, idempotency.key(), id, token).await?;
+    use_cases::release_hold(&context, idempotency.key(), id, token).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -8,8 +8,7 @@ use marquee_formats::import::Encoding;
 use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::extract::{Access, Id, IdempotencyKey, PagedList, Pagination, Query, RawBody};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::Currency;
 use marquee_ledger::ids::ImportId;
 use marquee_services::RequestContext;
@@ -28,9 +27,9 @@ use crate::imports::schedule::invalid_parameter;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORDER_IMPORTS, routes!(list_order_imports))
-        .api_route(&routes::ORDER_IMPORTS_POST, routes!(import_orders))
-        .api_route(&routes::ORDER_IMPORT_UNDO, routes!(undo_order_import))
+        .api_route(&routes::ORDER_IMPORTS, api_handler!(list_order_imports))
+        .api_route(&routes::ORDER_IMPORTS_POST, api_handler!(import_orders))
+        .api_route(&routes::ORDER_IMPORT_UNDO, api_handler!(undo_order_import))
         .with_extension(UnfinishedImports::default())
 }
 

@@ -14,8 +14,7 @@ use marquee_formats::jsonld::parse_terms;
 use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::extract::{Access, IdempotencyKey, Query, RawBody};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
@@ -30,7 +29,7 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::IMPORTS, routes!(import_file))
+    Routes::new(app).api_route(&routes::IMPORTS, api_handler!(import_file))
 }
 
 /// Options of an import.

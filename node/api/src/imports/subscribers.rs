@@ -3,8 +3,7 @@
 use marquee_http::catalog::hall_body::run_blocking;
 use marquee_http::extract::{Id, IdempotencyKey, Query, RawBody};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PackageId;
 use marquee_services::imports::order_file::subscribers;
 use marquee_services::imports::orders::{ImportOptions, import_subscriber_file};
@@ -16,7 +15,7 @@ use super::orders::sheet_options;
 use crate::gift_cards::imports::SheetImportResult;
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::SUBSCRIBER_IMPORTS, routes!(import_subscribers))
+    Routes::new(app).api_route(&routes::SUBSCRIBER_IMPORTS, api_handler!(import_subscribers))
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

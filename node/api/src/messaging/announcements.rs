@@ -2,26 +2,21 @@
 //! leader of that shard's Raft group handles these requests.
 
 use axum::http::StatusCode;
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::messaging::organizer_messages;
 use marquee_services::messaging::organizer_messages::AnnouncementForm;
 use marquee_services::problem::Problem;
-use marquee_state::messages::Announcement;
 use marquee_views::messaging::bodies::AnnouncementBody;
-use serde::Serialize;
-use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCE_ANNOUNCEMENTS, routes!(list_announcements))
-        .api_route(&routes::PERFORMANCE_ANNOUNCEMENTS_POST, routes!(announce_for_performance))
-        .api_route(&routes::EVENT_ANNOUNCEMENTS_POST, routes!(announce_for_event))
+        .api_route(&routes::PERFORMANCE_ANNOUNCEMENTS, api_handler!(list_announcements))
+        .api_route(&routes::PERFORMANCE_ANNOUNCEMENTS_POST, api_handler!(announce_for_performance))
+        .api_route(&routes::EVENT_ANNOUNCEMENTS_POST, api_handler!(announce_for_event))
 }
 
 /// List your announcements for a performance

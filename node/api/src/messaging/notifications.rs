@@ -3,30 +3,26 @@
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
-use marquee_ledger::OrderId;
+use marquee_http::{App, api_handler, routes};
 use marquee_services::RequestContext;
 use marquee_services::messaging::{inbox, preferences};
 use marquee_services::problem::Problem;
-use marquee_state::messages::{HeldTickets, MessageId, MessageSubject, Notification, OptOuts, Topic};
+use marquee_state::messages::MessageId;
 use marquee_texts::{Locale, Texts};
 use marquee_views::messaging::bodies::NotificationBody;
-use marquee_views::messaging::notification_text::{RenderedNotification, render_notification};
 use marquee_views::messaging::preferences::EmailPreferencesBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::NOTIFICATIONS, routes!(list_notifications))
-        .api_route(&routes::ACCOUNT_NOTIFICATIONS, routes!(list_account_notifications))
-        .api_route(&routes::NOTIFICATIONS_READ, routes!(mark_notifications_read))
-        .api_route(&routes::NOTIFICATION_CHOICES, routes!(read_email_preferences))
-        .api_route(&routes::NOTIFICATION_CHOICES_PUT, routes!(set_email_preferences))
+        .api_route(&routes::NOTIFICATIONS, api_handler!(list_notifications))
+        .api_route(&routes::ACCOUNT_NOTIFICATIONS, api_handler!(list_account_notifications))
+        .api_route(&routes::NOTIFICATIONS_READ, api_handler!(mark_notifications_read))
+        .api_route(&routes::NOTIFICATION_CHOICES, api_handler!(read_email_preferences))
+        .api_route(&routes::NOTIFICATION_CHOICES_PUT, api_handler!(set_email_preferences))
 }
 
 /// A page of notifications.

@@ -3,31 +3,25 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Caller, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::RequestContext;
 use marquee_services::messaging::preferences;
 use marquee_services::problem::Problem;
-use marquee_state::messages;
 use marquee_state::messages::command::ProfileChange;
-use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
-use marquee_state::messages::sms_push::{PhoneMessage, PhoneMessageContent, PhoneProfile};
-use marquee_texts::Locale;
 use marquee_views::messaging::preferences::{PhoneBody, PreferencesBody};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::NOTIFICATION_PREFERENCES, routes!(read_preferences))
-        .api_route(&routes::NOTIFICATION_PREFERENCES_PUT, routes!(put_preferences))
-        .api_route(&routes::PHONE, routes!(read_phone))
-        .api_route(&routes::PHONE_PUT, routes!(put_phone))
-        .api_route(&routes::PHONE_DELETE, routes!(delete_phone))
-        .api_route(&routes::PHONE_PROOF, routes!(verify_phone))
+        .api_route(&routes::NOTIFICATION_PREFERENCES, api_handler!(read_preferences))
+        .api_route(&routes::NOTIFICATION_PREFERENCES_PUT, api_handler!(put_preferences))
+        .api_route(&routes::PHONE, api_handler!(read_phone))
+        .api_route(&routes::PHONE_PUT, api_handler!(put_phone))
+        .api_route(&routes::PHONE_DELETE, api_handler!(delete_phone))
+        .api_route(&routes::PHONE_PROOF, api_handler!(verify_phone))
 }
 
 /// A mobile number for SMS.

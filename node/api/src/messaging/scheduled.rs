@@ -3,28 +3,23 @@
 
 use axum::extract::Path;
 use axum::http::StatusCode;
-use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::EventId;
 use marquee_services::RequestContext;
+use marquee_services::messaging::organizer_messages;
 use marquee_services::messaging::organizer_messages::ScheduledMessageForm;
-use marquee_services::messaging::{organizer_messages, scheduled};
 use marquee_services::problem::Problem;
-use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::messages::{MessageAudience, MessageId, ScheduledMessage, ScheduledMessageSpec};
-use marquee_views::messaging::bodies::{ScheduledMessageBody, format_time_of_day};
-use serde::Serialize;
-use utoipa::ToSchema;
+use marquee_state::messages::ScheduledMessage;
+use marquee_views::messaging::bodies::ScheduledMessageBody;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::EVENT_MESSAGES, routes!(list_scheduled_messages))
-        .api_route(&routes::EVENT_MESSAGES_POST, routes!(create_scheduled_message))
-        .api_route(&routes::EVENT_MESSAGE_PUT, routes!(update_scheduled_message))
-        .api_route(&routes::EVENT_MESSAGE_DELETE, routes!(delete_scheduled_message))
+        .api_route(&routes::EVENT_MESSAGES, api_handler!(list_scheduled_messages))
+        .api_route(&routes::EVENT_MESSAGES_POST, api_handler!(create_scheduled_message))
+        .api_route(&routes::EVENT_MESSAGE_PUT, api_handler!(update_scheduled_message))
+        .api_route(&routes::EVENT_MESSAGE_DELETE, api_handler!(delete_scheduled_message))
 }
 
 fn render_message(context: &RequestContext, message: &ScheduledMessage) -> ScheduledMessageBody {

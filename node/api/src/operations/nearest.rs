@@ -7,8 +7,7 @@ use marquee_cluster::geo::{ClientLocation, Geography, IpPrefix, RankedNode};
 use marquee_formats::forms::venue::CoordinatesForm;
 use marquee_http::extract::{ClientIp, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_search::places::{PlaceResolver, Point};
 use marquee_services::problem::Problem;
 use marquee_services::reports::params::{invalid_param, non_empty_param};
@@ -23,7 +22,7 @@ const ALTERNATIVES_MAX: usize = 8;
 const SHORT_CACHE_CONTROL: HeaderValue = HeaderValue::from_static("public, max-age=5");
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::NEAREST, routes!(find_nearest_node))
+    Routes::new(app).api_route(&routes::NEAREST, api_handler!(find_nearest_node))
 }
 
 /// The location to measure from.

@@ -14,14 +14,14 @@ use marquee_http::extract::{
     Caller, Id, IdempotencyKey, Json, PagedList, Pagination, PreferHeader, Query, StorefrontUrl,
 };
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
 use marquee_http::waiting_room::passes::pass_from;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::HoldRequest;
 use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId, TicketId};
 use marquee_services::RequestContext;
-use marquee_services::checkout::use_cases::OrderInput;
+use marquee_services::checkout::use_cases;
+use marquee_services::checkout::use_cases::{OrderInput, buy};
 use marquee_services::orders::access::{ActingAs, load_authorized_order};
 use marquee_services::orders::account_lists::OrderFilter;
 use marquee_services::orders::after_sales;
@@ -29,7 +29,7 @@ use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::Problem;
-use marquee_services::refunds::use_cases::{RefundInput, RefundScope};
+use marquee_services::refunds::use_cases::{RefundInput, RefundScope, refund};
 use marquee_services::sales::input::Contact;
 use marquee_views::checkout::input::{
     AddOnChoice, CampaignForm, merge_options, validate_campaign, validate_checkout,
@@ -43,9 +43,10 @@ use marquee_views::tickets::pdf::PaperSizeQuery;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::accounting::documents;
 use crate::checkout::{baskets, comps, guest_list};
 use crate::created::created_response;
-use crate::customers::consent;
+use crate::customers::{consent, contacts};
 use crate::packages::seat_move;
 use crate::payments::balances;
 use crate::refunds;
@@ -57,27 +58,27 @@ const MAX_PAYMENT_WAIT: Duration = Duration::from_secs(30);
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::BOOKINGS, routes!(book_hold))
-        .api_route(&routes::BASKETS, routes!(baskets::join_holds))
-        .api_route(&routes::PURCHASES, routes!(baskets::book_basket))
-        .api_route(&routes::EVENT_BOOKINGS, routes!(hold_and_book))
+        .api_route(&routes::BOOKINGS, api_handler!(book_hold))
+        .api_route(&routes::BASKETS, api_handler!(baskets::join_holds))
+        .api_route(&routes::PURCHASES, api_handler!(baskets::book_basket))
+        .api_route(&routes::EVENT_BOOKINGS, api_handler!(hold_and_book))
         .merge(comps::router(app))
         .merge(guest_list::router(app))
-        .api_route(&routes::MY_BOOKINGS, routes!(list_my_bookings))
-        .api_route(&routes::BOOKING, routes!(read_booking))
-        .api_route(&routes::BOOKING_PATCH, routes!(buyer_change::patch_buyer))
-        .api_route(&routes::BOOKING_ATTENDEES, routes!(attendees::name_tickets))
-        .api_route(&routes::BOOKING_TICKETS, routes!(download_tickets_pdf))
-        .api_route(&routes::BOOKING_CANCELLATION, routes!(cancel_booking))
-        .api_route(&routes::BOOKING_PURCHASE_CANCELLATION, routes!(refunds::cancel_purchase))
-        .api_route(&routes::BOOKING_REFUNDS, routes!(refund_booking))
-        .api_route(&routes::BOOKING_CONSENT_WITHDRAWAL, routes!(consent::withdraw_consent))
-        .merge(crate::customers::contacts::router(app))
+        .api_route(&routes::MY_BOOKINGS, api_handler!(list_my_bookings))
+        .api_route(&routes::BOOKING, api_handler!(read_booking))
+        .api_route(&routes::BOOKING_PATCH, api_handler!(buyer_change::patch_buyer))
+        .api_route(&routes::BOOKING_ATTENDEES, api_handler!(attendees::name_tickets))
+        .api_route(&routes::BOOKING_TICKETS, api_handler!(download_tickets_pdf))
+        .api_route(&routes::BOOKING_CANCELLATION, api_handler!(cancel_booking))
+        .api_route(&routes::BOOKING_PURCHASE_CANCELLATION, api_handler!(refunds::cancel_purchase))
+        .api_route(&routes::BOOKING_REFUNDS, api_handler!(refund_booking))
+        .api_route(&routes::BOOKING_CONSENT_WITHDRAWAL, api_handler!(consent::withdraw_consent))
+        .merge(contacts::router(app))
         .merge(crate::customers::list::router(app))
         .merge(balances::router(app))
-        .api_route(&routes::BOOKING_SEAT_MOVE, routes!(seat_move::move_subscriber))
+        .api_route(&routes::BOOKING_SEAT_MOVE, api_handler!(seat_move::move_subscriber))
         .merge(crate::exchanges::router(app))
-        .merge(crate::accounting::documents::router(app))
+        .merge(documents::router(app))
         .merge(crate::privacy::router(app))
 }
 
@@ -272,14 +273,7 @@ async fn book_hold(
     input.campaign = validate_campaign(body.campaign.as_ref())?;
     (input.method, input.gateway) =
         body.payment.map_or((None, None), |form| (Some(form.method), form.gateway));
-    let id = marquee_services::checkout::use_cases::book_hold(
-        &context,
-        idempotency.key(),
-        body.hold_id,
-        token,
-        input,
-    )
-    .await?;
+    let id = use_cases::book_hold(&context, idempotency.key(), body.hold_id, token, input).await?;
     await_payment_and_respond(&app, id, &context, prefer).await
 }
 
@@ -326,14 +320,7 @@ async fn hold_and_book(
     let key = idempotency.key();
     let secret = guest_tokens::new_secret(&idempotency);
     let hold = HoldRequest { performance, holder: context.hold_owner(secret), selection, secret, options };
-    let id = marquee_services::checkout::use_cases::buy(
-        &context,
-        key,
-        hold,
-        pass_from(&app, &headers, performance),
-        input,
-    )
-    .await?;
+    let id = buy(&context, key, hold, pass_from(&app, &headers, performance), input).await?;
     await_payment_and_respond(&app, id, &context, prefer).await
 }
 
@@ -425,13 +412,8 @@ async fn cancel_booking(
             amount: body.refund_amount,
             frees_used_seats: body.free_used_seats,
         };
-        marquee_services::refunds::use_cases(
-            &context,
-            key,
-            id,
-            RefundInput { scope, reason: Some(reason), is_credit: body.as_credit },
-        )
-        .await?;
+        refund(&context, key, id, RefundInput { scope, reason: Some(reason), is_credit: body.as_credit })
+            .await?;
     } else if body.tickets.is_none()
         && body.refund_amount.is_none()
         && !body.free_used_seats
@@ -462,7 +444,7 @@ async fn refund_booking(
 ) -> Result<axum::Json<OrderBody>, Problem> {
     let scope = RefundScope::Amount { amount: body.amount, tickets: body.tickets, lines: body.lines };
     let input = RefundInput { scope, reason: Some(body.reason), is_credit: body.as_credit };
-    marquee_services::refunds::use_cases(&context, idempotency.key(), id, input).await?;
+    refund(&context, idempotency.key(), id, input).await?;
     order_response(&app, id, &context)
 }
 

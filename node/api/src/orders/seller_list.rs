@@ -3,8 +3,7 @@
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{BookingNumber, Order};
 use marquee_services::orders::seller_list::{IMPORT_CHANNEL, OrderListParams, SellerOrders, channel_name};
 use marquee_services::orders::view::OrderView;
@@ -16,7 +15,7 @@ use utoipa::ToSchema;
 use crate::organizations::OrganizationRequest;
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::ORGANIZATION_ORDERS, routes!(list_organization_orders))
+    Routes::new(app).api_route(&routes::ORGANIZATION_ORDERS, api_handler!(list_organization_orders))
 }
 
 /// An order in a seller's list. `GET /v1/bookings/{id}` returns its tickets and payments.

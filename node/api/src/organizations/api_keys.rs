@@ -5,8 +5,7 @@ use jiff::Timestamp;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::VenueId;
 use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
 use marquee_services::organizations::credentials::{CredentialCreator, api_key_creators};
@@ -22,9 +21,9 @@ use super::team::venue_ids;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_API_KEYS, routes!(list_api_keys))
-        .api_route(&routes::ORGANIZATION_API_KEYS_POST, routes!(create_api_key))
-        .api_route(&routes::ORGANIZATION_API_KEY_DELETE, routes!(revoke_api_key))
+        .api_route(&routes::ORGANIZATION_API_KEYS, api_handler!(list_api_keys))
+        .api_route(&routes::ORGANIZATION_API_KEYS_POST, api_handler!(create_api_key))
+        .api_route(&routes::ORGANIZATION_API_KEY_DELETE, api_handler!(revoke_api_key))
 }
 
 /// Details of a new API key.

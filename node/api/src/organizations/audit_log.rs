@@ -1,27 +1,22 @@
 //! Searching the audit log, for the API and the pages.
 
 use axum::extract::Path;
-use jiff::Timestamp;
-use jiff::civil::Date;
 use marquee_http::extract::{Access, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
-use marquee_ledger::{AccountId, OrganizationId};
+use marquee_http::{App, api_handler, routes};
+use marquee_ledger::OrganizationId;
 use marquee_services::RequestContext;
-use marquee_services::organizations::api_keys::parse_id;
 use marquee_services::organizations::audit_log;
 use marquee_services::organizations::audit_log::AuditRow;
 use marquee_services::organizations::audit_queries::AuditQuery;
 use marquee_services::problem::{Problem, kinds};
-use marquee_state::audit::{AuditFilter, PLATFORM_LOG};
+use marquee_state::audit::PLATFORM_LOG;
 use marquee_views::organizations::audit_params::AuditParams;
-use serde::Deserialize;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_AUDIT_LOG, routes!(search_organization_audit_log))
-        .api_route(&routes::PLATFORM_AUDIT_LOG, routes!(search_platform_audit_log))
+        .api_route(&routes::ORGANIZATION_AUDIT_LOG, api_handler!(search_organization_audit_log))
+        .api_route(&routes::PLATFORM_AUDIT_LOG, api_handler!(search_platform_audit_log))
 }
 
 async fn list(

@@ -2,8 +2,7 @@
 
 use marquee_http::extract::Json;
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::organizations::moderation;
 use marquee_state::organizations::OperatorControls;
 use serde::{Deserialize, Serialize};
@@ -12,7 +11,7 @@ use utoipa::ToSchema;
 use super::{OrganizationBody, OrganizationRequest, OrganizationResult};
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::ORGANIZATION_CONTROLS_PUT, routes!(set_organization_controls))
+    Routes::new(app).api_route(&routes::ORGANIZATION_CONTROLS_PUT, api_handler!(set_organization_controls))
 }
 
 /// The operator's settings for an organization.

@@ -1,8 +1,7 @@
 //! The list of all credentials of an organization.
 
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::organizations::credentials::{self, CredentialCreator};
 use marquee_services::problem::Problem;
 use serde::Serialize;
@@ -11,7 +10,7 @@ use utoipa::ToSchema;
 use super::OrganizationRequest;
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::ORGANIZATION_CREDENTIALS, routes!(list_credentials))
+    Routes::new(app).api_route(&routes::ORGANIZATION_CREDENTIALS, api_handler!(list_credentials))
 }
 
 /// The credentials of an organization.

@@ -4,8 +4,7 @@ use axum::http::StatusCode;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::organizations::host_checks::DnsRecord;
 use marquee_services::organizations::host_claims;
 use marquee_services::problem::Problem;
@@ -16,10 +15,10 @@ use super::OrganizationRequest;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_HOST_NAME, routes!(read_host_name))
-        .api_route(&routes::ORGANIZATION_HOST_NAME_PUT, routes!(claim_host_name))
-        .api_route(&routes::ORGANIZATION_HOST_NAME_DELETE, routes!(remove_host_name))
-        .api_route(&routes::ORGANIZATION_HOST_NAME_VERIFICATION, routes!(verify_host_name))
+        .api_route(&routes::ORGANIZATION_HOST_NAME, api_handler!(read_host_name))
+        .api_route(&routes::ORGANIZATION_HOST_NAME_PUT, api_handler!(claim_host_name))
+        .api_route(&routes::ORGANIZATION_HOST_NAME_DELETE, api_handler!(remove_host_name))
+        .api_route(&routes::ORGANIZATION_HOST_NAME_VERIFICATION, api_handler!(verify_host_name))
 }
 
 /// A claim to a host name.

@@ -2,8 +2,7 @@
 
 use marquee_http::extract::Json;
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::organizations::invoicing::{InvoiceSettingsForm, read_settings, save_settings};
 use marquee_services::problem::Problem;
 
@@ -11,8 +10,8 @@ use super::OrganizationRequest;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_INVOICING, routes!(read_invoice_settings))
-        .api_route(&routes::ORGANIZATION_INVOICING_PUT, routes!(set_invoice_settings))
+        .api_route(&routes::ORGANIZATION_INVOICING, api_handler!(read_invoice_settings))
+        .api_route(&routes::ORGANIZATION_INVOICING_PUT, api_handler!(set_invoice_settings))
 }
 
 /// Get an organization's invoice settings

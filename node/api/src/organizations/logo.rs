@@ -4,8 +4,7 @@ use axum::extract::{FromRequest, Request, State};
 use axum::http::StatusCode;
 use marquee_http::extract::RawBody;
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::organizations::use_cases;
 use marquee_services::problem::Problem;
 use marquee_state::organizations::{Edit, ProfileField};
@@ -14,8 +13,8 @@ use super::{OrganizationBody, OrganizationRequest, OrganizationResult};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_LOGO_PUT, routes!(upload_logo))
-        .api_route(&routes::ORGANIZATION_LOGO_DELETE, routes!(delete_logo))
+        .api_route(&routes::ORGANIZATION_LOGO_PUT, api_handler!(upload_logo))
+        .api_route(&routes::ORGANIZATION_LOGO_DELETE, api_handler!(delete_logo))
 }
 
 /// Set an organization's logo

@@ -23,8 +23,7 @@ use futures_util::future::try_join_all;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{OrganizationId, RequestKey, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::organizations::payouts::payout_account;
@@ -46,14 +45,14 @@ use crate::orders::seller_list;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATIONS, routes!(list_organizations))
-        .api_route(&routes::ORGANIZATIONS_POST, routes!(create_organization))
-        .api_route(&routes::ORGANIZATION, routes!(read_organization))
-        .api_route(&routes::ORGANIZATION_PATCH, routes!(update_organization))
-        .api_route(&routes::ORGANIZATION_POLICY_PUT, routes!(set_security_policy))
-        .api_route(&routes::ORGANIZATION_STATUS_PUT, routes!(set_organization_status))
-        .api_route(&routes::ORGANIZATION_FEE_PUT, routes!(set_organization_fee))
-        .api_route(&routes::ORGANIZATION_FEE_DELETE, routes!(reset_organization_fee))
+        .api_route(&routes::ORGANIZATIONS, api_handler!(list_organizations))
+        .api_route(&routes::ORGANIZATIONS_POST, api_handler!(create_organization))
+        .api_route(&routes::ORGANIZATION, api_handler!(read_organization))
+        .api_route(&routes::ORGANIZATION_PATCH, api_handler!(update_organization))
+        .api_route(&routes::ORGANIZATION_POLICY_PUT, api_handler!(set_security_policy))
+        .api_route(&routes::ORGANIZATION_STATUS_PUT, api_handler!(set_organization_status))
+        .api_route(&routes::ORGANIZATION_FEE_PUT, api_handler!(set_organization_fee))
+        .api_route(&routes::ORGANIZATION_FEE_DELETE, api_handler!(reset_organization_fee))
         .merge(controls::router(app))
         .merge(host_name::router(app))
         .merge(invoicing::router(app))
@@ -247,7 +246,7 @@ impl OrganizationBody {
         let profile = record.profile.clone();
         let fee = fee_for(record, &context.settings().cluster.organizations);
         let catalog = context.replica().catalog_cache().read();
-        let extension = catalog.organizations().extension(record.id);
+        let extension = catalog.organizations().supplement(record.id);
         let membership = record.memberships().find(|(id, _access)| Some(*id) == context.account_id());
         let share = |share: &VenueShare| ShareBody { venue_id: share.venue, organization_id: share.guest };
         Self {

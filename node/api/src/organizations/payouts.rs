@@ -4,8 +4,7 @@ use axum::http::StatusCode;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{IdempotencyKey, Json, Query, StorefrontUrl};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::VenueId;
 use marquee_services::organizations::credentials::{Creators, CredentialCreator};
 use marquee_services::organizations::{payouts, record_or_implicit};
@@ -18,12 +17,12 @@ use super::OrganizationRequest;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_PAYOUTS, routes!(read_payouts))
-        .api_route(&routes::ORGANIZATION_PAYOUTS_DELETE, routes!(disconnect_payouts))
-        .api_route(&routes::ORGANIZATION_ONBOARDING, routes!(start_payout_onboarding))
-        .api_route(&routes::ORGANIZATION_PAYOUTS_IMPORT, routes!(import_payouts))
-        .api_route(&routes::ORGANIZATION_PAYOUTS_CONFIRMATION, routes!(confirm_payout_account))
-        .api_route(&routes::ORGANIZATION_PAYOUTS_REPLACEMENT, routes!(replace_payout_account))
+        .api_route(&routes::ORGANIZATION_PAYOUTS, api_handler!(read_payouts))
+        .api_route(&routes::ORGANIZATION_PAYOUTS_DELETE, api_handler!(disconnect_payouts))
+        .api_route(&routes::ORGANIZATION_ONBOARDING, api_handler!(start_payout_onboarding))
+        .api_route(&routes::ORGANIZATION_PAYOUTS_IMPORT, api_handler!(import_payouts))
+        .api_route(&routes::ORGANIZATION_PAYOUTS_CONFIRMATION, api_handler!(confirm_payout_account))
+        .api_route(&routes::ORGANIZATION_PAYOUTS_REPLACEMENT, api_handler!(replace_payout_account))
 }
 
 /// An organization's account at the payment gateway.

@@ -3,8 +3,7 @@
 use axum::http::StatusCode;
 use marquee_http::extract::{IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::VenueId;
 use marquee_services::organizations::shares;
 use marquee_services::problem::{Problem, kinds};
@@ -16,11 +15,11 @@ use super::{OrganizationBody, OrganizationRequest, OrganizationResult, ShareBody
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_SHARES, routes!(list_shares))
-        .api_route(&routes::ORGANIZATION_SHARES_POST, routes!(share_venue))
-        .api_route(&routes::ORGANIZATION_SHARE_DELETE, routes!(unshare_venue))
-        .api_route(&routes::ORGANIZATION_SHARE_PUT, routes!(set_share_terms))
-        .api_route(&routes::ORGANIZATION_TILL_CONSENT_PUT, routes!(set_till_consent))
+        .api_route(&routes::ORGANIZATION_SHARES, api_handler!(list_shares))
+        .api_route(&routes::ORGANIZATION_SHARES_POST, api_handler!(share_venue))
+        .api_route(&routes::ORGANIZATION_SHARE_DELETE, api_handler!(unshare_venue))
+        .api_route(&routes::ORGANIZATION_SHARE_PUT, api_handler!(set_share_terms))
+        .api_route(&routes::ORGANIZATION_TILL_CONSENT_PUT, api_handler!(set_till_consent))
 }
 
 /// The host's terms for a guest.

@@ -2,8 +2,7 @@
 
 use marquee_http::extract::{CanonicalUrl, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::organizations::storefront_settings::{StorefrontSettings, read_settings, set_slug};
 use marquee_services::problem::Problem;
 use serde::Deserialize;
@@ -13,8 +12,8 @@ use super::OrganizationRequest;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_STOREFRONT, routes!(read_storefront))
-        .api_route(&routes::ORGANIZATION_STOREFRONT_PUT, routes!(set_storefront_slug))
+        .api_route(&routes::ORGANIZATION_STOREFRONT, api_handler!(read_storefront))
+        .api_route(&routes::ORGANIZATION_STOREFRONT_PUT, api_handler!(set_storefront_slug))
 }
 
 /// A storefront's new URL.

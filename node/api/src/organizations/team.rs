@@ -6,15 +6,14 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{IdempotencyKey, Json, PagedList, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{AccountId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::organizations::{Error, team, use_cases};
 use marquee_services::problem::Problem;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
-use marquee_state::organizations::{Edit, Member, MemberRole, Membership, Refusal};
+use marquee_state::organizations::{Edit, Member, Membership, Refusal};
 use marquee_views::organizations::input::parse_membership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -25,13 +24,13 @@ const INVITATION_ID_PREFIX: &str = "inv_";
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_MEMBERS, routes!(list_team_members))
-        .api_route(&routes::ORGANIZATION_MEMBER_PUT, routes!(set_team_member_role))
-        .api_route(&routes::ORGANIZATION_MEMBER_DELETE, routes!(remove_team_member))
-        .api_route(&routes::ORGANIZATION_INVITATIONS, routes!(list_invitations))
-        .api_route(&routes::ORGANIZATION_INVITATIONS_POST, routes!(create_invitation))
-        .api_route(&routes::ORGANIZATION_INVITATION_DELETE, routes!(revoke_invitation))
-        .api_route(&routes::INVITATION_ACCEPTANCE, routes!(accept_invitation))
+        .api_route(&routes::ORGANIZATION_MEMBERS, api_handler!(list_team_members))
+        .api_route(&routes::ORGANIZATION_MEMBER_PUT, api_handler!(set_team_member_role))
+        .api_route(&routes::ORGANIZATION_MEMBER_DELETE, api_handler!(remove_team_member))
+        .api_route(&routes::ORGANIZATION_INVITATIONS, api_handler!(list_invitations))
+        .api_route(&routes::ORGANIZATION_INVITATIONS_POST, api_handler!(create_invitation))
+        .api_route(&routes::ORGANIZATION_INVITATION_DELETE, api_handler!(revoke_invitation))
+        .api_route(&routes::INVITATION_ACCEPTANCE, api_handler!(accept_invitation))
 }
 
 /// A member's access.

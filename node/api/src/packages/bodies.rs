@@ -1,13 +1,8 @@
 //! The request and response bodies of packages.
 
 use jiff::Timestamp;
-use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::packages::{
-    PackageDefinition, PackageKind, PackageOffer, PackagePrice, Renewal, RenewalStatus, RenewalTerms,
-};
-use marquee_ledger::{Currency, OrderId, PackageId, PerformanceId, RenewalId};
-use marquee_services::catalog::hall::SeatIdPrefix;
-use marquee_views::customers::bodies::ContactBody;
+use marquee_ledger::packages::{PackageDefinition, PackageKind, PackageOffer, PackagePrice, RenewalTerms};
+use marquee_ledger::{Currency, PackageId, PerformanceId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

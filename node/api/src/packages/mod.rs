@@ -9,9 +9,8 @@ use axum::response::{IntoResponse, Response};
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
 use marquee_http::waiting_room::passes::pass_from;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{PackageId, PerformanceId, VenueId};
 use marquee_services::catalog::hall::SeatIdPrefix;
 use marquee_services::packages::PackageHoldInput;
@@ -28,15 +27,15 @@ use crate::created::created_response;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::VENUE_PACKAGES, routes!(list_packages))
-        .api_route(&routes::PACKAGES_POST, routes!(create_package))
-        .api_route(&routes::PACKAGE, routes!(read_package))
-        .api_route(&routes::PACKAGE_PUT, routes!(replace_package))
-        .api_route(&routes::PACKAGE_DELETE, routes!(delete_package))
-        .api_route(&routes::PACKAGE_HOLDS, routes!(hold_package))
-        .api_route(&routes::PACKAGE_RENEWALS, routes!(list_renewals))
-        .api_route(&routes::PACKAGE_RENEWAL_DELETE, routes!(delete_renewal))
-        .api_route(&routes::PACKAGE_INVITATIONS, routes!(invite_subscribers))
+        .api_route(&routes::VENUE_PACKAGES, api_handler!(list_packages))
+        .api_route(&routes::PACKAGES_POST, api_handler!(create_package))
+        .api_route(&routes::PACKAGE, api_handler!(read_package))
+        .api_route(&routes::PACKAGE_PUT, api_handler!(replace_package))
+        .api_route(&routes::PACKAGE_DELETE, api_handler!(delete_package))
+        .api_route(&routes::PACKAGE_HOLDS, api_handler!(hold_package))
+        .api_route(&routes::PACKAGE_RENEWALS, api_handler!(list_renewals))
+        .api_route(&routes::PACKAGE_RENEWAL_DELETE, api_handler!(delete_renewal))
+        .api_route(&routes::PACKAGE_INVITATIONS, api_handler!(invite_subscribers))
 }
 
 /// The seats to hold in a package.

@@ -4,8 +4,7 @@ use axum::extract::{Path, State};
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::money::PurchaseView;
 use marquee_ledger::orders::history::OrderAction;
 use marquee_ledger::orders::order::RefundId;
@@ -26,13 +25,13 @@ use crate::orders::order_response;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::BOOKING_REFUND_SETTLEMENT, routes!(settle_refund))
-        .api_route(&routes::BOOKING_REFUND_PAYMENTS, routes!(mark_refunds_paid))
-        .api_route(&routes::BOOKING_INVOICE_PAYMENTS, routes!(record_invoice_payment))
-        .api_route(&routes::BOOKING_PAYMENT_REVERSALS, routes!(reverse_payment))
-        .api_route(&routes::BOOKING_INVOICE_WRITE_OFF, routes!(write_off_invoice))
-        .api_route(&routes::VENUE_OPEN_BALANCES, routes!(list_open_balances))
-        .api_route(&routes::VENUE_USED_RETURNS, routes!(list_used_returns))
+        .api_route(&routes::BOOKING_REFUND_SETTLEMENT, api_handler!(settle_refund))
+        .api_route(&routes::BOOKING_REFUND_PAYMENTS, api_handler!(mark_refunds_paid))
+        .api_route(&routes::BOOKING_INVOICE_PAYMENTS, api_handler!(record_invoice_payment))
+        .api_route(&routes::BOOKING_PAYMENT_REVERSALS, api_handler!(reverse_payment))
+        .api_route(&routes::BOOKING_INVOICE_WRITE_OFF, api_handler!(write_off_invoice))
+        .api_route(&routes::VENUE_OPEN_BALANCES, api_handler!(list_open_balances))
+        .api_route(&routes::VENUE_USED_RETURNS, api_handler!(list_used_returns))
 }
 
 /// A decision about a refund that is still owed.

@@ -3,7 +3,7 @@
 use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::Currency;
 use marquee_services::payments::comparison_job::ComparisonProgress;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use utoipa::ToSchema;
 
 /// A comparison that runs in the background. Repeat the request until it is finished.

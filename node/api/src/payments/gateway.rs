@@ -13,8 +13,7 @@ use marquee_cluster::recovery::paused_sales;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Caller, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OrderId;
 use marquee_ledger::payments::gateway_calls::GatewayCall;
 use marquee_payments::EventId;
@@ -22,7 +21,6 @@ use marquee_services::operations::require_confirmed_restore;
 use marquee_services::payments::queries::payment_list::{PaymentPageQuery, fetch_payment_page};
 use marquee_services::payments::queries::payments::{GatewayCallsQuery, PendingPayment};
 use marquee_services::payments::reconciliation::DiscrepancyKind;
-use marquee_services::payments::wallet_domains;
 use marquee_services::payments::wallet_domains::wallet_domains;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::recovery::discarded::has_open_changes;
@@ -53,12 +51,12 @@ const DOMAINS_MAX: usize = 100;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PAYMENTS, routes!(list_pending_payments))
-        .api_route(&routes::PAYMENTS_RECONCILIATION, routes!(reconcile_payments))
-        .api_route(&routes::PAYMENTS_RECOVERY, routes!(lost_payments::recover_payment))
-        .api_route(&routes::PAYMENTS_DISCARDED, routes!(discarded::list_discarded_changes))
-        .api_route(&routes::PAYMENTS_DISCARDED_RESOLUTION, routes!(discarded::resolve_discarded_change))
-        .api_route(&routes::PAYMENTS_DOMAINS, routes!(register_wallet_domains))
+        .api_route(&routes::PAYMENTS, api_handler!(list_pending_payments))
+        .api_route(&routes::PAYMENTS_RECONCILIATION, api_handler!(reconcile_payments))
+        .api_route(&routes::PAYMENTS_RECOVERY, api_handler!(lost_payments::recover_payment))
+        .api_route(&routes::PAYMENTS_DISCARDED, api_handler!(discarded::list_discarded_changes))
+        .api_route(&routes::PAYMENTS_DISCARDED_RESOLUTION, api_handler!(discarded::resolve_discarded_change))
+        .api_route(&routes::PAYMENTS_DOMAINS, api_handler!(register_wallet_domains))
         .route(&routes::APPLE_PAY, serve_apple_pay_file)
 }
 

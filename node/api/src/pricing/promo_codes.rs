@@ -6,9 +6,7 @@ use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{ClientIp, Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
-use marquee_ledger::pricing::Reduction;
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::pricing::promo_codes::{CodeChange, CodeUsage, PromoCode};
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_services::RequestContext;
@@ -22,11 +20,11 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::EVENT_PROMO_CODES, routes!(list_codes))
-        .api_route(&routes::EVENT_PROMO_CODES_POST, routes!(post_codes))
-        .api_route(&routes::EVENT_PROMO_CODE_PATCH, routes!(patch_code))
-        .api_route(&routes::EVENT_PROMO_CODE_DELETE, routes!(delete_code))
-        .api_route(&routes::PERFORMANCE_PROMO_CODE, routes!(look_up_code))
+        .api_route(&routes::EVENT_PROMO_CODES, api_handler!(list_codes))
+        .api_route(&routes::EVENT_PROMO_CODES_POST, api_handler!(post_codes))
+        .api_route(&routes::EVENT_PROMO_CODE_PATCH, api_handler!(patch_code))
+        .api_route(&routes::EVENT_PROMO_CODE_DELETE, api_handler!(delete_code))
+        .api_route(&routes::PERFORMANCE_PROMO_CODE, api_handler!(look_up_code))
 }
 
 /// A promo code with its counters. Amounts are in minor units of `currency`.

@@ -7,7 +7,7 @@ use marquee_cluster::migration::takeover::replica_lacks_venue;
 use marquee_cluster::placement::planning::{Plan, PlanStep};
 use marquee_cluster::queries::venues::VenueStateQuery;
 use marquee_cluster::queries::{CopyStatus, Query as GroupQuery};
-use marquee_cluster::rpc::{Reply, RpcRequest};
+use marquee_cluster::rpc::RpcRequest;
 use marquee_http::extract::{Caller, Json, Query};
 use marquee_http::{App, routes};
 use marquee_replication::{GroupId, NodeId};

@@ -10,8 +10,7 @@ use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Access, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::reports::sales_totals::{Day, DaySales};
 use marquee_ledger::{Currency, EventId, OrganizationId, PerformanceId};
 use marquee_services::problem::Problem;
@@ -30,8 +29,8 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ANALYTICS, routes!(read_analytics))
-        .api_route(&routes::ANALYTICS_ATTENDANCE, routes!(read_attendance_report))
+        .api_route(&routes::ANALYTICS, api_handler!(read_analytics))
+        .api_route(&routes::ANALYTICS_ATTENDANCE, api_handler!(read_attendance_report))
 }
 
 /// Sales figures. Amounts are in minor units, such as cents; days are in the venue's time zone.

@@ -4,8 +4,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_http::extract::{Caller, IdempotencyKey};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::problem::Problem;
 use marquee_services::search::IndexStatus;
 use marquee_state::accounts::Role;
@@ -14,8 +13,8 @@ use utoipa::ToSchema;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::SEARCH_INDEX, routes!(read_index_status))
-        .api_route(&routes::SEARCH_REBUILD, routes!(rebuild_index))
+        .api_route(&routes::SEARCH_INDEX, api_handler!(read_index_status))
+        .api_route(&routes::SEARCH_REBUILD, api_handler!(rebuild_index))
 }
 
 /// The status of a node's search index.

@@ -10,8 +10,7 @@ use marquee_http::caches::shared_cache::private_response;
 use marquee_http::extract::Query;
 use marquee_http::responses::content_encoding::accepts_encoding;
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_search::places::{PlaceResolver, UnknownPlace};
 use marquee_services::RequestContext;
 use marquee_services::problem::Problem;
@@ -34,7 +33,7 @@ pub(crate) const FEED_SIZE_RANGE: RangeInclusive<usize> = 1..=100;
 pub(crate) const FEED_RADIUS_KM_RANGE: RangeInclusive<f64> = 1.0..=20_000.0;
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::WHATS_NEXT, routes!(read_feed)).with_extension(FeedBodies::new())
+    Routes::new(app).api_route(&routes::WHATS_NEXT, api_handler!(read_feed)).with_extension(FeedBodies::new())
 }
 
 /// Radius and size of a feed.

@@ -1,6 +1,7 @@
 //! Ticket routes: details, QR code, PDF and transfers, and the public keys that doors use to verify codes.
 
 use marquee_services::orders::access;
+use marquee_services::transfers::use_cases;
 pub(crate) mod attendees;
 pub mod wallets;
 
@@ -8,27 +9,21 @@ use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64URL_NOPAD;
-use marquee_formats::timestamps::{format_local_time, format_timestamp};
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{
-    Caller, ETag, Id, IdempotencyKey, IfNoneMatch, Json, PagedList, Pagination, Query, VerifiedClaims,
+    Caller, ETag, Id, IdempotencyKey, IfNoneMatch, Json, PagedList, Pagination, Query,
 };
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
-use marquee_ledger::orders::order::Order;
-use marquee_ledger::{EventId, OrderId, PerformanceId, TicketId};
+use marquee_http::{App, api_handler, routes};
+use marquee_ledger::{OrderId, TicketId};
 use marquee_print::qr_code::QrMatrix;
 use marquee_services::RequestContext;
 use marquee_services::orders::account_lists::OrderFilter;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
-use marquee_services::orders::view::OrderView;
 use marquee_services::problem::Problem;
 use marquee_services::sales::input::Contact;
-use marquee_services::transfers::offers::tickets_transferred_to;
 use marquee_state::directory::ConfinedOffice;
-use marquee_views::orders::body::{OrderRenderer, TicketBody};
 use marquee_views::tickets::body::{TicketDetailsBody, render_received_tickets, render_ticket};
 use marquee_views::tickets::pdf;
 use marquee_views::tickets::pdf::PaperSizeQuery;
@@ -39,14 +34,14 @@ const QR_PIXELS_MIN: usize = 256;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::TICKET_KEYS, routes!(list_verification_keys))
-        .api_route(&routes::TICKET, routes!(read_ticket))
-        .api_route(&routes::TICKET_QR, routes!(read_qr_code))
-        .api_route(&routes::TICKET_PDF, routes!(download_ticket_pdf))
-        .api_route(&routes::TICKET_TRANSFER_POST, routes!(transfer_ticket))
-        .api_route(&routes::TICKET_TRANSFER_DELETE, routes!(cancel_transfer))
-        .api_route(&routes::TICKET_ACCEPTANCE, routes!(accept_transfer))
-        .api_route(&routes::MY_TICKETS, routes!(list_received_tickets))
+        .api_route(&routes::TICKET_KEYS, api_handler!(list_verification_keys))
+        .api_route(&routes::TICKET, api_handler!(read_ticket))
+        .api_route(&routes::TICKET_QR, api_handler!(read_qr_code))
+        .api_route(&routes::TICKET_PDF, api_handler!(download_ticket_pdf))
+        .api_route(&routes::TICKET_TRANSFER_POST, api_handler!(transfer_ticket))
+        .api_route(&routes::TICKET_TRANSFER_DELETE, api_handler!(cancel_transfer))
+        .api_route(&routes::TICKET_ACCEPTANCE, api_handler!(accept_transfer))
+        .api_route(&routes::MY_TICKETS, api_handler!(list_received_tickets))
 }
 
 /// The recipient of a ticket transfer.
@@ -232,13 +227,8 @@ async fn transfer_ticket(
     idempotency: IdempotencyKey,
     Json(to): Json<TransferForm>,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    marquee_services::transfers::use_cases::transfer_ticket(
-        &context,
-        idempotency.key(),
-        id,
-        Contact::new(Some(to.email), Some(to.name)),
-    )
-    .await?;
+    use_cases::transfer_ticket(&context, idempotency.key(), id, Contact::new(Some(to.email), Some(to.name)))
+        .await?;
     ticket_response(&app, id, &context.credentials())
 }
 

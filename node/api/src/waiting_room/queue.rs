@@ -1,30 +1,28 @@
 //! The visitor's side of a waiting room: its queue, its public status and its passes.
 
 use axum::extract::State;
-use axum::http::{HeaderMap, header};
+use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
 use marquee_cluster::replica::Replica;
-use marquee_cluster::waiting_room::queue::{QueueAnswer, RoomMode, RoomStatus, SaleState};
+use marquee_cluster::waiting_room::queue::{RoomMode, RoomStatus, SaleState};
 use marquee_formats::timestamps::format_timestamp;
-use marquee_http::credentials::cookies;
 use marquee_http::extract::{Id, RawBody, parse_json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
 use marquee_http::waiting_room::passes::{QueueForm, QueuePlaceBody, place_response, room_state};
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
 use marquee_services::problem::Problem;
 use marquee_services::waiting_room::queue;
 use marquee_views::catalog::availability::RoomTickets;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCE_QUEUE, routes!(read_queue))
-        .api_route(&routes::PERFORMANCE_QUEUE_POST, routes!(join_queue))
+        .api_route(&routes::PERFORMANCE_QUEUE, api_handler!(read_queue))
+        .api_route(&routes::PERFORMANCE_QUEUE_POST, api_handler!(join_queue))
 }
 
 /// The settings and live numbers of a waiting room.

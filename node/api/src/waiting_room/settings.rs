@@ -5,8 +5,7 @@ use marquee_cluster::waiting_room::publish_status;
 use marquee_cluster::waiting_room::queue::{RoomMode, RoomStatus};
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{PerformanceId, Refusal};
 use marquee_services::RequestContext;
 use marquee_services::orders::access::authorize_performance;
@@ -19,10 +18,10 @@ use super::queue::WaitingRoomBody;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::WAITING_ROOM, routes!(read_room))
-        .api_route(&routes::WAITING_ROOM_PUT, routes!(put_room))
-        .api_route(&routes::WAITING_ROOM_PATCH, routes!(patch_room))
-        .api_route(&routes::WAITING_ROOM_DELETE, routes!(delete_room))
+        .api_route(&routes::WAITING_ROOM, api_handler!(read_room))
+        .api_route(&routes::WAITING_ROOM_PUT, api_handler!(put_room))
+        .api_route(&routes::WAITING_ROOM_PATCH, api_handler!(patch_room))
+        .api_route(&routes::WAITING_ROOM_DELETE, api_handler!(delete_room))
 }
 
 /// Get a waiting room

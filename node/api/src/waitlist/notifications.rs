@@ -4,20 +4,20 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_http::extract::{Caller, Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
 use marquee_services::problem::Problem;
 use marquee_services::waitlist::notifications;
+use marquee_services::waitlist::use_cases::request_notification;
 use marquee_state::messages::WaitlistMember;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCE_RETURNS_POST, routes!(join_waitlist))
-        .api_route(&routes::PERFORMANCE_RETURNS_DELETE, routes!(leave_waitlist))
+        .api_route(&routes::PERFORMANCE_RETURNS_POST, api_handler!(join_waitlist))
+        .api_route(&routes::PERFORMANCE_RETURNS_DELETE, api_handler!(leave_waitlist))
 }
 
 /// A request to join the waitlist.
@@ -48,8 +48,7 @@ async fn join_waitlist(
     _key: IdempotencyKey,
     Json(form): Json<JoinWaitlistForm>,
 ) -> Result<StatusCode, Problem> {
-    marquee_services::waitlist::use_cases::request_notification(&context, performance, form.email.as_deref())
-        .await?;
+    request_notification(&context, performance, form.email.as_deref()).await?;
     Ok(StatusCode::ACCEPTED)
 }
 

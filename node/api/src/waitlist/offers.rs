@@ -7,18 +7,13 @@ use marquee_formats::timestamps::format_timestamp;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
-use marquee_ledger::holds::hold::CustomerKey;
 use marquee_ledger::waitlist::{EntryStatus, EntryToken};
 use marquee_services::RequestContext;
 use marquee_services::problem::Problem;
-use marquee_services::waitlist::offers::ConfirmationToken;
-use marquee_services::waitlist::use_cases::PartyRequest;
-use marquee_state::directory::SHARD_COUNT;
-use marquee_state::messages::MessageId;
+use marquee_services::waitlist::use_cases::{PartyRequest, add_party, load_party, remove_party};
 use marquee_views::waitlist::links::{decode_token, encode_token};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -27,9 +22,9 @@ const X_WAITLIST_TOKEN: &str = "x-waitlist-token";
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::WAITLIST_POST, routes!(join_as_party))
-        .api_route(&routes::WAITLIST_ENTRY, routes!(show_entry))
-        .api_route(&routes::WAITLIST_ENTRY_DELETE, routes!(delete_entry))
+        .api_route(&routes::WAITLIST_POST, api_handler!(join_as_party))
+        .api_route(&routes::WAITLIST_ENTRY, api_handler!(show_entry))
+        .api_route(&routes::WAITLIST_ENTRY_DELETE, api_handler!(delete_entry))
 }
 
 /// A party's entry on a waitlist.
@@ -107,18 +102,11 @@ async fn join_as_party(
 ) -> Result<Response, Problem> {
     let mut secret = [0; 16];
     secret.copy_from_slice(&key.derive_secret("waitlist")[..16]);
-    let Some(token) = marquee_services::waitlist::use_cases::add_party(
-        &context,
-        performance,
-        form,
-        Secret(u128::from_be_bytes(secret)),
-    )
-    .await?
+    let Some(token) = add_party(&context, performance, form, Secret(u128::from_be_bytes(secret))).await?
     else {
         return Ok(StatusCode::ACCEPTED.into_response());
     };
-    let entry =
-        marquee_services::waitlist::use_cases::load_party(context.node(), performance, Some(token)).await?;
+    let entry = load_party(context.node(), performance, Some(token)).await?;
     Ok((StatusCode::CREATED, axum::Json(WaitlistEntryBody::from(entry))).into_response())
 }
 
@@ -138,8 +126,7 @@ async fn show_entry(
     Id(performance): Id<PerformanceId>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let entry =
-        marquee_services::waitlist::use_cases::load_party(&app, performance, header_token(&headers)).await?;
+    let entry = load_party(&app, performance, header_token(&headers)).await?;
     Ok(([(header::CACHE_CONTROL, "no-store")], axum::Json(WaitlistEntryBody::from(entry))).into_response())
 }
 
@@ -159,6 +146,6 @@ async fn delete_entry(
     Id(performance): Id<PerformanceId>,
     headers: HeaderMap,
 ) -> Result<StatusCode, Problem> {
-    marquee_services::waitlist::use_cases::remove_party(&app, performance, header_token(&headers)).await?;
+    remove_party(&app, performance, header_token(&headers)).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -8,32 +8,28 @@ use jiff::Timestamp;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Access, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::RequestContext;
-use marquee_services::organizations::credentials::CredentialCreator;
 use marquee_services::problem::Problem;
-use marquee_services::webhooks::use_cases::{self, AttributedEndpoint, parse_endpoint_id};
-use marquee_state::webhooks::{
-    Attempt, Delivery, DeliveryStatus as Fate, Endpoint, EndpointId, EndpointStatus, Secret, WebhookEventType,
-};
+use marquee_services::webhooks::use_cases;
+use marquee_services::webhooks::use_cases::parse_endpoint_id;
+use marquee_state::webhooks::{Attempt, Delivery, DeliveryStatus as Fate, EndpointId, Secret};
 use marquee_views::webhooks::bodies::EndpointBody;
-use marquee_webhooks::format_secret;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::WEBHOOK_ENDPOINTS, routes!(list_endpoints))
-        .api_route(&routes::WEBHOOK_ENDPOINTS_POST, routes!(create_endpoint))
-        .api_route(&routes::WEBHOOK_ENDPOINT, routes!(read_endpoint))
-        .api_route(&routes::WEBHOOK_ENDPOINT_PATCH, routes!(update_endpoint))
-        .api_route(&routes::WEBHOOK_ENDPOINT_DELETE, routes!(delete_endpoint))
-        .api_route(&routes::WEBHOOK_SECRET, routes!(rotate_secret))
-        .api_route(&routes::WEBHOOK_TEST, routes!(send_test_event))
-        .api_route(&routes::WEBHOOK_DELIVERIES, routes!(list_deliveries))
-        .api_route(&routes::WEBHOOK_DELIVERY_REPLAY, routes!(replay_delivery))
-        .api_route(&routes::WEBHOOK_REPLAY, routes!(replay_deliveries_since))
+        .api_route(&routes::WEBHOOK_ENDPOINTS, api_handler!(list_endpoints))
+        .api_route(&routes::WEBHOOK_ENDPOINTS_POST, api_handler!(create_endpoint))
+        .api_route(&routes::WEBHOOK_ENDPOINT, api_handler!(read_endpoint))
+        .api_route(&routes::WEBHOOK_ENDPOINT_PATCH, api_handler!(update_endpoint))
+        .api_route(&routes::WEBHOOK_ENDPOINT_DELETE, api_handler!(delete_endpoint))
+        .api_route(&routes::WEBHOOK_SECRET, api_handler!(rotate_secret))
+        .api_route(&routes::WEBHOOK_TEST, api_handler!(send_test_event))
+        .api_route(&routes::WEBHOOK_DELIVERIES, api_handler!(list_deliveries))
+        .api_route(&routes::WEBHOOK_DELIVERY_REPLAY, api_handler!(replay_delivery))
+        .api_route(&routes::WEBHOOK_REPLAY, api_handler!(replay_deliveries_since))
 }
 
 /// Details of a new webhook endpoint.

@@ -6,16 +6,15 @@ use axum::http::{HeaderMap, StatusCode};
 use data_encoding::BASE64;
 use marquee_http::extract::RawBody;
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_services::messaging::bounces;
 use marquee_services::organizations::payouts::activate_account;
 use marquee_services::problem::{Problem, kinds};
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::WEBHOOK, routes!(receive_payment_webhook))
-        .api_route(&routes::WEBHOOK_MAIL, routes!(receive_bounce))
+        .api_route(&routes::WEBHOOK, api_handler!(receive_payment_webhook))
+        .api_route(&routes::WEBHOOK_MAIL, api_handler!(receive_bounce))
 }
 
 /// Report a bounced e-mail

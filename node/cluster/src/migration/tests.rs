@@ -7,6 +7,8 @@ use std::sync::Arc;
 use marquee_ledger::operations::migration::{
     Blob, Cutover, MigrationAction, MigrationPhase, MigrationState, MigrationStep, RowBatch, RowUpdate,
 };
+use marquee_ledger::store::command_log::venue_answers;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AccountId, FatalError, RequestKey};
 use marquee_replication::{EntryPosition, GroupId, Level, Machine as _};
 use marquee_state::accounts::Revocations;
@@ -140,7 +142,7 @@ impl TestGroup {
 
     fn ledger_rows(&self) -> Vec<RowUpdate> {
         let state = self.snapshot();
-        let ledger = marquee_ledger::store::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
+        let ledger = Reader::open(&state, &self.group.table_prefix()).unwrap();
         let mut rows = Vec::new();
         let all = ledger.each_row::<FatalError>(VENUE, |name, value| {
             rows.push(RowUpdate { name, value: Some(Blob(value)) });
@@ -153,7 +155,7 @@ impl TestGroup {
     /// Builds the `Settle` step, with the given ledger rows in its last batch.
     fn handover_step(&self, number: u64, rows: Vec<RowUpdate>) -> MigrationAction {
         let state = self.snapshot();
-        let ledger = marquee_ledger::store::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
+        let ledger = Reader::open(&state, &self.group.table_prefix()).unwrap();
         let digest = ledger.venue_digest(VENUE).unwrap();
         let departure = ledger.handover_point().unwrap();
         MigrationAction::Settle(Cutover {
@@ -167,7 +169,7 @@ impl TestGroup {
     /// Returns the epoch at which this group owns the venue.
     fn ownership_epoch(&self) -> u64 {
         let state = self.snapshot();
-        let ledger = marquee_ledger::store::read::Reader::open(&state, &self.group.table_prefix()).unwrap();
+        let ledger = Reader::open(&state, &self.group.table_prefix()).unwrap();
         let MigrationState { epoch, stage } = ledger.migration_state(VENUE).unwrap();
         assert_eq!(stage, MigrationPhase::Owned);
         epoch
@@ -233,7 +235,7 @@ fn replica_that_missed_a_venues_arrival_cannot_supply_its_takeover() {
     let has_venue = |replica: &TestGroup, epoch: u64, is_published: bool| {
         let state = replica.snapshot();
         let prefix = replica.group.table_prefix();
-        let ledger = marquee_ledger::store::read::Reader::open(&state, &prefix).unwrap();
+        let ledger = Reader::open(&state, &prefix).unwrap();
         let catalog = catalog::Snapshot::new(&state, &prefix);
         let placement = directory::Placement { epoch, ..directory::Placement::initial(VENUE, replica.group) };
         super::takeover::has_venue(&ledger, &catalog, &placement, is_published).unwrap()
@@ -329,7 +331,7 @@ fn catalog_is_deleted_in_steps_before_the_ledger_finishes() {
         // A new leader continues for as long as the ledger's stage is not `Gone`.
         let is_gone = |group: &TestGroup| {
             let state = group.snapshot();
-            let ledger = marquee_ledger::store::read::Reader::open(&state, &prefix).unwrap();
+            let ledger = Reader::open(&state, &prefix).unwrap();
             ledger.migration_state(VENUE).unwrap().stage == MigrationPhase::Gone
         };
         let mut steps = 0;
@@ -359,9 +361,7 @@ fn catalog_idempotency_records_move_with_the_venue() {
     to.apply_step(MigrationAction::Await { attempt: 1 }, Vec::new(), None).unwrap();
     let ledger = MigrationStep { venue: VENUE, epoch: EPOCH, act: from.handover_step(0, from.ledger_rows()) };
     let table = parts_journal_name(&from.group.table_prefix());
-    let answers =
-        marquee_ledger::store::command_log::venue_answers(&from.snapshot(), &table, VENUE, 0, 0, usize::MAX)
-            .unwrap();
+    let answers = venue_answers(&from.snapshot(), &table, VENUE, 0, 0, usize::MAX).unwrap();
     assert!(!answers.is_empty());
     let items = from.catalog_items();
     let manifest = Some(from.manifest());
@@ -378,7 +378,7 @@ fn yielded_venue_rejects_writes_and_is_not_published() {
     // The venue is taken over from a snapshot while the box office keeps running.
     let base = {
         let state = from.snapshot();
-        let ledger = marquee_ledger::store::read::Reader::open(&state, &from.group.table_prefix()).unwrap();
+        let ledger = Reader::open(&state, &from.group.table_prefix()).unwrap();
         ledger.handover_point().unwrap()
     };
     to.apply_step(MigrationAction::Await { attempt: 1 }, Vec::new(), None).unwrap();

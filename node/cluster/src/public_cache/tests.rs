@@ -1,4 +1,5 @@
 use marquee_ledger::AccountId;
+use marquee_ledger::holds::category_counts::CategoryCounts;
 use marquee_replication::NodeId;
 use marquee_state::catalog::VenueKind;
 use marquee_state::catalog::entity::{EntityMetadata, Venue, VenueDetails};
@@ -213,10 +214,7 @@ fn sign_out_outlives_its_tokens_and_then_expires() {
 #[test]
 fn seat_reports_are_readable_across_versions() {
     let totals = SeatAvailability { free: 5, capacity: 9, is_scheduled: true };
-    let by_category = marquee_ledger::holds::category_counts::CategoryCounts::from_parts(
-        (HallId(3), 1),
-        vec![[7, 3, 1, 1].into()],
-    );
+    let by_category = CategoryCounts::from_parts((HallId(3), 1), vec![[7, 3, 1, 1].into()]);
     let report = SeatReport::new(totals, Some(Arc::new(by_category)));
     assert_eq!(decode::<SeatAvailability>(&encode(&report)), Some(totals), "an older node reads the totals");
 

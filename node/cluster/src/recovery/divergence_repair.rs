@@ -350,6 +350,7 @@ fn layout_version_of(ledger: &Reader<'_>, order: &Order) -> Result<Option<u32>, 
 
 #[cfg(test)]
 mod tests {
+    use marquee_ledger::box_office::till::COUNTER_GATEWAY;
     use marquee_ledger::catalog::terms::RefundPolicy;
     use marquee_ledger::command::{PaymentChoice, PricedSeat, SeatOrArea, Secret};
     use marquee_ledger::orders::order::{Buyer, Refund, RefundStatus, Ticket};
@@ -446,7 +447,7 @@ mod tests {
     fn only_valid_tickets_that_cannot_be_restored_pause_sales() {
         let mut till_sale = order("paid");
         let mut partly_canceled = order("paid");
-        marquee_ledger::box_office::till::COUNTER_GATEWAY.clone_into(&mut till_sale.choice.gateway);
+        COUNTER_GATEWAY.clone_into(&mut till_sale.choice.gateway);
         partly_canceled.tickets.extend(order("back").tickets);
         assert!(!is_sale_lost(&till_sale, &action_for_known_order(&till_sale, &till_sale)));
         let pauses = [order("paid"), order("back"), till_sale, partly_canceled]

@@ -5,6 +5,7 @@
 //! [`Failure`] describes what is known about a command that got no response. Reads use a [`Snapshot`], a
 //! consistent point-in-time view.
 
+use marquee_state::component::{CommandResult, Component};
 mod failure;
 mod feature_level;
 pub mod follow_leader;
@@ -31,7 +32,6 @@ use marquee_replication::{
     Group, GroupError, GroupId, GroupNetwork, GroupOptions, LeaderView, Level, NodeId, Store,
 };
 use marquee_state::catalog::{self, Catalog, CatalogCache, CatalogSource, SeatMap};
-use marquee_state::component::{CommandResult, Part};
 use marquee_state::directory::{self, GroupKind, Placement};
 use marquee_state::machine::{
     Answer, Command, CommitListener, GroupStateMachine, RegisteredCommand, RegisteredComponent, Subscribers,
@@ -656,7 +656,7 @@ impl Replica {
             seat_maps: catalog.seat_maps()?,
             away: catalog.venues_elsewhere()?,
         };
-        let mut supplements = snapshot.organizations().extensions()?;
+        let mut supplements = snapshot.organizations().supplements()?;
         catalog.collect_supplements(&all, &mut supplements)?;
         Ok(spread.publish_all(self.0.id, reported, &supplements, read_map)?)
     }

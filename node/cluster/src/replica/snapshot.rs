@@ -3,6 +3,7 @@
 use std::sync::{Arc, Weak};
 
 use marquee_ledger::LedgerSnapshot;
+use marquee_ledger::store::command_log;
 use marquee_ledger::store::read::Reader;
 use marquee_state::machine::{self, PublicChange, parts_journal_name};
 use marquee_state::sales_index::SalesIndex;
@@ -65,10 +66,7 @@ impl Snapshot {
     /// # Errors
     /// If reading the state fails.
     pub fn index(&self) -> Result<u64, Failure> {
-        let head = marquee_ledger::store::command_log::head(
-            self.transaction(),
-            &parts_journal_name(self.0.namespace()),
-        )?;
+        let head = command_log::head(self.transaction(), &parts_journal_name(self.0.namespace()))?;
         Ok(head.map_or(0, |head| head.index))
     }
 

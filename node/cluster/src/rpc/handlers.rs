@@ -11,6 +11,7 @@ use marquee_replication::{GroupId, NodeId};
 use super::{Reply, RpcRequest};
 use crate::context::NodeContext;
 use crate::migration::arrival;
+use crate::migration::drill::run_drill;
 use crate::migration::pacing::ReplicaProgressQuery;
 use crate::migration::standby::ArrivalQuery;
 use crate::migration::takeover::HasVenueQuery;
@@ -52,7 +53,7 @@ pub fn handle_reconcile(replica: Option<&Replica>, right: NodeId) -> Reply {
 /// Simulates the loss of a box office, using a copy of the replica's data for `venue`.
 pub async fn handle_drill(replica: Option<&Replica>, venue: u32) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
-    match crate::migration::drill::run_drill(replica.clone(), venue).await {
+    match run_drill(replica.clone(), venue).await {
         Ok(played) => Reply::Answer(crate::rpc::encode_message(&played)),
         Err(why) => Reply::Failed(why),
     }

@@ -6,7 +6,8 @@ use std::time::Duration;
 use jiff::tz::TimeZone;
 use marquee_config::SalesDefaults;
 use marquee_ledger::Currency;
-use marquee_ledger::catalog::terms::{HallOccupancy, RefundPolicy};
+use marquee_ledger::catalog::terms::{HallOccupancy, Price, RefundPolicy};
+use marquee_ledger::money::currency::NotACurrency;
 use marquee_state::catalog::command::{OfferedPrice, PerformanceOffer};
 use marquee_state::catalog::entity::{
     Aid, Format, HoldTimeouts, Performance, Schedule, SeatMapSummary, TermsOfSale,
@@ -190,7 +191,7 @@ impl TermsForm {
     /// Builds the form for existing sale terms. `summary` describes the seat map that the sale uses.
     #[must_use]
     pub fn from_sale(sale: &TermsOfSale, summary: &SeatMapSummary) -> Self {
-        let price = |price: &marquee_ledger::catalog::terms::Price| {
+        let price = |price: &Price| {
             Some(PriceForm {
                 category: summary.categories.get(usize::from(price.category))?.key.clone(),
                 concession: sale.concessions.get(usize::from(price.concession)).cloned(),
@@ -325,8 +326,7 @@ impl TermsForm {
 
     pub(crate) fn parse_currency(&self) -> Result<Currency, String> {
         let code = normalize_currency_code(&self.currency);
-        let currency =
-            code.parse().map_err(|error: marquee_ledger::money::currency::NotACurrency| error.to_string())?;
+        let currency = code.parse().map_err(|error: NotACurrency| error.to_string())?;
         match iso_currency::Currency::from_code(&code) {
             Some(former) if former.is_superseded().is_some() => {
                 Err(format!("{code} is no longer in use: cards cannot be charged in it"))

@@ -130,7 +130,7 @@ fn describe_schedule(
 }
 
 fn describe_price_list(resolved: &ResolvedTerms) -> ImportField {
-    let choice = resolved.extension().inheritance.unwrap_or_default().price_list;
+    let choice = resolved.supplement().inheritance.unwrap_or_default().price_list;
     let value = match &resolved.price_list {
         Some((id, name)) if choice == ListChoice::List(*id) => name.clone(),
         Some((_id, name)) => format!("{name} (auto)"),

@@ -15,7 +15,7 @@ pub(super) struct ReportRequested;
 
 /// The parts of an entry that only the node that handled the request knows. A preview or a failure has no report.
 #[derive(Clone, Serialize, Deserialize)]
-pub struct AuditReport {
+pub(crate) struct AuditReport {
     /// Equal for all retries of a change.
     pub(super) id: u128,
     pub organization: Option<OrganizationId>,

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use futures_util::FutureExt;
 use marquee_ledger::TillId;
 use marquee_services::box_office::tills::printer::PrinterFault;
 use parking_lot::Mutex;
@@ -13,10 +12,10 @@ use utoipa::ToSchema;
 /// The last known device status of a group's tills.
 #[derive(Default)]
 pub struct DeviceMonitor {
-    work: watch::Sender<()>,
-    troubles: Mutex<BTreeMap<TillId, DeviceFaults>>,
+    pub work: watch::Sender<()>,
+    pub troubles: Mutex<BTreeMap<TillId, DeviceFaults>>,
     /// Each worker's last [`TillWorker::printed_below`].
-    printed_below: Mutex<BTreeMap<TillId, u64>>,
+    pub printed_below: Mutex<BTreeMap<TillId, u64>>,
 }
 
 /// A device fault that needs attention. It does not affect the sale.
@@ -44,7 +43,7 @@ impl DeviceMonitor {
         self.work.send_replace(());
     }
 
-    fn faults(&self, till: TillId) -> Vec<DeviceFault> {
+    pub fn faults(&self, till: TillId) -> Vec<DeviceFault> {
         let known = self.troubles.lock().get(&till).copied().unwrap_or_default();
         let printer = known.printer.map(|fault| match fault {
             PrinterFault::Offline => DeviceFault::PrinterOffline,

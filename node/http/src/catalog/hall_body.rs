@@ -8,6 +8,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::App;
+use crate::limits::large_bodies::current_permit;
 
 /// A hall.
 #[derive(Debug, Serialize, ToSchema)]
@@ -67,7 +68,7 @@ impl HallBody {
 pub async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, Problem> + Send + 'static,
 ) -> Result<T, Problem> {
-    let permit = crate::limits::large_bodies::current_permit();
+    let permit = current_permit();
     let work = move || {
         let _permit = permit;
         work()

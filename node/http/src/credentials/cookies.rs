@@ -6,6 +6,7 @@ use marquee_config::DomainName;
 use marquee_services::accounts::SessionTokens;
 
 use crate::App;
+use crate::pipeline::dispatch::forwarding_key;
 use crate::pipeline::request_secrets;
 use crate::pipeline::request_secrets::RoutedVenue;
 
@@ -59,7 +60,7 @@ impl VisitorId {
         venue: Option<RoutedVenue>,
         is_non_browser: bool,
     ) -> (Self, Option<HeaderValue>) {
-        let secret: [u8; 32] = match crate::pipeline::dispatch::forwarding_key(headers) {
+        let secret: [u8; 32] = match forwarding_key(headers) {
             Some(key) => blake3::keyed_hash(
                 &request_secrets::for_forwarding(app, venue),
                 &[b"new guest\0", key].concat(),

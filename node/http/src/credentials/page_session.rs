@@ -12,6 +12,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use marquee_services::accounts::Error;
 use marquee_services::problem::Problem;
+use marquee_services::problem::kinds::API_KEY_REFUSED;
 use marquee_state::accounts::{Claims, RefreshToken};
 
 use crate::App;
@@ -85,7 +86,7 @@ async fn load_session(
     let mut changed: Vec<HeaderValue> = Vec::new();
     if let Some(signed) = authenticate_cookies(app, headers, &mut changed).await? {
         if signed.is_api_key() {
-            return Err(Problem::new(marquee_services::problem::kinds::API_KEY_REFUSED));
+            return Err(Problem::new(API_KEY_REFUSED));
         }
         app.limits.count_account_request(signed.account.0, address, cost)?;
         return Ok(PageSession {

@@ -41,6 +41,7 @@ use self::cache::EdgeCache;
 pub use self::ingress::serve_edges;
 use self::queue::EdgeQueues;
 use self::upstream::Upstream;
+use crate::credentials::cookies::has_own_except;
 use crate::extract::campaigns::Landing;
 use crate::limits::rate_limits::RateLimiter;
 use crate::listener::connection_admission::ConnectionAdmission;
@@ -206,7 +207,7 @@ fn build_service(edge: Arc<Edge>) -> impl HttpService {
 }
 
 fn has_credentials(request: &HeaderMap) -> bool {
-    crate::credentials::cookies::has_own_except(request, &[]) || request.contains_key(header::AUTHORIZATION)
+    has_own_except(request, &[]) || request.contains_key(header::AUTHORIZATION)
 }
 
 fn is_event_stream(headers: &HeaderMap) -> bool {

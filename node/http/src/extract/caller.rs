@@ -9,11 +9,14 @@ use axum::http::request::Parts;
 use marquee_ledger::AccountId;
 use marquee_ledger::command::{Holder, Secret};
 use marquee_services::box_office::staff::hash_secret;
+use marquee_services::context::access::require_role;
+use marquee_services::holds::use_cases::hold_owner;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::{Claims, Role};
 
 use super::page_caller::PageCaller;
 use crate::App;
+use crate::credentials::api_keys::check_route;
 use crate::credentials::cookies::VisitorId;
 use crate::credentials::{cookies, csrf, staff_policy};
 use crate::extract::headers::parse_member_key;
@@ -59,13 +62,13 @@ impl Caller {
     /// `unauthenticated` for guests; `forbidden` for other accounts.
     pub fn require(&self, role: Role) -> Result<&VerifiedClaims, Problem> {
         let signed = self.account()?;
-        marquee_services::context::access::require_role(signed, role).map(|()| signed)
+        require_role(signed, role).map(|()| signed)
     }
 
     /// Returns the identity that the per-customer hold limit is counted against. A guest without a cookie is
     /// identified by the new hold's secret.
     pub fn hold_owner(&self, secret: Secret) -> Holder {
-        marquee_services::holds::use_cases::hold_owner(self.account_id(), self.guest_id(), secret)
+        hold_owner(self.account_id(), self.guest_id(), secret)
     }
 
     pub(crate) const fn guest_id(&self) -> Option<u128> {
@@ -105,7 +108,7 @@ impl Caller {
         // A box office sees the tokens of forwarded requests, so a key's token is as restricted as the key.
         if matches!(&caller, Self::Account(claims) if claims.is_api_key()) {
             let found = crate::routing::find_route(&parts.method, parts.uri.path());
-            crate::credentials::api_keys::check_route(found.map(|found| found.route))?;
+            check_route(found.map(|found| found.route))?;
         }
         parts.extensions.insert(caller);
         Ok(caller)

@@ -32,6 +32,7 @@ use crate::credentials::guest_tokens;
 use crate::credentials::guest_tokens::{X_ORDER_TOKEN, X_TICKET_TOKEN};
 use crate::extract::headers::{code_from, parse_member_key};
 use crate::pipeline::seller_hosts;
+use crate::pipeline::staleness::is_directory_current;
 
 impl FromRequestParts<App> for RequestContext {
     type Rejection = Problem;
@@ -116,7 +117,7 @@ impl NodeServices for App {
         Self::is_box_office_only(self, venue)
     }
     fn is_directory_current(&self) -> bool {
-        crate::pipeline::staleness::is_directory_current(self)
+        is_directory_current(self)
     }
     fn till_devices(&self, till: TillId) -> Option<&TillDevices> {
         self.settings.tills.iter().find(|devices| devices.id.parse() == Ok(till))

@@ -1,8 +1,6 @@
 //! The request headers that middleware and handlers share.
 
-use axum::extract::FromRequestParts;
 use axum::http::{HeaderMap, header};
-use axum::response::IntoResponse;
 use marquee_services::box_office::staff::MemberKey;
 use marquee_state::accounts::UserAgent;
 

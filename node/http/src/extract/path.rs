@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
+use marquee_ledger::ids;
 use marquee_services::problem::Problem;
 
 use crate::App;

@@ -66,7 +66,7 @@ impl Default for RemoteSeatMapCache {
 impl RemoteSeatMapCache {
     /// Returns a seat map that was fetched from the leader, by calling `ask`, after this call began. If the
     /// leader is unavailable, returns the last cached map.
-    pub(crate) async fn get<F>(
+    pub async fn get<F>(
         &self,
         performance: PerformanceId,
         client: &HeaderMap,

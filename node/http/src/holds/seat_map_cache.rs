@@ -38,12 +38,12 @@ pub struct SeatMapCache {
     turns: Cache<PerformanceId, Arc<tokio::sync::Mutex<()>>>,
     /// Geometry documents by version. Performances with the same seat map and prices share one.
     geometries: Cache<String, Arc<CachedBody>>,
-    pub(super) statuses: StatusCache,
+    pub statuses: StatusCache,
 }
 
 /// An encoded snapshot of a seat map.
-pub(super) struct EncodedSeatMap {
-    pub(super) written: CachedBody,
+pub struct EncodedSeatMap {
+    pub written: CachedBody,
     seq: u64,
     version: TermsVersion,
     made: Instant,
@@ -80,7 +80,7 @@ impl Default for SeatMapCache {
 
 impl SeatMapCache {
     /// Returns a performance's encoded map, or `None` if the ledger does not have the performance.
-    pub(super) async fn get(
+    pub async fn get(
         &self,
         selling: &SalesService,
         id: PerformanceId,
@@ -134,7 +134,7 @@ impl SeatMapCache {
     }
 
     /// Returns a performance's geometry document. `version` must be its geometry version for `prices`.
-    pub(super) async fn geometry(
+    pub async fn geometry(
         &self,
         selling: &SalesService,
         performance: Arc<Performance>,
@@ -164,7 +164,7 @@ impl SeatMapCache {
     }
 
     /// Returns the cached map if it is recent enough.
-    fn get_if_fresh(
+    pub fn get_if_fresh(
         &self,
         selling: &SalesService,
         id: PerformanceId,

@@ -44,7 +44,7 @@ impl SeatSource {
         seq.ok_or_else(|| Problem::not_found("performance"))
     }
 
-    pub(super) async fn availability(self, app: &App, id: PerformanceId) -> Result<Availability, Problem> {
+    pub async fn availability(self, app: &App, id: PerformanceId) -> Result<Availability, Problem> {
         let now = match self {
             Self::Replica => app.selling.seat_statuses(id).await?,
             Self::Mirror => app.mirror.seat_statuses(id).await?,

@@ -54,7 +54,7 @@ pub struct StatusBody {
 }
 
 /// Cache of encoded status documents.
-pub(super) struct StatusCache {
+pub struct StatusCache {
     latest: Cache<PerformanceId, Arc<EncodedStatus>>,
     // One lock per performance: one request encodes the document, and the others wait and reuse it.
     turns: Cache<PerformanceId, Arc<tokio::sync::Mutex<()>>>,
@@ -80,7 +80,7 @@ impl Default for StatusCache {
 }
 
 impl StatusCache {
-    async fn get(
+    pub async fn get(
         &self,
         app: &App,
         id: PerformanceId,
@@ -103,7 +103,12 @@ impl StatusCache {
         Ok(status)
     }
 
-    fn get_if_fresh(&self, id: PerformanceId, version: &str, seq: Option<u64>) -> Option<Arc<EncodedStatus>> {
+    pub fn get_if_fresh(
+        &self,
+        id: PerformanceId,
+        version: &str,
+        seq: Option<u64>,
+    ) -> Option<Arc<EncodedStatus>> {
         self.latest.get(&id).filter(|known| {
             let age = known.made.elapsed();
             let is_current = seq.is_some_and(|seq| seq <= known.seq) && age < TTL;

@@ -34,6 +34,7 @@ use marquee_state::partition::Partition;
 use tokio::time::Instant;
 use tower::ServiceExt;
 
+use crate::caches::page_cache::{can_render_seat_map, has_promo_code};
 use crate::credentials::page_session;
 use crate::limits::shedding;
 use crate::pipeline::confined_relay::ConfinedRelay;
@@ -221,9 +222,9 @@ async fn route_to_leader(
     // also goes there, because the leader has the venue's codes and counts wrong guesses.
     if found.is(&routes::PAGE_PERFORMANCE)
         && !front.app.is_confined_box_office()
-        && !parts.uri.query().is_some_and(crate::caches::page_cache::has_promo_code)
+        && !parts.uri.query().is_some_and(has_promo_code)
         && let Some(Ok(performance)) = found.id.map(str::parse)
-        && crate::caches::page_cache::can_render_seat_map(&front.app, performance)
+        && can_render_seat_map(&front.app, performance)
     {
         return handle_locally(front, Request::from_parts(parts, Body::from(body))).await;
     }

@@ -32,6 +32,7 @@ use tokio::sync::watch;
 use tower::ServiceExt;
 
 use crate::App;
+use crate::limits::shedding::count_purchase;
 use crate::pipeline::request_pipeline::PeerIp;
 use crate::pipeline::request_secrets::RoutedVenue;
 use crate::pipeline::{redirect_reads, trace_headers};
@@ -297,7 +298,7 @@ pub(crate) async fn handle_as_leader(
         return Err(CommandDisposition::Moved);
     }
     let _purchase = routing::find_route(request.method(), request.uri().path())
-        .and_then(|found| crate::limits::shedding::count_purchase(&replica.context().load, found.route));
+        .and_then(|found| count_purchase(&replica.context().load, found.route));
     let mut response = match server.router.clone().oneshot(request).await {
         Ok(response) => response,
         Err(never) => match never {},

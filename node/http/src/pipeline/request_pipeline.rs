@@ -31,6 +31,7 @@ use crate::App;
 use crate::caches::page_cache;
 use crate::caches::page_cache::PublicPage;
 use crate::credentials::api_keys;
+use crate::credentials::cookies::restrict_to_box_office;
 use crate::extract::campaigns::Landing;
 use crate::extract::headers::parse_member_key;
 use crate::limits::rate_limits::Allowance;
@@ -181,7 +182,7 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     if let Some(guard) = &host_guard {
         guard.restrict(app, response.headers_mut());
     }
-    crate::credentials::cookies::restrict_to_box_office(app, response.headers_mut());
+    restrict_to_box_office(app, response.headers_mut());
     if !is_image && app.siblings.has_peers(&app.geo) {
         // A shared cache must not serve one origin's CORS response to another origin.
         response.headers_mut().append(header::VARY, HeaderValue::from_static("origin"));

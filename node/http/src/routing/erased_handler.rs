@@ -31,11 +31,12 @@ impl<P: Deref<Target = HandlerFn> + Clone + Send + Sync + 'static> Handler<(), A
 }
 
 /// Pairs an API handler with its OpenAPI documentation in an [`ApiHandler`](super::documentation::ApiHandler).
-macro_rules! routes {
+#[macro_export]
+macro_rules! api_handler {
     ($module:ident::$($path:ident)::+) => {{
         // Also imports the type that `utoipa::path` generated for the handler.
         use $module::*;
-        routes!($($path)::+)
+        $crate::api_handler!($($path)::+)
     }};
     ($handler:ident) => {
         $crate::routing::documentation::ApiHandler::new(
@@ -44,4 +45,3 @@ macro_rules! routes {
         )
     };
 }
-pub use routes;

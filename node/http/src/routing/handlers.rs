@@ -17,7 +17,9 @@ use super::documentation::{ApiHandler, Documentation};
 use super::erased_handler::ErasedHandler;
 use super::{AccessRule, Auditing, BodyLimit, Route, RouteFlag, capabilities, seller_scope, visibility};
 use crate::App;
+use crate::credentials::api_keys::await_new_key;
 use crate::credentials::csrf;
+use crate::credentials::staff_policy::explain;
 use crate::extract::headers::parse_member_key;
 use crate::extract::{Access, Caller, PageCaller, UploadLimit, read_body};
 use crate::limits::large_bodies;
@@ -166,7 +168,7 @@ async fn auth_middleware(
             let token = form_urlencoded::parse(&form).find(|(name, _value)| name == "csrf");
             csrf::check_form(&app, caller, &parts, &token.map(|(_name, token)| token).unwrap_or_default())?;
         }
-        return Err(crate::credentials::staff_policy::explain(&parts, refused));
+        return Err(explain(&parts, refused));
     }
     Ok(next.run(Request::from_parts(parts, body)).await)
 }
@@ -183,7 +185,7 @@ pub(crate) async fn authorize(app: &App, route: &Route, parts: &mut Parts) -> Re
     // A forwarded request can arrive before the record of its key.
     if let Some(key) = caller.account().ok().filter(|claims| claims.is_api_key()).map(|claims| claims.account)
     {
-        Box::pin(crate::credentials::api_keys::await_new_key(app, key)).await;
+        Box::pin(await_new_key(app, key)).await;
     }
     match (route.who, route.who.required_role()) {
         (AccessRule::Organizer, _) => {

@@ -22,7 +22,7 @@ use crate::extract::headers::parse_member_key;
 use crate::{App, routes};
 
 /// The parts of a request that determine its partition.
-pub struct RoutingInput<'r> {
+pub(crate) struct RoutingInput<'r> {
     pub(crate) found: RouteMatch<'r>,
     pub(crate) headers: &'r HeaderMap,
     pub(crate) body: &'r [u8],
@@ -52,7 +52,7 @@ impl RoutingRule {
 
 impl RoutingInput<'_> {
     /// Returns the partition that owns the request, or `None` if any node can handle it.
-    pub fn partition(&self) -> Option<Partition> {
+    pub(crate) fn partition(&self) -> Option<Partition> {
         match self.found.route.decider {
             RoutingRule::Copy | RoutingRule::Anywhere => None,
             RoutingRule::Id => match self.found.id? {

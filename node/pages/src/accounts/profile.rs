@@ -5,10 +5,12 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::Query;
+use marquee_services::accounts::export::load_account_data;
 use marquee_services::accounts::{AccountPatch, use_cases};
 use marquee_services::problem::Problem;
 use marquee_state::accounts::{Claims, EmailAddress, Password, Session, SessionId};
 use marquee_views::accounts::bodies::deserialize_password;
+use marquee_views::accounts::export::render_export;
 use marquee_views::messaging::notification_text::describe_device;
 use serde::Deserialize;
 
@@ -113,8 +115,8 @@ fn session_view(page_context: &PageContext, by: &Claims, session: &Session) -> S
 /// Downloads all data stored about the signed-in account.
 pub(crate) async fn export_account_data(page_context: PageContext) -> Result<Response, Problem> {
     let context = page_context.context();
-    let data = marquee_services::accounts::export::load_account_data(&context).await?;
-    marquee_views::accounts::export::render_export(&page_context.app, &context, data)
+    let data = load_account_data(&context).await?;
+    render_export(&page_context.app, &context, data)
 }
 
 /// Form with the profile details.

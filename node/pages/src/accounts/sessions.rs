@@ -17,6 +17,7 @@ use marquee_state::accounts::roles::StaffRestriction;
 use marquee_state::accounts::second_factor::OneTimeCode;
 use marquee_state::accounts::{Claims, EmailAddress, Password, PersonName, Role, ZipCode};
 use marquee_views::accounts::bodies::deserialize_password;
+use marquee_views::search::locations::location_parser;
 use serde::Deserialize;
 
 use super::buyer_sessions::{redirect_to_platform, signed_out_url};
@@ -271,7 +272,7 @@ pub(crate) fn parse_zip(
         "" => Ok(None),
         text if before.is_some_and(|before| before.as_str() == text) => Ok(before.cloned()),
         text => {
-            let code = marquee_views::search::locations::location_parser(page_context.texts())
+            let code = location_parser(page_context.texts())
                 .qualify_account_postal_code(text, page_context.app.finder.index());
             code.parse().map(Some).map_err(|error| Problem::invalid("/zip", &format!("{error}")))
         }

@@ -13,6 +13,7 @@ use marquee_services::organizations::branding::Branding;
 use marquee_services::problem::Problem;
 use marquee_texts::{Language, Texts};
 
+use crate::operations::demo::is_enabled;
 use crate::site::page_context::render_template;
 use crate::site::{assets, style_sheets};
 
@@ -47,7 +48,7 @@ pub(crate) async fn show_till(
         texts: Texts::for_language(language),
         site_name: Branding::for_site(&app.selling).name,
         is_test_mode: app.is_test_mode(),
-        is_demo: crate::operations::demo::is_enabled(),
+        is_demo: is_enabled(),
         box_office: app.is_box_office().then(|| app.geo.local_node_id().to_string()),
         has_devices: !app.settings.tills.is_empty(),
         assets: assets::url_prefix(),

@@ -12,6 +12,7 @@ use marquee_services::organizations::storefronts::Shop;
 use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::EventKind;
 use marquee_state::catalog::query::{CursorPosition, EventCursor, EventFilter, LocationFilter, TimeBound};
+use marquee_views::search::locations::location_parser;
 use serde::{Deserialize, Serialize};
 
 use crate::catalog::billboard::HomeHighlights;
@@ -116,9 +117,7 @@ pub(crate) async fn list_events(
     if !has_place && let Some(location) = &location {
         applied.place.clone_from(&location.label);
     }
-    let (wanted, problem) = match applied
-        .to_event_filter(&page_context.app, Some(marquee_views::search::locations::location_parser(texts)))
-    {
+    let (wanted, problem) = match applied.to_event_filter(&page_context.app, Some(location_parser(texts))) {
         Ok(wanted) => (wanted, None),
         Err(problem) => (EventFilter::default(), Some(ProblemView::new(&problem))),
     };

@@ -8,7 +8,6 @@ use marquee_ledger::{Hold, HoldId, OrderId, OrderKind, PerformanceId};
 use marquee_services::checkout::basket_use_cases::BasketItem;
 use marquee_services::problem::Problem;
 use marquee_services::sales::PerformanceDetails;
-use marquee_views::checkout::links::card_shop_path;
 
 use super::access::{HoldLookup, find_own_hold};
 use super::basket_cookie::{BasketCookie, BasketEntry, basket_key};

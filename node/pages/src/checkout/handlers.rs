@@ -13,7 +13,8 @@ use marquee_ledger::orders::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::{HoldId, OrderId};
 use marquee_services::checkout::basket_use_cases;
 use marquee_services::checkout::basket_use_cases::BasketItem;
-use marquee_services::checkout::use_cases::OrderInput;
+use marquee_services::checkout::use_cases::{OrderInput, book_hold};
+use marquee_services::holds::use_cases;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::input::Contact;
 use marquee_views::checkout::links::selection_path;
@@ -28,6 +29,7 @@ use super::form::{CheckoutForm, Feedback};
 use super::gift_cards::remembered_cards;
 use super::page::{render_checkout, render_expired};
 use crate::exchanges::review::open_checkout;
+use crate::site::busy_form::needs_error_page;
 use crate::site::page_context::{PageContext, PostedForm, redirect_to};
 
 /// How long the request waits for the payment result before showing the payment as pending.
@@ -161,7 +163,7 @@ async fn show_rejection(
     if problem.code() == "hold-lapsed" {
         return show_again(page_context, basket.id, form, StatusCode::CONFLICT, Feedback::review()).await;
     }
-    if crate::site::busy_form::needs_error_page(&problem) {
+    if needs_error_page(&problem) {
         return Err(problem);
     }
     let feedback = adjust(Feedback::rejected(page_context.texts(), &problem, basket));
@@ -285,14 +287,7 @@ async fn book(
     let key = posted.idempotency_key();
     if is_single {
         input.names = submitted_names(page_context, basket, first, form)?;
-        return marquee_services::checkout::use_cases::book_hold(
-            &context,
-            key,
-            first.id,
-            Some(first.hold.secret),
-            input,
-        )
-        .await;
+        return book_hold(&context, key, first.id, Some(first.hold.secret), input).await;
     }
     let mut items = basket.items();
     for (item, line) in items.iter_mut().zip(&basket.lines) {
@@ -314,11 +309,7 @@ pub(crate) async fn extend_hold(
     // The form's plain idempotency key belongs to the order.
     let key = posted.content_idempotency_key();
     let extended = match basket.lines.as_slice() {
-        [only] => {
-            marquee_services::holds::use_cases::extend_hold(&context, key, only.id, Some(only.hold.secret))
-                .await
-                .map(drop)
-        }
+        [only] => use_cases::extend_hold(&context, key, only.id, Some(only.hold.secret)).await.map(drop),
         _several => basket_use_cases::join_holds(&context, key, basket.items(), true).await,
     };
     match extended {

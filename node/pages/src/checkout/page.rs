@@ -3,6 +3,7 @@
 use askama::Template;
 use axum::http::{StatusCode, header};
 use axum::response::Response;
+use marquee_http::pipeline::siblings::allow_payment_popups;
 use marquee_ledger::checkout::basket::MAX_HOLD_MS;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::waitlist::offer_deadline_ms;
@@ -33,6 +34,7 @@ use super::gift_cards::{CardsView, cards_cookie};
 use super::lines::{DonationView, LineView, hold_lines};
 use super::repeats::RepeatedChoice;
 use super::savings::{PackageSaving, find_saving};
+use crate::customers::consent::checkbox_label;
 use crate::exchanges::review::ExchangeReview;
 use crate::payments::bank_transfer::BankTransferChoice;
 use crate::payments::options::{describe_options, describe_surcharge};
@@ -220,7 +222,7 @@ fn allow_payment_form(page_context: &PageContext, page: &CheckoutPage, mut respo
     if let Some(policy) = policy {
         let headers = response.headers_mut();
         headers.insert(header::CONTENT_SECURITY_POLICY, policy);
-        marquee_http::pipeline::siblings::allow_payment_popups(headers);
+        allow_payment_popups(headers);
     }
     response
 }
@@ -321,7 +323,7 @@ async fn build_page(
         attendees: name_groups(page_context, basket, form, &feedback)?,
         billing_address: form.field("billing_address").to_owned(),
         billing_fault: feedback.fault_at("billing_address"),
-        consent_label: crate::customers::consent::checkbox_label(page_context, details),
+        consent_label: checkbox_label(page_context, details),
         has_consent: form.marketing_consent == "yes",
         form: page_context
             .app

@@ -13,6 +13,7 @@ use marquee_http::waiting_room::passes;
 use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
 use marquee_ledger::orders::eligibility::{Action, Party, PaymentState};
 use marquee_ledger::{AccountId, HoldId, Order, OrderId, PerformanceId};
+use marquee_services::holds::use_cases;
 use marquee_services::holds::use_cases::ExchangeInput;
 use marquee_services::orders::access;
 use marquee_services::orders::access::ActingAs;
@@ -29,6 +30,7 @@ use super::targets::included_dates;
 use crate::catalog::day_picker::DayPicker;
 use crate::holds::seat_selection::{parse_selection, show_exchange_seats};
 use crate::holds::ticket_form::parse_tickets;
+use crate::site::busy_form::needs_error_page;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 use crate::waiting_room::queue::redirect_to_queue;
@@ -229,7 +231,7 @@ impl<'v> ExchangeFlow<'v> {
             Err(problem) if problem.code() == kinds::WAITING_ROOM.code => {
                 Ok(redirect_to_queue(target.id, &problem, ""))
             }
-            Err(problem) if crate::site::busy_form::needs_error_page(&problem) => Err(problem),
+            Err(problem) if needs_error_page(&problem) => Err(problem),
             Err(problem) => self.show(&choices, Some(&problem)),
         }
     }
@@ -329,16 +331,9 @@ impl<'v> ExchangeFlow<'v> {
         let key = posted.content_idempotency_key();
         let secret = posted.derive_token();
         let acting = if self.by.is_some() { ActingAs::Seller } else { ActingAs::Buyer };
-        let (_target, held) = marquee_services::holds::use_cases::start_exchange(
-            &self.page_context.context(),
-            key,
-            secret,
-            id,
-            acting,
-            input,
-            &select,
-        )
-        .await?;
+        let (_target, held) =
+            use_cases::start_exchange(&self.page_context.context(), key, secret, id, acting, input, &select)
+                .await?;
         Ok(held.hold)
     }
 

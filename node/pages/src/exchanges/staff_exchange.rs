@@ -8,8 +8,8 @@ use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_ledger::orders::history::Actor;
 use marquee_ledger::{Hold, HoldId, Order, OrderId, Outcome};
 use marquee_services::box_office::office_level;
-use marquee_services::checkout::use_cases::OrderInput;
-use marquee_services::holds::use_cases::EXCHANGE_PERMISSIONS;
+use marquee_services::checkout::use_cases::{OrderInput, book_hold};
+use marquee_services::holds::use_cases::{EXCHANGE_PERMISSIONS, extend_hold, release_hold};
 use marquee_services::orders::access;
 use marquee_services::orders::access::ActingAs;
 use marquee_services::problem::Problem;
@@ -104,35 +104,16 @@ pub(crate) async fn submit_exchange(
         }));
     };
     if find_field(&posted.form, "release").is_some() {
-        marquee_services::holds::use_cases::release_hold(
-            &organizer.context(),
-            key,
-            hold_id,
-            Some(hold.secret),
-        )
-        .await?;
+        release_hold(&organizer.context(), key, hold_id, Some(hold.secret)).await?;
         return Ok(redirect_to(&format!("{back}/exchange")));
     }
     if find_field(&posted.form, "extend").is_some() {
-        marquee_services::holds::use_cases::extend_hold(
-            &organizer.context(),
-            key,
-            hold_id,
-            Some(hold.secret),
-        )
-        .await?;
+        extend_hold(&organizer.context(), key, hold_id, Some(hold.secret)).await?;
         return Ok(redirect_to(&format!("{back}/exchange?hold={hold_id}")));
     }
     // Without a payment method, the ledger rejects an exchange for which money is due.
     let input = OrderInput::new(storefront.bookings_url());
-    let order = marquee_services::checkout::use_cases::book_hold(
-        &organizer.context(),
-        key,
-        hold_id,
-        Some(hold.secret),
-        input,
-    )
-    .await?;
+    let order = book_hold(&organizer.context(), key, hold_id, Some(hold.secret), input).await?;
     Ok(redirect_to(&organizer.order_path(order)))
 }
 

@@ -12,8 +12,10 @@ use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{AreaRequest, BestAvailable, HoldRequest, PlacedHold, Selection};
 use marquee_ledger::{HoldId, PerformanceId, RequestKey};
 use marquee_services::catalog::hall::HallMap;
+use marquee_services::holds::use_cases;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
+use marquee_services::waitlist::use_cases::request_notification;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::prices::PriceTable;
 use marquee_state::catalog::seat_map::SeatFlags;
@@ -21,6 +23,7 @@ use marquee_state::sanitize::parse_promo_code;
 use marquee_texts::{FormattedTime, Texts};
 use marquee_views::catalog::display_text::{distinct_hall_name, format_venue, title_with_formats};
 use marquee_views::catalog::start_text::format_start;
+use marquee_views::holds::geometry_version::geometry_version_for;
 use marquee_views::pricing::price_text::{order_fee_notice, price_notice_with_limits};
 use serde::Deserialize;
 
@@ -32,6 +35,7 @@ use crate::holds::ticket_form::{
 use crate::packages::seats::PackageSeats;
 use crate::payments::options::{describe_surcharge, payment_notice};
 use crate::pricing::code_link::{CodeLinkView, LinkedCode, offer_json};
+use crate::site::busy_form::needs_error_page;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 use crate::waiting_room::queue::redirect_to_queue;
@@ -206,13 +210,7 @@ pub(crate) async fn join_waitlist(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<JoinWaitlistForm>,
 ) -> Result<Response, Problem> {
-    match marquee_services::waitlist::use_cases::request_notification(
-        &page_context.context(),
-        id,
-        posted.form.email.as_deref(),
-    )
-    .await
-    {
+    match request_notification(&page_context.context(), id, posted.form.email.as_deref()).await {
         Ok(()) => Ok(redirect_to(&format!("/performances/{id}?returns=asked"))),
         Err(problem) => show_rejected_form(&page_context, id, problem, None),
     }
@@ -353,8 +351,7 @@ fn build_page(
     let hall = selling.seat_map(&details.performance)?;
     let Performance { schedule, sale, .. } = &*details.performance;
     let table = details.performance.price_table(now_ms, &[]);
-    let geometry_version =
-        marquee_views::holds::geometry_version::geometry_version_for(&details.performance, &table);
+    let geometry_version = geometry_version_for(&details.performance, &table);
     let table = code.price_table(&details.performance, now_ms).unwrap_or(table);
     let on_sale_from_ms = code.on_sale_from_ms(&details.performance);
     let has = |flag: u8| hall.map.seats.flags.iter().any(|flags| flags.0 & flag != 0);
@@ -585,7 +582,7 @@ pub(crate) async fn hold_best_available(
         Err(problem) if problem.code() == kinds::WAITING_ROOM.code => {
             Ok(redirect_to_queue(id, &problem, code))
         }
-        Err(problem) if crate::site::busy_form::needs_error_page(&problem) => Err(problem),
+        Err(problem) if needs_error_page(&problem) => Err(problem),
         Err(problem) => {
             let code = LinkedCode::look_up(&page_context, address, id, code);
             let mut page = build_page(&page_context, id, Some(&problem), false, &code)?;
@@ -639,7 +636,7 @@ async fn place_hold(
         HoldRequest { performance: id, holder: page_context.hold_owner(secret), selection, secret, options };
     let context = page_context.context();
     let pass = passes::pass_from(&page_context.app, headers, id);
-    let place = |key| marquee_services::holds::use_cases::place_hold(&context, key, request.clone(), pass);
+    let place = |key| use_cases::place_hold(&context, key, request.clone(), pass);
     place_fresh_hold(page_context, posted.content_idempotency_key(), place).await
 }
 

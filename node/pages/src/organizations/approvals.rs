@@ -235,7 +235,7 @@ async fn build_row(page_context: &PageContext, record: &Organization) -> Organiz
         "operator-not-connected"
     };
     let catalog = replica.catalog_cache().read();
-    let extension = catalog.organizations().extension(record.id);
+    let extension = catalog.organizations().supplement(record.id);
     let taken_down = extension.taken_down.iter().filter_map(|id| catalog.event_or_draft(*id));
     OrganizationRow {
         id: record.id.to_string(),

@@ -5,20 +5,14 @@ pub(crate) mod renewal;
 pub(crate) mod seats;
 pub(crate) mod staff;
 
-use std::collections::BTreeSet;
-
-use marquee_http::App;
 use marquee_ledger::packages::{PackageKind, PackageOffer};
-use marquee_ledger::pricing::{FeeScope, SaleKind};
 use marquee_ledger::{Order, PackageId};
 use marquee_services::packages;
 use marquee_services::problem::Problem;
-use marquee_services::sales::PerformanceDetails;
 use marquee_texts::Texts;
 use marquee_views::orders::performance_text::describe_performance;
 use marquee_views::packages::offer::ShopPackage;
-use marquee_views::packages::pass_wording::{is_pass, pass_key};
-use marquee_views::pricing::price_text::order_fee_notice;
+use marquee_views::packages::pass_wording::pass_key;
 
 use crate::payments::options::package_options;
 use crate::site::page_context::PageContext;

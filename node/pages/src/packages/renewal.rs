@@ -3,10 +3,9 @@
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_http::App;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, Query};
-use marquee_ledger::command::{SeatOrArea, Secret};
+use marquee_ledger::command::Secret;
 use marquee_ledger::packages::{Renewal, RenewalStatus};
 use marquee_ledger::{PackageId, RenewalId, RequestKey};
 use marquee_services::packages;
@@ -14,10 +13,9 @@ use marquee_services::packages::PackageHoldInput;
 use marquee_services::payments::without_gateway::PaymentOptions;
 use marquee_services::problem::Problem;
 use marquee_state::keys::random_bytes;
-use marquee_texts::Texts;
 use marquee_views::box_office::links::renewal_path;
-use marquee_views::catalog::display_text::{format_seat_with_kind, format_venue};
-use marquee_views::packages::offer::{RenewalOffer, ReservedSeat, ShopPackage};
+use marquee_views::catalog::display_text::format_venue;
+use marquee_views::packages::offer::{RenewalOffer, ReservedSeat};
 use serde::Deserialize;
 
 use crate::checkout::basket::checkout_path;

@@ -30,6 +30,7 @@ use crate::exchanges::buyer_exchange::{FormPairs, find_field};
 use crate::holds::seat_selection::{parse_selection, show_package_seats};
 use crate::holds::ticket_form::{parse_quantity, tickets_per_hold};
 use crate::packages::load_shop_package;
+use crate::site::busy_form::needs_error_page;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{PageContext, PostedForm, redirect_to};
 use crate::waiting_room::queue::redirect_to_queue;
@@ -108,7 +109,7 @@ pub(crate) async fn submit_seats(
     }
     let problem = match progress.hold(&page_context, &headers, &posted).await {
         Ok(holds) => return Ok(redirect_to(&checkout_path(&holds))),
-        Err(problem) if crate::site::busy_form::needs_error_page(&problem) => return Err(problem),
+        Err(problem) if needs_error_page(&problem) => return Err(problem),
         Err(problem) => problem,
     };
     if problem.code() == kinds::WAITING_ROOM.code

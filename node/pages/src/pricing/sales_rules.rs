@@ -109,7 +109,7 @@ pub(crate) async fn submit_rules(
         return Ok(page);
     }
     let key = posted.idempotency_key();
-    let supplement = editor.resolved.extension();
+    let supplement = editor.resolved.supplement();
     let result = if basis.list.is_some() {
         organizer.writer.write_with_terms(key, action, supplement).await
     } else {

@@ -6,6 +6,8 @@ use axum::response::Response;
 use marquee_http::extract::Id;
 use marquee_ledger::privacy::erasure::RetainedData;
 use marquee_ledger::{OrderId, TicketId};
+use marquee_services::privacy::use_cases;
+use marquee_services::privacy::use_cases::{authorize_ticket_erasure, preview_booking_erasure};
 use marquee_services::problem::Problem;
 
 use crate::site::page_context::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm};
@@ -29,7 +31,7 @@ pub(crate) async fn review_booking_erasure(
         &page_context,
         format!("/bookings/{id}"),
         false,
-        marquee_services::privacy::use_cases::preview_booking_erasure(&page_context.context(), id)?,
+        preview_booking_erasure(&page_context.context(), id)?,
     )
 }
 
@@ -39,7 +41,7 @@ pub(crate) async fn erase_booking(
     Id(id): Id<OrderId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let report = marquee_services::privacy::use_cases::erase_booking(&page_context.context(), id).await?;
+    let report = use_cases::erase_booking(&page_context.context(), id).await?;
     render(&page_context, format!("/bookings/{id}"), true, report.retained)
 }
 
@@ -48,11 +50,7 @@ pub(crate) async fn review_ticket_erasure(
     page_context: PageContext,
     Id(id): Id<TicketId>,
 ) -> Result<Response, Problem> {
-    marquee_services::privacy::use_cases::authorize_ticket_erasure(
-        &page_context.app,
-        id,
-        &page_context.credentials(),
-    )?;
+    authorize_ticket_erasure(&page_context.app, id, &page_context.credentials())?;
     render(&page_context, format!("/tickets/{id}"), false, RetainedData::default())
 }
 

@@ -22,6 +22,7 @@ use marquee_services::orders::access;
 use marquee_services::orders::access::ActingAs;
 use marquee_services::orders::permissions::OrderRole;
 use marquee_services::problem::{Problem, kinds};
+use marquee_services::refunds::use_cases;
 use marquee_services::refunds::use_cases::RefundInput;
 use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
@@ -412,7 +413,6 @@ pub(crate) async fn cancel_tickets(
     let tickets: Result<Vec<TicketId>, _> = posted.form.tickets.split_whitespace().map(str::parse).collect();
     let tickets = tickets.map_err(|_no_id| Problem::not_found("ticket"))?;
     let input = RefundInput::cancellation(ActingAs::Either, tickets);
-    marquee_services::refunds::use_cases(&page_context.context(), posted.idempotency_key(), id, input)
-        .await?;
+    use_cases::refund(&page_context.context(), posted.idempotency_key(), id, input).await?;
     Ok(redirect_to(&format!("/bookings/{id}?notice=canceled")))
 }

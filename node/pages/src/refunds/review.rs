@@ -95,7 +95,7 @@ impl RefundReview {
         let Some(name) = item.order.package_name() else { return Ok(()) };
         let localizer = &organizer.localizer;
         let selling = &organizer.app.selling;
-        let sale = RemoteRecords::none().extension(selling, &item.order)?.package;
+        let sale = RemoteRecords::none().supplement(selling, &item.order)?.package;
         if sale.is_some_and(|sale| sale.is_fixed) && item.performance.has_seats() {
             self.add_note(localizer.with("org-refund-ends-subscription", "name", name));
         }

@@ -14,6 +14,7 @@ use marquee_ledger::{Order, OrderId, Refusal, TicketId};
 use marquee_services::gift_cards::credit_restriction;
 use marquee_services::orders::access::ActingAs;
 use marquee_services::problem::Problem;
+use marquee_services::refunds::use_cases;
 use marquee_services::refunds::use_cases::{RefundInput, RefundScope};
 use marquee_services::sales::{PerformanceDetails, input};
 use marquee_views::gift_cards::sold_cards::wording;
@@ -169,8 +170,7 @@ pub(crate) async fn issue_refund(
     };
     let input =
         RefundInput { scope, reason: Some(form.fields.get("reason")), is_credit: selection.is_credit };
-    let done =
-        marquee_services::refunds::use_cases(&organizer.context(), posted.idempotency_key(), id, input).await;
+    let done = use_cases::refund(&organizer.context(), posted.idempotency_key(), id, input).await;
     match form.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&organizer.order_path(id))),
         None => {

@@ -15,6 +15,7 @@ use marquee_search::query::{RADIUS_KM_DEFAULT, RADIUS_KM_MAX};
 use marquee_services::organizations::storefronts::Shop;
 use marquee_services::problem::Problem;
 use marquee_services::problem::kinds::UNKNOWN_ZIP;
+use marquee_services::search::help::related_articles;
 use marquee_services::search::use_cases;
 use marquee_state::catalog::entity::Aid;
 use marquee_texts::Texts;
@@ -443,7 +444,7 @@ impl SearchForm {
         if !self.cursor.is_empty() {
             return Vec::new();
         }
-        let found = marquee_services::search::help::related_articles(&self.q).into_iter().take(ARTICLES_MAX);
+        let found = related_articles(&self.q).into_iter().take(ARTICLES_MAX);
         found
             .map(|article| TextLink { text: article.title(texts), href: article.path().to_owned() })
             .collect()

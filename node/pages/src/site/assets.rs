@@ -381,6 +381,8 @@ fn content_type(name: &str) -> &'static str {
 
 #[cfg(test)]
 mod tests {
+    use marquee_cluster::membership::release_assets::BUNDLE_BYTES_MAX;
+
     use super::*;
 
     #[test]
@@ -402,7 +404,7 @@ mod tests {
     fn earlier_releases_accept_the_bundle() {
         let bytes: usize =
             OWN.assets.by_name.iter().map(|(name, asset)| name.len() + asset.bytes.len()).sum();
-        assert!(bytes < marquee_cluster::membership::release_assets::BUNDLE_BYTES_MAX / 2, "{bytes}");
+        assert!(bytes < BUNDLE_BYTES_MAX / 2, "{bytes}");
         let sample = AssetBundle::new(&BTreeMap::from([("a.js".to_owned(), Bytes::from("b"))]));
         assert_eq!(sample.hash(), &blake3::hash(b"\x01\x81\xa4a.js\xc4\x01b").to_hex()[..16]);
     }

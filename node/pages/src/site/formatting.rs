@@ -1,6 +1,6 @@
 //! English formatting of times and keys for feeds and structured data, and small formats that several pages share.
 
-use marquee_texts::{Texts, to_sentence_case as title};
+use marquee_texts::Texts;
 
 /// Formats a countdown as `4:05`, or as `11:04:05` from one hour.
 pub(crate) fn format_countdown(ms: u64) -> String {
@@ -23,6 +23,8 @@ pub(crate) fn url_encode(value: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use marquee_texts::to_sentence_case as title;
+
     use super::*;
 
     #[test]

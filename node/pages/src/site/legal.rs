@@ -13,6 +13,7 @@ use marquee_http::extract::Id;
 use marquee_ledger::OrganizationId;
 use marquee_services::organizations::seller_branding::Brand;
 use marquee_services::problem::Problem;
+use marquee_services::problem::kinds::NOT_FOUND;
 use marquee_texts::Locale;
 
 use crate::site::markdown;
@@ -130,11 +131,7 @@ pub(crate) async fn show_organization(
     page_context: PageContext,
     Id(id): Id<OrganizationId>,
 ) -> Result<Response, Problem> {
-    let brand = page_context
-        .app
-        .selling
-        .brand(id)
-        .ok_or_else(|| Problem::new(marquee_services::problem::kinds::NOT_FOUND))?;
+    let brand = page_context.app.selling.brand(id).ok_or_else(|| Problem::new(NOT_FOUND))?;
     let profile = brand.profile();
     let mut details = vec![profile.street_address.clone(), profile.contact_phone.clone()];
     if !profile.tax_number.is_empty() {

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use fluent_syntax::ast::{Entry, Expression, InlineExpression, Pattern, PatternElement};
+use marquee_services::problem::kinds::by_code;
 use marquee_state::catalog::entity::{Aid, EventKind, VenueKind};
 use marquee_texts::{Language, message_files};
 
@@ -309,7 +310,7 @@ fn every_problem_message_has_an_explanation_and_a_known_code() {
             continue;
         }
         assert!(english.contains_key(&format!("problem-{key}-words")), "{key} has no explanatory text");
-        assert!(marquee_services::problem::kinds::by_code(key).is_some(), "no problem has the code {key}");
+        assert!(by_code(key).is_some(), "no problem has the code {key}");
     }
 }
 

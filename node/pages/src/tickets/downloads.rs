@@ -2,17 +2,13 @@
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use icalendar::{Calendar, Component, EventStatus};
-use marquee_formats::calendar;
 use marquee_http::App;
 use marquee_http::extract::{CanonicalUrl, Id, Query};
-use marquee_ledger::orders::order::{Ticket, TicketStatus};
-use marquee_ledger::{BookingNumber, Order, OrderId};
+use marquee_ledger::orders::order::Ticket;
+use marquee_ledger::{Order, OrderId};
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::problem::Problem;
-use marquee_texts::{Language, Texts};
-use marquee_views::catalog::display_text::format_seat_with_kind;
 use marquee_views::gift_cards::sold_cards::cards_pdf_response;
 use marquee_views::tickets::calendar::{render_calendar_entry, render_orders_calendar};
 use marquee_views::tickets::pdf::{PaperSizeQuery, orders_pdf_response};

@@ -15,7 +15,7 @@ use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::tickets::wallets::fetch_orders;
-use marquee_services::tickets::wallets::use_cases::PassRequest;
+use marquee_services::tickets::wallets::use_cases::{PassRequest, save_google_pass};
 use marquee_views::tickets::apple_pass;
 
 use crate::site::page_context::{PageContext, redirect_to};
@@ -69,9 +69,7 @@ pub(crate) async fn add_from_booking_page(
 async fn add_pass(app: &App, wallet: &str, request: PassRequest<'_>) -> Result<Response, Problem> {
     match wallet {
         "apple" => apple_pass::apple_pass_download(app, request).await,
-        "google" => Ok(redirect_to(
-            &marquee_services::tickets::wallets::use_cases::save_google_pass(app, request).await?,
-        )),
+        "google" => Ok(redirect_to(&save_google_pass(app, request).await?)),
         _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
     }
 }

@@ -8,6 +8,7 @@ use marquee_services::door::order_status::DoorStatus;
 use marquee_services::orders::permissions::{CallerCredentials, TicketRole, transfer_token};
 use marquee_services::problem::Problem;
 use marquee_services::sales::input::Contact;
+use marquee_services::transfers::use_cases::transfer_ticket;
 use marquee_texts::Texts;
 use marquee_views::orders::body;
 use serde::Deserialize;
@@ -84,13 +85,7 @@ pub(crate) async fn offer_ticket(
     posted: PostedForm<TransferForm>,
 ) -> Result<(), Problem> {
     let recipient = Contact::from_page(&posted.form.email, &posted.form.name);
-    marquee_services::transfers::use_cases::transfer_ticket(
-        &page_context.context(),
-        posted.idempotency_key(),
-        id,
-        recipient,
-    )
-    .await
+    transfer_ticket(&page_context.context(), posted.idempotency_key(), id, recipient).await
 }
 
 /// Names the recipient of a completed or pending transfer, for display to the buyer or seller.

@@ -22,6 +22,7 @@ use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::sales::input::Contact;
+use marquee_services::transfers::use_cases;
 use marquee_texts::{FormattedTime, Texts};
 use marquee_views::catalog::display_text::{
     directions_url, distinct_hall_name, format_door_time, format_line_item, format_venue, title_with_formats,
@@ -363,14 +364,8 @@ pub(crate) async fn accept_transfer(
     let account = page_context.caller.caller().account_id();
     let secret = posted.derive_token();
     let holder = Contact::from_page(&posted.form.email, &posted.form.name);
-    match marquee_services::transfers::use_cases::accept_transfer(
-        &page_context.context(),
-        posted.idempotency_key(),
-        secret,
-        id,
-        holder,
-    )
-    .await
+    match use_cases::accept_transfer(&page_context.context(), posted.idempotency_key(), secret, id, holder)
+        .await
     {
         Ok(()) => {
             let mut response = redirect_to(&format!("/tickets/{id}"));

@@ -11,6 +11,7 @@ use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_services::orders::permissions::transfer_token;
 use marquee_services::problem::Problem;
 use marquee_services::sales::input::{Contact, NAME_CHARS_MAX};
+use marquee_services::transfers::use_cases::transfer_as_staff;
 use marquee_views::orders::body::ticket_link;
 use marquee_views::orders::purchase_details::PurchaseDetails;
 
@@ -77,14 +78,7 @@ pub(crate) async fn submit_transfer(
     let tickets = selected.iter().map(|ticket| ticket.parse::<TicketId>()).collect::<Result<Vec<_>, _>>();
     let tickets = tickets.map_err(|_error| Problem::not_found("ticket"))?;
     let context = organizer.context();
-    let result = marquee_services::transfers::use_cases::transfer_as_staff(
-        &context,
-        posted.idempotency_key(),
-        id,
-        tickets,
-        recipient,
-    )
-    .await;
+    let result = transfer_as_staff(&context, posted.idempotency_key(), id, tickets, recipient).await;
     let field_of = |pointer: &str| first_pointer_segment(pointer).replace("tickets", "ticket");
     if state.record_result(result, field_of)?.is_some() {
         return Ok(redirect_to(&format!("{}/transfer", organizer.order_path(id))));

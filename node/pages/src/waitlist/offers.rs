@@ -4,18 +4,15 @@
 use askama::Template;
 use axum::http::header;
 use axum::response::Response;
-use marquee_http::App;
 use marquee_http::extract::{Id, Query};
+use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Holder;
-use marquee_ledger::waitlist::{Party, offer_deadline_ms};
-use marquee_ledger::{Hold, PerformanceId};
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::sales::PerformanceDetails;
 use marquee_services::waitlist::offers::ConfirmationToken;
-use marquee_texts::Texts;
-use marquee_views::catalog::display_text::{format_seat_with_kind, format_venue};
-use marquee_views::catalog::start_text::format_start;
-use marquee_views::messaging::email_dates::count_seats;
+use marquee_services::waitlist::use_cases::{
+    add_party, confirm_party, load_party, remove_party, unconfirmed_party,
+};
 use marquee_views::waitlist::links::{acceptance_path, decode_confirmation_token, decode_token, entry_path};
 use marquee_views::waitlist::wording::{describe_offer, describe_party, describe_performance};
 use serde::Deserialize;
@@ -58,14 +55,7 @@ pub(crate) async fn join(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<PartyForm>,
 ) -> Result<Response, Problem> {
-    match marquee_services::waitlist::use_cases::add_party(
-        &page_context.context(),
-        id,
-        posted.form.to_request(),
-        posted.derive_token(),
-    )
-    .await
-    {
+    match add_party(&page_context.context(), id, posted.form.to_request(), posted.derive_token()).await {
         Ok(Some(token)) => Ok(redirect_to(&entry_path(id, token))),
         Ok(None) => Ok(redirect_to(&format!("/waitlist/{id}/confirmation"))),
         Err(problem) => show_rejected_form(&page_context, id, problem, Some(posted.form)),
@@ -88,12 +78,8 @@ pub(crate) async fn show_confirmation(
             "waitlist-inbox-words",
         ));
     }
-    let (party, _contact) = marquee_services::waitlist::use_cases::unconfirmed_party(
-        &page_context.context(),
-        id,
-        parse_confirmation(&token)?,
-    )
-    .await?;
+    let (party, _contact) =
+        unconfirmed_party(&page_context.context(), id, parse_confirmation(&token)?).await?;
     let mut page = build_page(&page_context, &details, "waitlist-confirm", "waitlist-confirm-words");
     page.facts.extend(describe_party(&page_context.app, texts, &details, &party)?);
     let action = format!("/waitlist/{id}/confirmation");
@@ -108,13 +94,7 @@ pub(crate) async fn confirm(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<LinkToken>,
 ) -> Result<Response, Problem> {
-    match marquee_services::waitlist::use_cases::confirm_party(
-        &page_context.context(),
-        id,
-        parse_confirmation(&posted.form.token)?,
-    )
-    .await
-    {
+    match confirm_party(&page_context.context(), id, parse_confirmation(&posted.form.token)?).await {
         Ok(token) => Ok(redirect_to(&entry_path(id, token))),
         Err(problem) if problem.code() == kinds::WAITLIST_ENTRY_ENDED.code => Err(problem),
         Err(problem) => show_rejected_form(&page_context, id, problem, None),
@@ -137,9 +117,7 @@ pub(crate) async fn show_entry(
             "waitlist-left-words",
         ));
     }
-    let status =
-        marquee_services::waitlist::use_cases::load_party(&page_context.app, id, decode_token(&token))
-            .await?;
+    let status = load_party(&page_context.app, id, decode_token(&token)).await?;
     let (mut page, label) = if let Some(hold) = &status.hold {
         let mut page = build_page(&page_context, &details, "waitlist-offer", "waitlist-offer-words");
         page.facts.extend(describe_offer(&page_context.app, texts, &details, hold)?);
@@ -162,12 +140,7 @@ pub(crate) async fn leave(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<LinkToken>,
 ) -> Result<Response, Problem> {
-    marquee_services::waitlist::use_cases::remove_party(
-        &page_context.app,
-        id,
-        decode_token(&posted.form.token),
-    )
-    .await?;
+    remove_party(&page_context.app, id, decode_token(&posted.form.token)).await?;
     Ok(redirect_to(&format!("/waitlist/{id}")))
 }
 
@@ -177,9 +150,7 @@ pub(crate) async fn accept(
     Id(id): Id<PerformanceId>,
     Query(LinkToken { token }): Query<LinkToken>,
 ) -> Result<Response, Problem> {
-    let status =
-        marquee_services::waitlist::use_cases::load_party(&page_context.app, id, decode_token(&token))
-            .await?;
+    let status = load_party(&page_context.app, id, decode_token(&token)).await?;
     let (Some(hold), Some(Holder::Guest(guest))) = (status.entry.offer, status.hold.map(|hold| hold.holder))
     else {
         return Ok(redirect_to(&entry_path(id, status.entry.token())));

@@ -14,6 +14,7 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::plural::counted;
+use marquee_ledger::privacy::erasure;
 use marquee_ledger::privacy::erasure::ErasureScope;
 use marquee_ledger::store::read::Reader;
 use marquee_ledger::{AccountId, FatalError, OrderId, Request};
@@ -65,7 +66,7 @@ pub(crate) enum Erasure {
 struct Anonymization {
     orders: Vec<OrderId>,
     account: Option<AccountId>,
-    terms: Option<marquee_ledger::privacy::erasure::Erasure>,
+    terms: Option<erasure::Erasure>,
 }
 
 impl Erasure {
@@ -85,10 +86,7 @@ impl Erasure {
                 continue;
             };
             for other in ledger.orders_erased_with(&order)? {
-                let erasure = Some(marquee_ledger::privacy::erasure::Erasure {
-                    scope: other.buyer_erasure_scope(),
-                    ..terms
-                });
+                let erasure = Some(erasure::Erasure { scope: other.buyer_erasure_scope(), ..terms });
                 let command =
                     marquee_ledger::Command::Anonymise { orders: vec![other.id], account: None, erasure };
                 let command = Command::Ledger(Request { key: None, command }).encode();
@@ -430,6 +428,7 @@ mod tests {
     use marquee_ledger::OfficeId;
     use marquee_ledger::box_office::OfficeCommand;
     use marquee_ledger::box_office::till::TillCommand;
+    use marquee_ledger::privacy::erasure;
 
     use super::*;
 
@@ -440,7 +439,7 @@ mod tests {
     #[test]
     fn ledger_erasures_are_listed_whole_but_do_not_move_the_retention_cursor() {
         let anonymize = |scope| {
-            let erasure = Some(marquee_ledger::privacy::erasure::Erasure { scope, invoices_before_ms: 7 });
+            let erasure = Some(erasure::Erasure { scope, invoices_before_ms: 7 });
             ledger(marquee_ledger::Command::Anonymise { orders: vec![OrderId(1)], account: None, erasure })
         };
         let till = |act| {

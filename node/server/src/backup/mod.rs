@@ -36,8 +36,6 @@ pub mod selection;
 mod temporary;
 pub mod verify;
 
-use marquee_state::backup::encryption;
-
 pub(crate) use self::archive::{ArchiveError, ArchiveSupervisor, is_archived_here};
 pub use self::archive::{ArchiveSource, ArchiveStore, RestorePoint, probe_archive};
 pub use self::confirmation::{confirm_restore, is_restore_unconfirmed};
@@ -56,6 +54,4 @@ pub use self::temporary::{TemporaryDir, TemporaryRestore};
 pub use self::verify::verify;
 
 /// The steps of a backup and a restore that need no files or threads. The cluster simulator runs them.
-pub mod steps {
-    use super::selection::SnapshotOpener;
-}
+pub mod steps {}

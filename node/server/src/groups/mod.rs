@@ -19,6 +19,7 @@ use marquee_cluster::blocking::run_in_place;
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::membership::adaptive_timeouts;
 use marquee_cluster::membership::net::ClusterNetwork;
+use marquee_cluster::placement::shard_moves::run_shard_move_worker;
 use marquee_cluster::replica::{Failure, Replica, ReplicaOptions};
 use marquee_cluster::rpc::dead_leaders;
 use marquee_cluster::timekeeper::Timekeeper;
@@ -33,10 +34,12 @@ use marquee_replication::{
 };
 use marquee_services::ProviderClients;
 use marquee_services::accounting::waiting_invoices;
+use marquee_services::catalog::publishing::run_publishing_worker;
 use marquee_services::holds::live::LiveUpdates;
 use marquee_services::holds::unpaid_limit::UnpaidSeatLimiter;
 use marquee_services::messaging::email_delivery::MessageSignal;
 use marquee_services::operations::consistency_check;
+use marquee_services::organizations::applications::run_application_worker;
 use marquee_services::outbox::{Gateways, Outbox, TaskChannel};
 use marquee_services::packages::renewal_notices;
 use marquee_services::privacy::retention;
@@ -330,10 +333,7 @@ impl GroupManager {
             settings.cluster.retention,
             Arc::clone(&bells.retention),
         ));
-        workers.spawn_for_leader(marquee_services::organizations::applications::run_application_worker(
-            replica.clone(),
-            settings.cluster.mail.is_enabled(),
-        ));
+        workers.spawn_for_leader(run_application_worker(replica.clone(), settings.cluster.mail.is_enabled()));
         workers.spawn_for_leader(marquee_cluster::limits::follow_settings(replica.clone()));
         workers.spawn_for_leader(waiting_invoices::run_invoice_worker(app.selling.clone()));
         workers.spawn_for_leader(renewal_notices::run_renewal_worker(app.selling.clone()));
@@ -350,14 +350,11 @@ impl GroupManager {
         }
         workers.spawn_for_leader(devices::run_device_workers(app.clone()));
         workers.spawn_for_leader(view_counts::run_view_count_worker(replica.clone(), Arc::clone(&app.views)));
-        workers
-            .spawn_for_leader(marquee_services::catalog::publishing::run_publishing_worker(replica.clone()));
+        workers.spawn_for_leader(run_publishing_worker(replica.clone()));
         provider_workers::start(&workers, app, &self.providers.subscribe(), bells);
         workers.spawn(feeds::run_availability_backfill(replica.clone(), Arc::clone(&bells.sold)));
         if net.is_some() {
-            workers.spawn_for_leader(marquee_cluster::placement::shard_moves::run_shard_move_worker(
-                replica.clone(),
-            ));
+            workers.spawn_for_leader(run_shard_move_worker(replica.clone()));
         }
         self.workers.lock().insert(replica.id(), (workers.tasks, workers.stopping));
     }

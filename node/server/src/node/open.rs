@@ -37,7 +37,9 @@ use marquee_http::monitor::{ArchiveStatus, MetricsRecorder, ResponseCounters};
 use marquee_http::pipeline::siblings::PeerOrigins;
 use marquee_http::pipeline::staleness::StalenessTracker;
 use marquee_outbound::trust;
+use marquee_pages::site::style_sheets::csp_style_sources;
 use marquee_replication::{GroupId, GroupNetwork, NodeId, Store, StoreOptions};
+use marquee_search::places::geonames;
 use marquee_services::box_office::member_notices;
 use marquee_services::catalog::images::ImageService;
 use marquee_services::holds::live::StreamPacer;
@@ -162,7 +164,7 @@ impl Node {
             Arc::clone(&revocations),
             Arc::clone(&clock),
         );
-        if let Err(error) = marquee_search::places::geonames::load(&settings.storage.data_dir) {
+        if let Err(error) = geonames::load(&settings.storage.data_dir) {
             tracing::warn!(?error, "failed to load the imported place names; continuing without them");
         }
         let finder = SearchService::open(
@@ -248,7 +250,7 @@ impl Node {
             public_certificate: Arc::default(),
             limits,
             geo: Arc::new(GeoRouter::new(Geography::new(&settings), candidates)),
-            siblings: PeerOrigins::new(marquee_pages::site::style_sheets::csp_style_sources()),
+            siblings: PeerOrigins::new(csp_style_sources()),
             net: net.clone(),
             archive: ArchiveStatus::default(),
             health: HealthBoard::default(),

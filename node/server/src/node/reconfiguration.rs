@@ -11,6 +11,7 @@ use marquee_cluster::payments::provider_lookup;
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::GatewayKind;
 use marquee_http::{App, NodeState};
+use marquee_pages::site::legal::missing_settings;
 use marquee_payments::stripe;
 use marquee_services::operations::{Condition, ConditionKind};
 use marquee_services::webhooks::use_cases::allowed_destinations;
@@ -140,7 +141,7 @@ pub(super) fn install_providers(
     groups.reconfigure(clients);
     context.set_has_gateway(has_gateway);
     if is_stripe || !has_gateway {
-        let missing = marquee_pages::site::legal::missing_settings(&settings.cluster.seller).join(", ");
+        let missing = missing_settings(&settings.cluster.seller).join(", ");
         if !missing.is_empty() {
             tracing::warn!(
                 missing,

@@ -18,6 +18,7 @@ use tokio_util::task::TaskTracker;
 use super::{Node, ServeError};
 use crate::backup::ArchiveSupervisor;
 use crate::workers::host_names;
+use crate::workers::settings::{load_standalone_brand, start};
 use crate::{control, dns, https};
 
 impl Node {
@@ -29,14 +30,14 @@ impl Node {
     #[compile_once]
     pub async fn serve(&self, listener: TcpListener) -> Result<(), ServeError> {
         let app = self.app();
-        crate::workers::settings::start(app);
+        start(app);
         let http = &app.settings.http;
         let tasks = TaskTracker::new();
         let tls = https::start(app, &tasks)?;
         let mut archive = ArchiveSupervisor::start(app, self.groups.store()).await?;
         spawn_name_workers(app, &tasks);
         spawn_gateway_jobs(app, &tasks);
-        tasks.spawn(crate::workers::settings::load_standalone_brand(app.clone()));
+        tasks.spawn(load_standalone_brand(app.clone()));
         if let Some(zone) = dns::Zone::new(&app.settings)? {
             let geoip = dns::run_geoip_worker(app.clone(), zone.locator.clone());
             let responder = dns::Responder::bind(&app.settings.dns, zone, Arc::clone(&app.geo)).await?;

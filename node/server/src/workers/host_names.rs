@@ -85,10 +85,10 @@ fn take_due(
     let index = catalog.organizations();
     schedules.retain(|(id, _name), schedule| {
         index.host_claim(*id).is_some()
-            && index.extension(*id).host_names.claims().any(|claim| *claim == schedule.claim)
+            && index.supplement(*id).host_names.claims().any(|claim| *claim == schedule.claim)
     });
     for (id, _current) in index.host_claims() {
-        for claim in index.extension(id).host_names.claims() {
+        for claim in index.supplement(id).host_names.claims() {
             schedules.entry((id, claim.name.clone())).or_insert_with(|| Schedule {
                 claim: claim.clone(),
                 changed_at: now,

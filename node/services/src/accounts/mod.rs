@@ -46,7 +46,10 @@ use marquee_state::{messages, organizations, reviews, support};
 use zeroize::Zeroizing;
 
 use crate::accounts::signed_links::{AccountLink, LinkAction};
+use crate::messaging::scheduled::delete_all_scheduled;
 use crate::messaging::{email_preferences, queueing};
+use crate::organizations::validated_edits::end_founder_sign_ins;
+use crate::waitlist::offers::erase_entries;
 use crate::webhooks;
 
 /// The batch size for reading unfinished account deletions.
@@ -473,7 +476,7 @@ impl<'a> AccountService<'a> {
             email_change::send_change_warning(self.replica, id, &account.email, &patch.language).await?;
         }
         if let Some(email) = &email {
-            crate::accounts::pending_email_changes::store_email_change(self.replica, &account, email).await?;
+            pending_email_changes::store_email_change(self.replica, &account, email).await?;
             email_preferences::before_email_change(self.replica, id, &account.email, email).await;
         }
         let update = UpdateAccount {
@@ -603,7 +606,7 @@ impl<'a> AccountService<'a> {
         let next = account.address.next;
         let left = account.address.left.map(|left| left.email);
         for address in std::iter::once(account.email).chain(next).chain(left) {
-            Box::pin(crate::waitlist::offers::erase_entries(self.replica, &address, Some(id))).await?;
+            Box::pin(erase_entries(self.replica, &address, Some(id))).await?;
             queueing::delete_account_messages(self.replica, address, id).await?;
         }
         // This also covers data that an API key added just before its organization ended.
@@ -632,7 +635,7 @@ impl<'a> AccountService<'a> {
         if owner == member {
             return Ok(());
         }
-        crate::messaging::scheduled::delete_all_scheduled(self.replica, owner).await?;
+        delete_all_scheduled(self.replica, owner).await?;
         let forget = messages::Command::ForgetAccount { account: owner };
         queueing::submit_message_command(self.replica, forget).await
     }
@@ -715,7 +718,7 @@ impl<'a> AccountService<'a> {
         let account = load_account(self.replica, id)?;
         // This ignores the previous roles, so that saving the roles again repeats it after a failure.
         if !roles.may_act_as(Role::Organizer) {
-            crate::organizations::validated_edits::end_founder_sign_ins(self.replica, &account).await?;
+            end_founder_sign_ins(self.replica, &account).await?;
         }
         Ok(account)
     }

@@ -113,7 +113,7 @@ pub(crate) fn is_revoked(
     let Some(venue) = office_venue(replica, office) else { return false };
     let catalog = replica.catalog_cache().read();
     let host = OrganizationId::from_owner(venue.stamp.owner);
-    catalog.organizations().extension(host).has_revoked(office.venue(), member, creator, team_version)
+    catalog.organizations().supplement(host).has_revoked(office.venue(), member, creator, team_version)
 }
 
 /// Returns a member, unless it was removed or revoked.

@@ -61,7 +61,7 @@ fn terms_to_copy(writer: &CatalogWriter, event: EventId) -> Option<Arc<TermsLaye
     let last = catalog.event_schedule(event, 0..u64::MAX).next_back();
     if let Some(request) = last.and_then(|last| TermsRequest::for_performance(&catalog, last))
         && let Some(inheritance) =
-            writer.resolve_terms(&request.without_overrides().or_last_performance()).extension().inheritance
+            writer.resolve_terms(&request.without_overrides().or_last_performance()).supplement().inheritance
     {
         layer.terms.overlay(&inheritance.copied);
         if stored.is_none() {

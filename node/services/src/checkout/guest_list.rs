@@ -1,6 +1,5 @@
 //! Reads and extends a performance's [guest list](marquee_ledger::checkout::guest_list), on the venue's home node.
 
-use crate::refunds::use_cases::refund;
 use std::collections::BTreeMap;
 
 use marquee_cluster::replica::Failure;
@@ -21,8 +20,7 @@ use crate::context::quotas::Quotas;
 use crate::holds::use_cases::seat_problem;
 use crate::orders::access::{ActingAs, authorize_performance};
 use crate::organizations::suspension;
-use crate::refunds::use_cases;
-use crate::refunds::use_cases::RefundInput;
+use crate::refunds::use_cases::{RefundInput, refund};
 use crate::sales::SalesError;
 use crate::sales::input::{NAME_CHARS_MAX, validate_reason};
 use crate::{Problem, RequestContext, kinds};

@@ -29,6 +29,7 @@ use crate::accounts::second_factor::{self, ChangeRequest};
 use crate::box_office::staff::MemberKey;
 use crate::catalog::images::ImageService;
 use crate::holds::unpaid_limit::ClientNetwork;
+use crate::holds::use_cases::hold_owner;
 use crate::operations::HealthBoard;
 use crate::orders::permissions::{CallerCredentials, OrderRole};
 use crate::organizations::OrganizationService;
@@ -234,7 +235,7 @@ impl RequestContext {
     /// Returns the owner of a new hold that has this secret.
     #[must_use]
     pub fn hold_owner(&self, secret: Secret) -> Holder {
-        crate::holds::use_cases::hold_owner(self.account_id(), self.guest, secret)
+        hold_owner(self.account_id(), self.guest, secret)
     }
 
     /// Returns the caller's credentials for an order, a ticket or a conversation.

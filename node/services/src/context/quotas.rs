@@ -20,6 +20,7 @@ use marquee_state::messages::phone::PhoneNumber;
 use marquee_state::messages::quotas::{QuotaCharge, QuotaKind};
 use marquee_state::messages::sms_push::CODES_PER_DAY_MAX;
 
+use crate::context::access::is_team_member;
 use crate::holds::unpaid_limit::ClientNetwork;
 use crate::messaging::quotas;
 use crate::problem::Problem;
@@ -206,7 +207,7 @@ impl<'a> Quotas<'a> {
     /// Removes the quota on free seats if the caller's team sells the performance. The quotas on e-mails remain,
     /// because they protect the recipients.
     pub(crate) fn exempt_team(mut self, claims: Option<&Claims>, performance: PerformanceId) -> Self {
-        if crate::context::access::is_team_member(self.node.replica(), claims, performance) {
+        if is_team_member(self.node.replica(), claims, performance) {
             self.charges.retain(|(charge, _name, _problem)| charge.kind != QuotaKind::FreeSeats);
         }
         self

@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use crate::Problem;
 use crate::customers::queries::audiences::{Audience, PackageNamesQuery, SeasonTicket};
-use crate::customers::queries::withdrawals::{WithdrawalCursor, WithdrawalPage};
+use crate::customers::queries::withdrawals::{WithdrawalCursor, WithdrawalPage, withdrawals};
 use crate::orders::seller_list::{parse_id, visible_venues};
 use crate::reports::params::{invalid_param, non_empty_param, parse_date_param, time_of_days};
 use crate::sales::SalesService;
@@ -92,13 +92,7 @@ impl SalesService {
     ) -> Result<WithdrawalPage, Problem> {
         let start = (self.parse_since(grant, params)?, OrderId(0));
         let after = after.map_or(start, |after| after.max(start));
-        Ok(crate::customers::queries::withdrawals::withdrawals(
-            &self.0.replica,
-            &self.customer_selection(grant),
-            after,
-            limit,
-        )
-        .await)
+        Ok(withdrawals(&self.0.replica, &self.customer_selection(grant), after, limit).await)
     }
 
     fn parse_since(&self, grant: &Grant, params: &WithdrawalParams) -> Result<u64, Problem> {

@@ -133,7 +133,7 @@ impl RemoteRecords {
         order: &Order,
     ) -> Result<Option<PackageSale>, Failure> {
         match self.0.get(&order.id) {
-            Some(records) => Ok(records.extension().package),
+            Some(records) => Ok(records.supplement().package),
             None => selling.read_purchase(order, |ledger| Ok(ledger.order_supplement(order.id)?.package)),
         }
     }
@@ -144,7 +144,7 @@ impl RemoteRecords {
     /// If storage fails.
     pub fn supplement(&self, selling: &SalesService, order: &Order) -> Result<OrderSupplement, Failure> {
         if let Some(records) = self.0.get(&order.id) {
-            return Ok(records.extension());
+            return Ok(records.supplement());
         }
         let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(OrderSupplement::default()) };
         Ok(snapshot.ledger()?.order_supplement(order.id)?)
@@ -156,7 +156,7 @@ impl RemoteRecords {
     /// If storage fails.
     pub fn attendees(&self, selling: &SalesService, order: &Order) -> Result<Attendees, Failure> {
         if let Some(records) = self.0.get(&order.id) {
-            return Ok(records.extension().attendees);
+            return Ok(records.supplement().attendees);
         }
         let mut later = self.0.values().flat_map(|records| &records.later_attendees);
         if let Some((_id, attendees)) = later.find(|(id, _attendees)| *id == order.id) {

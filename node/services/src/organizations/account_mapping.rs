@@ -87,7 +87,7 @@ pub async fn read_mapping(
 ) -> Result<AccountMappingForm, Problem> {
     load(context, id, Permission::SettleBalances).await?;
     let AccountMapping { program, accounts, rates, no_tax_code, datev, .. } =
-        context.replica().catalog_cache().read().organizations().extension(id).account_mapping.clone();
+        context.replica().catalog_cache().read().organizations().supplement(id).account_mapping.clone();
     let rates = rates.into_iter().map(|row| RateMappingForm {
         account: row.account,
         tax_rate: row.rate.name(),

@@ -160,7 +160,7 @@ async fn end_if_abandoned(
             Command::Change { organization: id, implicit_name: None, by: None, edit: Box::new(edit) };
         super::submit(replica, None, command)
     };
-    let changed_ms = catalog.read().organizations().extension(id).application_changed_ms;
+    let changed_ms = catalog.read().organizations().supplement(id).application_changed_ms;
     let Some(changed_ms) = changed_ms else {
         // An empty edit starts the period of an application that is older than feature level 13.
         _ = change(Edit::Profile(Vec::new())).await?;

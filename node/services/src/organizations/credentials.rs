@@ -181,7 +181,7 @@ pub async fn api_key_creators(
     replica: &Replica,
     id: OrganizationId,
 ) -> BTreeMap<AccountId, CredentialCreator> {
-    let by_key = replica.catalog_cache().read().organizations().extension(id).api_key_creators.clone();
+    let by_key = replica.catalog_cache().read().organizations().supplement(id).api_key_creators.clone();
     let ids = by_key.values().copied().collect();
     let creators = Creators::load(replica, ids).await;
     by_key.into_iter().filter_map(|(key, creator)| Some((key, creators.get(Some(creator))?))).collect()
@@ -192,14 +192,14 @@ pub(crate) fn creator_for(catalog: &CatalogIndex, caller: AccountId) -> AccountI
     let index = catalog.organizations();
     let creator = index
         .api_key(caller)
-        .and_then(|(record, _key)| index.extension(record.id).api_key_creators.get(&caller));
+        .and_then(|(record, _key)| index.supplement(record.id).api_key_creators.get(&caller));
     creator.copied().unwrap_or(caller)
 }
 
 /// Returns the credentials that every node knows: the API keys, the payout account and the host names.
 #[must_use]
 pub fn in_catalog(catalog: &CatalogIndex, record: &Organization) -> Vec<Credential> {
-    let extension = catalog.organizations().extension(record.id);
+    let extension = catalog.organizations().supplement(record.id);
     let keys = record.api_keys.iter().map(|key| {
         Credential::new(
             "api_key",

@@ -124,7 +124,7 @@ pub async fn remove(
 }
 
 fn stored(context: &RequestContext, id: OrganizationId) -> HostNames {
-    context.replica().catalog_cache().read().organizations().extension(id).host_names.clone()
+    context.replica().catalog_cache().read().organizations().supplement(id).host_names.clone()
 }
 
 /// Returns a name as browsers send it.

@@ -142,7 +142,7 @@ pub async fn save_settings(
 
 async fn load_settings(context: &RequestContext, id: OrganizationId) -> Result<InvoiceSettings, Problem> {
     load(context, id, Permission::ManagePayouts).await?;
-    Ok(context.replica().catalog_cache().read().organizations().extension(id).invoicing.clone())
+    Ok(context.replica().catalog_cache().read().organizations().supplement(id).invoicing.clone())
 }
 
 fn validate_settings(form: &InvoiceSettingsForm) -> Result<InvoiceSettings, Problem> {

@@ -57,7 +57,7 @@ pub(super) async fn exempt_if_operator(context: &RequestContext, id: Organizatio
     if !is_required || !context.account()?.roles.contains(Role::Operator) {
         return Ok(());
     }
-    let mut controls = context.replica().catalog_cache().read().organizations().extension(id).controls;
+    let mut controls = context.replica().catalog_cache().read().organizations().supplement(id).controls;
     controls.may_use_operator_account = true;
     let edit = Edit::Controls(controls);
     let detail = "may_use_operator_account=true".to_owned();

@@ -9,7 +9,6 @@ use marquee_ledger::catalog::terms::PerformanceStatus;
 use marquee_ledger::{OfficeId, Order, OrderId, OrganizationId, PerformanceId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, PerformanceOffer};
-use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{
     Edit, Permission, Resource, ShareTerms, TillConsent, VenueShare, share_terms,

@@ -42,7 +42,7 @@ pub async fn read_settings(
     load(context, id, Permission::EditProfile).await?;
     let shop = Shop::of_seller(context.replica(), id);
     let catalog = context.replica().catalog_cache().read();
-    let mut former_slugs = catalog.organizations().extension(id).slugs.clone();
+    let mut former_slugs = catalog.organizations().supplement(id).slugs.clone();
     former_slugs.pop();
     Ok(StorefrontSettings {
         slug: catalog.storefront_slug(id),
@@ -69,7 +69,7 @@ pub async fn set_slug(
     let caller = context.account()?;
     let is_unchanged_derived = {
         let catalog = replica.catalog_cache().read();
-        catalog.organizations().extension(id).slugs.is_empty() && catalog.storefront_slug(id) == slug
+        catalog.organizations().supplement(id).slugs.is_empty() && catalog.storefront_slug(id) == slug
     };
     if is_unchanged_derived {
         return Ok(());

@@ -68,9 +68,7 @@ use crate::ProviderClients;
 use crate::messaging::forwarding;
 use crate::messaging::forwarding::NotificationTask;
 use crate::payments::in_flight::{InFlightCalls, SettledPayments};
-use crate::payments::reconciliation::DiscrepancyKind;
 use crate::payments::{charges, gateway_metadata, polling};
-use crate::recovery::lost_payments::{LostPayment, RecoveryOutcome};
 use crate::refunds::{gateway_refunds, slots};
 use crate::sales::SalesService;
 

@@ -26,7 +26,7 @@ impl SalesService {
     pub fn bank_details(&self, performance: PerformanceId) -> Option<BankDetails> {
         let seller =
             OrganizationId::from_owner(self.performance_details_or_draft(performance)?.event.stamp.owner);
-        self.0.replica.catalog_cache().read().organizations().extension(seller).invoicing.bank.clone()
+        self.0.replica.catalog_cache().read().organizations().supplement(seller).invoicing.bank.clone()
     }
 
     /// Counts the baskets that await a bank transfer for both `performance` and another one.

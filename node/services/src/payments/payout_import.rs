@@ -90,7 +90,7 @@ impl Outbox {
     pub(crate) fn operator_account_importer(&self) -> Option<OrganizationId> {
         let catalog = self.0.replica.catalog_cache().read();
         let mut ids = catalog.organizations().all().map(|organization| organization.id);
-        ids.find(|id| catalog.organizations().extension(*id).imports_operator_account)
+        ids.find(|id| catalog.organizations().supplement(*id).imports_operator_account)
     }
 
     /// Has the import run soon, instead of at its next regular time.
@@ -266,7 +266,7 @@ impl Position {
 
 /// Returns the venue that the seller named, the one in use, or else its oldest, preferably one that it owns.
 fn choose_venue(books: &Books, in_use: Option<VenueId>) -> Option<&VenueBooks> {
-    let named = books.replica.catalog_cache().read().organizations().extension(books.seller).payout_venue;
+    let named = books.replica.catalog_cache().read().organizations().supplement(books.seller).payout_venue;
     books.venues.iter().min_by_key(|venue| (Some(venue.id) != named, Some(venue.id) != in_use, !venue.is_own))
 }
 

@@ -32,7 +32,7 @@ impl SalesService {
     pub fn needs_connected_account(&self, id: OrganizationId) -> bool {
         let catalog = self.0.replica.catalog_cache().read();
         self.requires_connected_accounts()
-            && !catalog.organizations().extension(id).controls.may_use_operator_account
+            && !catalog.organizations().supplement(id).controls.may_use_operator_account
             && catalog.organizations().get(id).is_some_and(|record| {
                 record.is_signed_up() && ready_account(record, self.gateway_name()).is_none()
             })

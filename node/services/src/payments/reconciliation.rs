@@ -69,7 +69,7 @@ pub struct Discrepancy {
     /// The payment at the gateway.
     pub intent: IntentId,
     /// The kind of difference.
-    pub reported: DiscrepancyKind,
+    pub kind: DiscrepancyKind,
     /// Whether the ledger has been repaired. If not, the difference needs manual review.
     pub is_mended: bool,
 }
@@ -275,9 +275,9 @@ impl Outbox {
             }
             EventKind::Intent(_) | EventKind::Dispute(_) => None,
         };
-        let kind = discrepancy_kind(&event.kind);
+        let event_kind = discrepancy_kind(&event.kind);
         // A pending refund matters only if it is lost.
-        let Some(reported) = kind.or_else(|| own_refund.map(|_refund| DiscrepancyKind::Refunded)) else {
+        let Some(kind) = event_kind.or_else(|| own_refund.map(|_refund| DiscrepancyKind::Refunded)) else {
             return Ok(None);
         };
         let Some(order) = self.order_of_event(merchant, &event).await? else { return Ok(None) };
@@ -288,11 +288,11 @@ impl Outbox {
             })
         };
         let difference =
-            |reported, is_mended| Discrepancy { order, intent: event.intent.clone(), reported, is_mended };
+            |kind, is_mended| Discrepancy { order, intent: event.intent.clone(), kind, is_mended };
         let Some(stored) = read().await? else {
             let Some(record) = unless_refused(order, known.payment_record(event.intent.clone()).await)?
             else {
-                return Ok(merchant.account.is_none().then(|| (difference(reported, false), None)));
+                return Ok(merchant.account.is_none().then(|| (difference(kind, false), None)));
             };
             let lost = self.list_payment(merchant, &record).await?.filter(LostPayment::holds_money);
             if lost.is_none() && self.may_have_former_tag(&record).await.map_err(|_failure| LookupError)? {
@@ -306,7 +306,7 @@ impl Outbox {
         let is_lost_refund = own_refund.is_some_and(|(key, name)| {
             matching::find_by_key(&stored, key).is_none() && !stored.has_gateway_entry(name)
         });
-        if is_event_recorded(&stored, &event) || (kind.is_none() && !is_lost_refund) {
+        if is_event_recorded(&stored, &event) || (event_kind.is_none() && !is_lost_refund) {
             let is_unclear = own_refund.is_some_and(|(_key, name)| stored.has_gateway_entry(name))
                 && Box::pin(self.has_unreviewed_refund(&*known, &stored, &event.intent)).await?;
             return Ok(is_unclear.then(|| (difference(DiscrepancyKind::TicketsUnknown, false), None)));
@@ -325,7 +325,7 @@ impl Outbox {
                 if let Some(purchase) = lost.as_mut().and_then(|lost| lost.purchase.as_mut()) {
                     purchase.buyer = stored.buyer;
                 }
-                return Ok(Some((difference(reported, false), lost)));
+                return Ok(Some((difference(kind, false), lost)));
             }
             recovery == RefundRecovery::TicketsUnknown
         } else {
@@ -336,7 +336,7 @@ impl Outbox {
             return Ok(Some((difference(DiscrepancyKind::TicketsUnknown, false), None)));
         }
         let is_mended = mends && read().await?.is_some_and(|stored| is_event_recorded(&stored, &event));
-        Ok(Some((difference(reported, is_mended), None)))
+        Ok(Some((difference(kind, is_mended), None)))
     }
 
     /// Returns `None` for an event of another shop on the same gateway account.

@@ -24,6 +24,7 @@ use crate::orders::search::order_search::{OrderSearchQuery, START_CURSOR};
 use crate::packages::SubscriberData;
 use crate::reports::scope::OrganizerScope;
 use crate::sales::{SalesError, SalesService};
+use crate::waitlist::offers::erase_entries;
 
 /// The number of erased orders after which a request stops. Deferred orders do not count, so a repeat gets past them.
 const ERASED_ORDERS_MAX: usize = 1_000;
@@ -143,7 +144,7 @@ impl SalesService {
         // Neither command is ever rejected.
         _ = Box::pin(replica.submit_support(None, support::Command::forget_guest(email.clone()))).await?;
         // A repeat finds the waitlist entries through the messages, so those stay until the entries are gone.
-        if let Err(failure) = Box::pin(crate::waitlist::offers::erase_entries(replica, email, None)).await {
+        if let Err(failure) = Box::pin(erase_entries(replica, email, None)).await {
             tracing::warn!(%failure, "failed to erase a guest's waitlist entries; the request must be repeated");
             erasure.has_more = true;
         } else {

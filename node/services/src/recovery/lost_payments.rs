@@ -25,6 +25,7 @@ use marquee_state::messages::{self, DirectEmail, DirectSubject};
 use marquee_state::partition::Partition;
 
 use crate::outbox::Outbox;
+use crate::payments::charges::to_gateway_money;
 use crate::payments::gateway_metadata;
 use crate::payments::merchants::{Merchant, is_unknown_to_gateway};
 use crate::payments::paid_order_check::unless_refused;
@@ -580,10 +581,7 @@ async fn refund_directly(gateway: &dyn PaymentGateway, lost: &LostPayment) -> Re
         key: format!("{}-recovery-{}", lost.intent, lost.refunds.len()),
         order: lost.order.to_string(),
         intent: lost.intent.clone(),
-        amount: crate::payments::charges::to_gateway_money(Money {
-            amount: lost.paid.amount - lost.refunded,
-            ..lost.paid
-        }),
+        amount: to_gateway_money(Money { amount: lost.paid.amount - lost.refunded, ..lost.paid }),
         reason: "lost order".to_owned(),
     };
     match gateway.refund(request).await?.status {

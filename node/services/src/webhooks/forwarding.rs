@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use marquee_cluster::queries::ReadQuery as _;
 use marquee_cluster::replica::Failure;
 use marquee_ledger::change::{OrderNotice, SellerEvent};
-use marquee_ledger::orders::order::{PaymentStatus, RefundId};
+use marquee_ledger::orders::order::{PaymentStatus, Refund, RefundId};
 use marquee_ledger::payments::bank_transfer::{PaymentEvent, PaymentEventKind};
 use marquee_ledger::{AccountId, EventId, Money, Order, OrderId, PerformanceId};
 use marquee_state::catalog::CatalogCache;
@@ -211,7 +211,7 @@ fn event_from_notice(order: &Order, notice: OrderNotice, now_ms: u64) -> Option<
         | PaymentStatus::ActionRequired { .. }
         | PaymentStatus::Declined { .. } => order.placed_at_ms,
     };
-    let back = |refund: Option<&marquee_ledger::orders::order::Refund>| {
+    let back = |refund: Option<&Refund>| {
         refund.map_or((now_ms, None), |refund| (refund.requested_at_ms, Some(refund.amount)))
     };
     let (kind, (at_ms, amount)) = match notice {

@@ -258,7 +258,7 @@ async fn submit_as_caller(context: &RequestContext, command: Command) -> Result<
 }
 
 async fn attribute(context: &RequestContext, endpoint: Endpoint) -> Result<AttributedEndpoint, Problem> {
-    let origin = context.replica().snapshot()?.webhooks().extension(endpoint.account, endpoint.id);
+    let origin = context.replica().snapshot()?.webhooks().supplement(endpoint.account, endpoint.id);
     let creator = origin.map_err(|error| Error::Replica(error.into()))?.creator;
     Ok((endpoint, Creators::load_one(context.replica(), creator).await))
 }

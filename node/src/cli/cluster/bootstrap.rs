@@ -10,6 +10,7 @@ use marquee_cluster::membership::{join_protocol, net};
 use marquee_config::{FailoverMode, NodeNetwork, Settings};
 use marquee_replication::trust::JoinToken;
 use marquee_server::node::describe_node;
+use marquee_server::workers::replica_deletion::keep_standalone_data;
 use marquee_state::directory::NodeDescription;
 use marquee_state::secret_files::SecretFiles;
 use serde::Serialize;
@@ -93,7 +94,7 @@ pub(in crate::cli) fn join(
         Ok(join_protocol::join(&settings, facts, member, &token).await)
     });
     let belonging = build_runtime()?.block_on(joining)?;
-    marquee_server::workers::replica_deletion::keep_standalone_data(&settings.storage.data_dir)?;
+    keep_standalone_data(&settings.storage.data_dir)?;
     report_plain_keys(&settings);
     let output = MembershipOutput::new(&belonging, &settings);
     if json {

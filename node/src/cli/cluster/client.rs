@@ -16,9 +16,11 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use marquee_cluster::geo::public_url;
 use marquee_cluster::membership::identity::ClusterMembership;
+use marquee_http::extract::headers::CODE_HEADER;
 use marquee_outbound::connector;
 use marquee_server::control;
 use marquee_services::operations::status_types::ClusterStatusBody;
+use marquee_services::problem::kinds::CODE_REQUIRED;
 use marquee_state::accounts::tokens::AccessTokens;
 use marquee_state::keys::{KeyError, KeyFolder};
 use marquee_state::secret_files::SecretFiles;
@@ -250,7 +252,7 @@ impl OperatorClient {
     ) -> Result<Option<String>, CliError> {
         let is_required = *status == StatusCode::FORBIDDEN
             && serde_json::from_slice::<ProblemResponse>(answer)
-                .is_ok_and(|problem| problem.code == marquee_services::problem::kinds::CODE_REQUIRED.code);
+                .is_ok_and(|problem| problem.code == CODE_REQUIRED.code);
         if !is_required {
             return Ok(None);
         }
@@ -323,7 +325,7 @@ impl OperatorClient {
             request = request.header(header::AUTHORIZATION, format!("Bearer {}", token.as_str()));
         }
         if let Some(code) = code {
-            request = request.header(marquee_http::extract::headers::CODE_HEADER, code);
+            request = request.header(CODE_HEADER, code);
         }
         // The key lets the node resend a command to the next leader.
         if matches!(method, Method::POST | Method::PUT) {

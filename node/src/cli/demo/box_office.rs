@@ -8,6 +8,7 @@ use marquee_cluster::box_office::assignments;
 use marquee_cluster::box_office::assignments::BoxOfficeState;
 use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_launcher::ReservedPort;
+use marquee_pages::operations::demo;
 use marquee_pages::operations::demo::{CINEMA_KEY, venue_by_key};
 use marquee_replication::{GroupId, NodeId};
 use marquee_server::node::Node;
@@ -38,9 +39,7 @@ pub(super) fn choose_http_address(cluster: SocketAddr) -> Result<SocketAddr, Cli
 
 /// Puts this node behind a simulated router, whose link `/demo` can cut. Does nothing unless this process is the box office of a demo.
 pub(in crate::cli) fn simulate_router(net: &ClusterNetwork) {
-    let Some(file) =
-        marquee_pages::operations::demo::outage_file().filter(|_file| net.belonging.is_confined())
-    else {
+    let Some(file) = demo::outage_file().filter(|_file| net.belonging.is_confined()) else {
         return;
     };
     let transport = Arc::clone(&net.quic);

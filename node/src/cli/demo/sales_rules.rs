@@ -138,7 +138,7 @@ impl DemoSeller {
                 {
                     let action =
                         Action::UpdatePerformance { performance: performance.id, version: None, offer };
-                    updates.push(writer.write_with_terms(None, action, inherited.extension()));
+                    updates.push(writer.write_with_terms(None, action, inherited.supplement()));
                 }
             }
         }

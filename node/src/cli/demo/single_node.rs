@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use marquee_config::{Mail, MailServer, PublicUrl};
+use marquee_pages::operations::demo::enable_tour;
 use marquee_server::node::{Node, confirm_clock};
 
 use super::edge::EdgeUrl;
@@ -11,6 +12,7 @@ use super::{
     DemoArguments, DemoNodeOutput, DemoOutput, MAIL_FROM, add_sample_data, create_demo_accounts, settings,
     start_mail_catcher, warn_if_incomplete,
 };
+use crate::cli::languages::install;
 use crate::cli::serve::serve_until_shutdown;
 use crate::cli::{CliError, build_runtime, gateway, logging, signals};
 
@@ -18,7 +20,7 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
     let mut settings = settings()?;
     settings.storage.data_dir.clone_from(&arguments.data);
     logging::start(&settings.logging)?;
-    crate::cli::languages::install(arguments.languages.as_deref())?;
+    install(arguments.languages.as_deref())?;
     build_runtime()?.block_on(async {
         let asked = signals::shutdown_signal()?;
         let Listeners { gateway: sandbox, nodes: [listener] } = Listeners::bind(arguments.listen)?;
@@ -42,7 +44,7 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
         }
         create_demo_accounts(&node).await?;
         warn_if_incomplete(add_sample_data(&node, arguments).await);
-        marquee_pages::operations::demo::enable_tour(catcher.url(), None);
+        enable_tour(catcher.url(), None);
         let output = DemoNodeOutput {
             name: own.name.to_string(),
             region: own.region.to_string(),

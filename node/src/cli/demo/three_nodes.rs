@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use marquee_config::Settings;
 use marquee_launcher::{Process, ReservedPort};
+use marquee_pages::operations::demo::enable_cluster_tour;
 
 use super::edge::{self, EdgeUrl};
 use super::ports::Listeners;
@@ -96,7 +97,7 @@ pub(in crate::cli) fn enable_tour(config: &Path, mail: String) -> Result<(), Cli
     let status =
         status_command(&format!("http://{}", load_settings(other.as_deref().unwrap_or(config))?.http.listen));
     let outage_file = box_office::outage_file(&data);
-    marquee_pages::operations::demo::enable_cluster_tour(mail, restart, status, outage_file);
+    enable_cluster_tour(mail, restart, status, outage_file);
     Ok(())
 }
 

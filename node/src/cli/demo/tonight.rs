@@ -58,7 +58,7 @@ pub(super) async fn add_screenings(node: &Node) -> Result<(), CliError> {
                     .ok_or_else(|| CliError::new("no price list covers tonight's movies"))?;
                 let action =
                     Action::CreatePerformance { key: None, event: film.id, event_owner: None, hall, offer };
-                writes.push((action, terms.extension()));
+                writes.push((action, terms.supplement()));
             }
         }
     }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
+use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{AccountId, EventId, FatalError, VenueId};
 use marquee_schema::Stored;
 use marquee_search::fold::fold;
@@ -139,15 +140,14 @@ impl FollowTables<'_> {
     pub(super) fn put_follow(&mut self, account: AccountId, follow: &Follow) -> Result<(), FatalError> {
         let key = follow.what.key();
         let known = self.follows.get((account.0, key.as_slice()))?;
-        let known: Option<Follow> =
-            known.map(|known| marquee_ledger::store::record::decode(known.value())).transpose()?;
+        let known: Option<Follow> = known.map(|known| decode(known.value())).transpose()?;
         // Keep the original start time.
         let follow = match known {
             Some(known) if follow.language.is_empty() || follow.language == known.language => return Ok(()),
             Some(known) => Follow { language: follow.language.clone(), ..known },
             None => follow.clone(),
         };
-        let record = marquee_ledger::store::record::encode(&follow);
+        let record = encode(&follow);
         self.follows.insert((account.0, key.as_slice()), record.as_slice())?;
         Ok(())
     }
@@ -189,7 +189,7 @@ pub(super) fn read_follows(
 ) -> Result<Vec<Follow>, FatalError> {
     let mut follows = Vec::new();
     for row in table.range((account.0, [0].as_slice())..(account.0, [255].as_slice()))? {
-        follows.push(marquee_ledger::store::record::decode(row?.1.value())?);
+        follows.push(decode(row?.1.value())?);
     }
     Ok(follows)
 }
@@ -211,7 +211,7 @@ pub(super) fn read_followers(
             }
             followers.push((account, Vec::new()));
         }
-        let follow: Follow = marquee_ledger::store::record::decode(follow.value())?;
+        let follow: Follow = decode(follow.value())?;
         if let Some((_account, follows)) = followers.last_mut().filter(|_last| !follow.language.is_empty()) {
             follows.push(follow);
         }

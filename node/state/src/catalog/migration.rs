@@ -9,7 +9,7 @@
 //! current view. After settling, the new group publishes all of the venue's entities again, with higher
 //! sequence numbers (*stamps*) than the previous group used, so that its versions win.
 
-use marquee_ledger::operations::migration::{Blob, StoredAnswer};
+use marquee_ledger::operations::migration::{Blob, MigrationStep, StoredAnswer};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -18,7 +18,7 @@ use serde::Deserialize;
 #[stored(since = 0, fields = 4)]
 pub struct CatalogMigrationStep {
     /// The ledger's part of the step.
-    pub ledger: marquee_ledger::operations::migration::MigrationStep,
+    pub ledger: MigrationStep,
     /// The entities that accompany an arriving chunk of ledger data.
     pub items: Vec<CatalogRecord>,
     /// The complete list of entities, sent with the step in which the destination takes ownership.

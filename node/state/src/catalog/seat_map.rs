@@ -263,6 +263,8 @@ pub fn to_ledger_layout(map: &SeatMap) -> Layout {
 
 #[cfg(test)]
 mod tests {
+    use marquee_ledger::store::record::{decode, encode};
+
     use super::*;
     use crate::catalog::example::small_map;
 
@@ -290,9 +292,9 @@ mod tests {
             [(None, None, 8), (drawing, None, 9), (None, best, 10), (drawing, best, 10)]
         {
             let map = SeatMap { drawing: drawing.map(str::to_owned), best, ..small_map() };
-            let record = marquee_ledger::store::record::encode(&map);
+            let record = encode(&map);
             assert_eq!(record[0], 0x90 + fields, "the array header has the expected field count");
-            assert_eq!(marquee_ledger::store::record::decode::<SeatMap>(&record).unwrap(), map);
+            assert_eq!(decode::<SeatMap>(&record).unwrap(), map);
         }
     }
 
@@ -300,13 +302,13 @@ mod tests {
     fn section_color_is_backward_compatible() {
         #[derive(serde::Serialize)]
         struct Before<'a>(&'a str, &'a str, u32);
-        let old = marquee_ledger::store::record::encode(&Before("stalls", "Stalls", 3));
+        let old = encode(&Before("stalls", "Stalls", 3));
         let plain = Section { key: "stalls".to_owned(), name: "Stalls".to_owned(), rank: 3, color: None };
-        assert_eq!(marquee_ledger::store::record::decode::<Section>(&old).unwrap(), plain);
-        assert_eq!(marquee_ledger::store::record::encode(&plain), old);
+        assert_eq!(decode::<Section>(&old).unwrap(), plain);
+        assert_eq!(encode(&plain), old);
         let tinted = Section { color: Some("#3b6fd4".to_owned()), ..plain };
-        let record = marquee_ledger::store::record::encode(&tinted);
-        assert_eq!(marquee_ledger::store::record::decode::<Section>(&record).unwrap(), tinted);
+        let record = encode(&tinted);
+        assert_eq!(decode::<Section>(&record).unwrap(), tinted);
     }
 
     #[test]

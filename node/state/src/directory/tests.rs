@@ -3,7 +3,7 @@
 use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
-use marquee_ledger::operations::migration::HandoverPoint;
+use marquee_ledger::operations::migration::{HandoverPoint, MigrationState};
 use marquee_ledger::store::command_log::ChainLink;
 use marquee_ledger::{FatalError, LogPosition};
 use marquee_replication::{GroupId, Level, NodeId};
@@ -693,7 +693,7 @@ fn reenrolled_box_office_gets_only_its_own_or_confirmed_venues() {
     });
     let [kept, moved, foreign] = venues;
     let base = HandoverPoint { counter: 4, link: ChainLink { index: 9, now_ms: 9, hash: [9; 32] } };
-    let owned = marquee_ledger::operations::migration::MigrationState::NEVER_MIGRATED;
+    let owned = MigrationState::NEVER_MIGRATED;
     let claim = |token: u8, office: u8, venues: &[u32]| Command::ReenrollOffice {
         token: [token; 32],
         facts: Box::new(node_description("returned")),

@@ -14,6 +14,7 @@ use super::entity::{
 };
 use super::rules::{PlacementRule, PlacementRules};
 use super::signing_keys::{KeyKind, SigningKeyRecord};
+use crate::catalog::entity;
 
 /// This node's view of the directory at one point in time.
 #[derive(Debug, Clone, Default)]
@@ -212,7 +213,7 @@ impl DirectoryView {
     /// keeps the venue in its own group, so that it can sell offline. Otherwise the nearest shared group is
     /// chosen.
     #[must_use]
-    pub fn group_for_venue(&self, here: GroupId, point: Option<crate::catalog::entity::Point>) -> GroupId {
+    pub fn group_for_venue(&self, here: GroupId, point: Option<entity::Point>) -> GroupId {
         if self.groups.get(&here).is_some_and(|group| group.kind == GroupKind::Solo) {
             return here;
         }
@@ -222,7 +223,7 @@ impl DirectoryView {
     /// Returns the shared group whose preferred leader is nearest to a point, or `None` if the locations are
     /// unknown. A group whose founder [is gone](Self::is_founder_gone) gets no new venues.
     #[must_use]
-    pub(crate) fn nearest_group(&self, point: Option<crate::catalog::entity::Point>) -> Option<GroupId> {
+    pub(crate) fn nearest_group(&self, point: Option<entity::Point>) -> Option<GroupId> {
         let groups = self.groups.values().filter(|group| group.kind == GroupKind::Shared);
         groups
             .filter(|group| !self.is_founder_gone(group.id))
@@ -235,11 +236,7 @@ impl DirectoryView {
     /// then the other shared groups by distance. Groups whose founder is gone come last. If that choice has the `local`
     /// placement rule, the list is limited to its region.
     #[must_use]
-    pub fn groups_for_venue(
-        &self,
-        here: GroupId,
-        point: Option<crate::catalog::entity::Point>,
-    ) -> Vec<GroupId> {
+    pub fn groups_for_venue(&self, here: GroupId, point: Option<entity::Point>) -> Vec<GroupId> {
         let first = self.group_for_venue(here, point);
         let is_foreign = |group: GroupId| self.region_of_group(group) != self.region_of_group(first);
         let is_local = matches!(self.rule_of_group(first), Some((_, PlacementRule::Local)));
@@ -253,7 +250,7 @@ impl DirectoryView {
     }
 
     /// Returns the distance to a group's preferred leader, if that node is active and both locations are known.
-    fn distance_km(&self, group: &GroupRecord, point: Option<crate::catalog::entity::Point>) -> Option<f64> {
+    fn distance_km(&self, group: &GroupRecord, point: Option<entity::Point>) -> Option<f64> {
         let degrees = |micro: i32| f64::from(micro) / 1e6;
         let place = point.and_then(|at| Point::new(degrees(at.lat_micro), degrees(at.lon_micro)))?;
         let node = self.nodes.get(&group.preferred).filter(|node| node.status == NodeStatus::Active)?;

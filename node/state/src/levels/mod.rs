@@ -188,7 +188,7 @@ pub(crate) const UNCLAIMED_ACCOUNTS: Level = Level(13);
 pub const ORDER_LINES: Level = marquee_ledger::levels::ORDER_LINES;
 
 /// Credentials record their creators, and organizations have a second record.
-pub const SUPPLEMENTS: Level = marquee_ledger::levels::SUPPLEMENTS;
+pub const EXTENSIONS: Level = marquee_ledger::levels::EXTENSIONS;
 /// Limits count people instead of e-mail addresses, and an erasure is per person and field.
 pub const PEOPLE: Level = marquee_ledger::levels::PEOPLE;
 /// A confined box office receives access tokens that only it accepts. Nothing is stored, but older nodes reject them.

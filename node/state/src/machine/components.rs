@@ -74,33 +74,33 @@ impl RegisteredCommand for marquee_ledger::Command {
 
 /// Unwraps a part's command. Some parts' variants carry an optional idempotency key; the others have none.
 macro_rules! asked {
-    ($part:ident {$($with_key:tt)*} $command:ident) => {
-        if let Command::$part { key, command } = $command { Some((*key, command)) } else { None }
+    ($component:ident {$($with_key:tt)*} $command:ident) => {
+        if let Command::$component { key, command } = $command { Some((*key, command)) } else { None }
     };
-    ($part:ident ($alone:ty) $command:ident) => {
-        if let Command::$part(command) = $command { Some((None, command)) } else { None }
+    ($component:ident ($alone:ty) $command:ident) => {
+        if let Command::$component(command) = $command { Some((None, command)) } else { None }
     };
 }
 
 macro_rules! command {
-    ($part:ident {$($with_key:tt)*} $key:ident $command:ident) => {
-        Command::$part { key: $key, command: $command }
+    ($component:ident {$($with_key:tt)*} $key:ident $command:ident) => {
+        Command::$component { key: $key, command: $command }
     };
-    ($part:ident ($alone:ty) $key:ident $command:ident) => {{
+    ($component:ident ($alone:ty) $key:ident $command:ident) => {{
         debug_assert!($key.is_none(), "all of these commands may be repeated");
-        Command::$part($command)
+        Command::$component($command)
     }};
 }
 
 macro_rules! components {
-    ($($(#[doc = $doc:literal])* #[stored(since = $since:literal $(, fields = $fields:literal)?)] $subject:ident::$part:ident $command:tt)*) => {
+    ($($(#[doc = $doc:literal])* #[stored(since = $since:literal $(, fields = $fields:literal)?)] $subject:ident::$component:ident $command:tt)*) => {
         /// A command for any part.
         #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
         pub enum Command {
             /// A ledger command.
             #[stored(since = 0)]
             Ledger(Request),
-            $($(#[doc = $doc])* #[stored(since = $since $(, fields = $fields)?)] $part $command,)*
+            $($(#[doc = $doc])* #[stored(since = $since $(, fields = $fields)?)] $component $command,)*
             /// Removes [sandbox data](crate::sandbox) from a table of any part.
             #[stored(since = 17)]
             Sandbox(crate::sandbox::SandboxRows),
@@ -112,7 +112,7 @@ macro_rules! components {
             /// The ledger's answer.
             #[stored(since = 0)]
             Ledger(marquee_ledger::Answer),
-            $($(#[doc = $doc])* #[stored(since = $since)] $part(CommandResult<$subject::$part>),)*
+            $($(#[doc = $doc])* #[stored(since = $since)] $component(CommandResult<$subject::$component>),)*
             /// From the directory's group: another group owns the account shard or venue. Nothing was
             /// changed.
             #[stored(since = 0)]
@@ -128,41 +128,41 @@ macro_rules! components {
         /// The answers that the parts' journal can have. They serialize like an [`Answer`].
         #[derive(Stored, Deserialize)]
         pub(super) enum Kept {
-            $(#[stored(since = $since)] $part(CommandResult<$subject::$part>),)*
+            $(#[stored(since = $since)] $component(CommandResult<$subject::$component>),)*
         }
 
         impl From<Kept> for Answer {
             fn from(kept: Kept) -> Self {
                 match kept {
-                    $(Kept::$part(decision) => Self::$part(decision),)*
+                    $(Kept::$component(decision) => Self::$component(decision),)*
                 }
             }
         }
 
         $(
             impl RegisteredCommand for $subject::Command {
-                type Answer = CommandResult<$subject::$part>;
+                type Answer = CommandResult<$subject::$component>;
 
                 fn with_key(self, key: Option<RequestKey>) -> Command {
                     $subject::$component::command(key, self)
                 }
 
-                fn answer(answer: Answer) -> Result<CommandResult<$subject::$part>, Box<Answer>> {
+                fn answer(answer: Answer) -> Result<CommandResult<$subject::$component>, Box<Answer>> {
                     $subject::$component::decision(answer)
                 }
             }
 
-            impl RegisteredComponent for $subject::$part {
+            impl RegisteredComponent for $subject::$component {
                 fn command(key: Option<RequestKey>, command: Self::Command) -> Command {
-                    command!($part $command key command)
+                    command!($component $command key command)
                 }
 
                 fn asked(command: &Command) -> Option<(Option<RequestKey>, &Self::Command)> {
-                    asked!($part $command command)
+                    asked!($component $command command)
                 }
 
                 fn decision(answer: Answer) -> Result<CommandResult<Self>, Box<Answer>> {
-                    if let Answer::$part(decision) = answer { Ok(decision) } else { Err(Box::new(answer)) }
+                    if let Answer::$component(decision) = answer { Ok(decision) } else { Err(Box::new(answer)) }
                 }
             }
         )*
@@ -173,7 +173,7 @@ macro_rules! components {
             pub fn partition(&self) -> Partition {
                 match self {
                     Self::Ledger(request) => request.command.partition().map_or(Partition::Here, Partition::Venue),
-                    $(Self::$part { .. } => {
+                    $(Self::$component { .. } => {
                         $subject::$component::asked(self).map_or(Partition::Here, |(_key, command)| $subject::$component::partition(command))
                     })*
                     Self::Sandbox(_) => Partition::Here,
@@ -185,7 +185,7 @@ macro_rules! components {
             pub fn key(&self) -> Option<RequestKey> {
                 match self {
                     Self::Ledger(request) => request.key,
-                    $(Self::$part { .. } => $subject::$component::asked(self)?.0,)*
+                    $(Self::$component { .. } => $subject::$component::asked(self)?.0,)*
                     Self::Sandbox(_) => None,
                 }
             }
@@ -195,7 +195,7 @@ macro_rules! components {
             pub fn may_repeat(&self) -> bool {
                 match self {
                     Self::Ledger(request) => request.key.is_some(),
-                    $(Self::$part { .. } => $subject::$component::asked(self)
+                    $(Self::$component { .. } => $subject::$component::asked(self)
                         .is_some_and(|(key, command)| key.is_some() || $subject::$component::may_repeat(command)),)*
                     Self::Sandbox(_) => true,
                 }
@@ -217,7 +217,7 @@ macro_rules! components {
                     Self::Ledger(answer) => {
                         answer.result.as_ref().is_err_and(marquee_ledger::Refusal::is_transient)
                     }
-                    $(Self::$part(decision) => decision.as_ref().is_err_and($subject::$component::is_transient),)*
+                    $(Self::$component(decision) => decision.as_ref().is_err_and($subject::$component::is_transient),)*
                     Self::Elsewhere | Self::KeyReused | Self::Unreadable => false,
                 }
             }
@@ -246,18 +246,18 @@ macro_rules! components {
         ) -> Result<Option<Answer>, FatalError> {
             match command {
                 Command::Ledger(_) | Command::Sandbox(_) => Ok(None),
-                $(Command::$part { .. } => {
+                $(Command::$component { .. } => {
                     let (key, inner) = $subject::$component::asked(command).ok_or_else(wrong_part_error)?;
                     let stored = answer_at(state, journal, index, key, command.journal_hash(inner))?;
                     let answer = stored.map(|bytes| Answer::from_journal(&bytes, command)).transpose()?;
-                    Ok(answer.filter(|answer| matches!(answer, Answer::$part(Ok(_)))))
+                    Ok(answer.filter(|answer| matches!(answer, Answer::$component(Ok(_)))))
                 })*
             }
         }
 
         /// All non-ledger parts.
         pub(super) struct Components {
-            $(pub(super) $subject: PartWithChanges<$subject::$part>,)*
+            $(pub(super) $subject: PartWithChanges<$subject::$component>,)*
         }
 
         impl Components {
@@ -294,7 +294,7 @@ macro_rules! components {
                 let is_moved = self.shards.part.rejects_writes(command.partition());
                 match command {
                     Command::Ledger(_) | Command::Sandbox(_) => Err(wrong_part_error()),
-                    $(Command::$part { .. } => apply_idempotently(&mut self.$subject, journal, placed, is_moved, entry, command, Answer::$part),)*
+                    $(Command::$component { .. } => apply_idempotently(&mut self.$subject, journal, placed, is_moved, entry, command, Answer::$component),)*
                 }
             }
         }

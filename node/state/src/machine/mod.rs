@@ -31,8 +31,10 @@ use bytes::Bytes;
 use components::Components;
 pub use components::{Answer, Command, RegisteredCommand, RegisteredComponent, accepted_answer, news};
 pub use handover_check::check_untrusted_step;
+use marquee_ledger::gift_cards::products::CardProduct;
 use marquee_ledger::holds::category_counts::SeatCounter;
 use marquee_ledger::store::command_log;
+use marquee_ledger::store::read::Reader;
 use marquee_ledger::waitlist::Party;
 use marquee_ledger::{
     EventId, FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, OrganizationId, PerformanceId,
@@ -345,8 +347,7 @@ impl marquee_replication::Machine for GroupStateMachine {
     fn digests(&self) -> DigestLookup {
         let namespace = self.group.table_prefix();
         Arc::new(move |state, index| {
-            let ledger =
-                marquee_ledger::store::read::Reader::open(state, &namespace)?.chain_link_up_to(index)?;
+            let ledger = Reader::open(state, &namespace)?.chain_link_up_to(index)?;
             let parts = command_log::link_upto(state, &parts_journal_name(&namespace), index)?;
             let mut hasher = blake3::Hasher::new();
             for link in [ledger, parts] {
@@ -482,11 +483,7 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
         self.ask(command).map(drop)
     }
 
-    fn offer_cards(
-        &mut self,
-        performance: PerformanceId,
-        product: &marquee_ledger::gift_cards::products::CardProduct,
-    ) -> Result<bool, FatalError> {
+    fn offer_cards(&mut self, performance: PerformanceId, product: &CardProduct) -> Result<bool, FatalError> {
         let product = Box::new(product.clone());
         let command = marquee_ledger::Command::OfferCards { performance, product };
         Ok(self.ask(command)?.is_ok())
@@ -520,6 +517,7 @@ fn unreadable_command_error(index: u64) -> FatalError {
 #[cfg(test)]
 mod tests {
     use marquee_ledger::RequestKey;
+    use marquee_ledger::recovery::rollback::RollbackCause;
     use marquee_replication::{EntryPosition, Machine as _};
     use redb::Database;
     use redb::backends::InMemoryBackend;
@@ -559,7 +557,7 @@ mod tests {
 
     #[test]
     fn recovery_publishes_every_record_again_above_the_lost_stamps() {
-        let cause = marquee_ledger::recovery::rollback::RollbackCause::Recovery;
+        let cause = RollbackCause::Recovery;
         for (level, is_republished) in [(Level(13), false), (levels::CLUSTER_CONTROL, true)] {
             let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
             let state = database.begin_write().unwrap();

@@ -752,7 +752,7 @@ fn audience_notices_wait_for_confirmations_but_not_for_reminders() {
     let moved = notice_draft(3, OrderNotice::Moved { from_ms: 0 });
     let reminder = reminder_draft("eve", 4);
     let tickets = booking_draft("bob", 5);
-    fixture.level = levels::SUPPLEMENTS;
+    fixture.level = levels::EXTENSIONS;
     fixture.queue_message(&before_upgrade);
     fixture.level = levels::BOUNDED_WORK;
     for draft in [&reminder, &canceled, &moved, &tickets] {

@@ -240,7 +240,7 @@ impl ApplyContext<'_, '_> {
                 let id = self.tables.next_id(now_ms, record.id.partition())?;
                 self.outcome.api_key = Some(id);
                 if let Some(by) = by
-                    && self.level >= levels::SUPPLEMENTS
+                    && self.level >= levels::EXTENSIONS
                 {
                     self.record_creator(supplement, by);
                 }
@@ -430,7 +430,7 @@ impl ApplyContext<'_, '_> {
         };
         invitations.retain(|open| open.by.is_none_or(is_owner));
         let before = self.tables.get(record.id)?;
-        if self.level >= levels::SUPPLEMENTS {
+        if self.level >= levels::EXTENSIONS {
             let shares = before.as_ref().map(|before| before.shares.as_slice()).unwrap_or_default();
             supplement.reset_share_terms(shares, &record.shares)?;
             if let Some(before) = &before {
@@ -445,7 +445,7 @@ impl ApplyContext<'_, '_> {
             supplement.set_first_slug(&self.tables, &record)?;
             self.tables.reserve_slugs(record.id, &supplement.slugs)?;
         }
-        if self.level >= levels::SUPPLEMENTS {
+        if self.level >= levels::EXTENSIONS {
             let earlier_ms = supplement.application_changed_ms.filter(|_ms| before.as_ref() == Some(&record));
             supplement.application_changed_ms =
                 (!record.status.is_approved()).then_some(earlier_ms.unwrap_or(self.now_ms));

@@ -44,7 +44,7 @@ tables! {
     /// The number of ids issued.
     counter: "organizations_counter", () => u64;
     /// Organization id → [`OrganizationSupplement`], unless it is empty; a row without a record is a tombstone.
-    supplements: "organizations_extensions", u128 => RecordBytes, since SUPPLEMENTS;
+    supplements: "organizations_extensions", u128 => RecordBytes, since EXTENSIONS;
 }
 
 impl TableNames {

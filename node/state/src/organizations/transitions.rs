@@ -20,7 +20,7 @@ impl OrganizationStatus {
     /// Returns the status after the last member's account was deleted.
     pub(super) fn without_members(self, level: Level) -> Self {
         match self {
-            Self::Pending | Self::Declined if level >= levels::SUPPLEMENTS => Self::Declined,
+            Self::Pending | Self::Declined if level >= levels::EXTENSIONS => Self::Declined,
             Self::Pending | Self::Declined | Self::Active | Self::Suspended => Self::Suspended,
         }
     }
@@ -29,7 +29,7 @@ impl OrganizationStatus {
     pub(super) fn revokes_invitations(self, level: Level) -> bool {
         match self {
             Self::Pending | Self::Active => false,
-            Self::Declined | Self::Suspended => level >= levels::SUPPLEMENTS,
+            Self::Declined | Self::Suspended => level >= levels::EXTENSIONS,
         }
     }
 

@@ -112,7 +112,7 @@ pub(super) const TABLES: &[(&str, Owner)] = &[
 /// destination has checked it.
 pub(super) fn table_level(table: &str) -> Level {
     match table {
-        "webhooks_extensions" => levels::SUPPLEMENTS,
+        "webhooks_extensions" => levels::EXTENSIONS,
         _ => Level::FIRST,
     }
 }

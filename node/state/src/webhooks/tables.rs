@@ -42,7 +42,7 @@ tables! {
     /// Creation time, endpoint id, delivery id. Indexes all deliveries by age, for expiry.
     ages: "webhooks_ages", AgeIndexKey => ();
     /// Shard, account id, endpoint id → [`EndpointSupplement`].
-    supplements: "webhooks_extensions", EndpointKey => RecordBytes, since SUPPLEMENTS;
+    supplements: "webhooks_extensions", EndpointKey => RecordBytes, since EXTENSIONS;
 }
 
 impl Tables<'_> {

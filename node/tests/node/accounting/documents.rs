@@ -15,7 +15,7 @@ use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture, default_seat_map};
-use crate::fixtures::test_node::{TestNode, TestResponse, build_request};
+use crate::fixtures::test_node::{TestNode, TestResponse, build_request, try_send};
 
 fn count_pdf_pages(answer: &TestResponse) -> usize {
     let text = String::from_utf8_lossy(&answer.body).replace("/Type /Page", "/Type/Page");
@@ -228,7 +228,7 @@ async fn a_plan_of_200_megabytes_is_refused_before_it_is_read() {
         .header("content-type", "application/json")
         .body(Full::from(vec![b' '; 200 << 20]))
         .unwrap();
-    let refused = crate::fixtures::test_node::try_send(show.house.address, request).await;
+    let refused = try_send(show.house.address, request).await;
     match refused {
         Ok(answer) => assert_eq!(answer.assert_problem(413, "body-too-large")["max"], 16 << 20),
         // The connection may close while the client is still sending.

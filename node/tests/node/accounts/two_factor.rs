@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use marquee_config::{RateLimit, Settings};
+use marquee_http::limits::rate_limits::RateLimiter;
 use marquee_mail::MailCatcher;
 use marquee_services::accounts::second_factor::ChangeRequest;
 use marquee_state::accounts::second_factor::TotpSecret;
@@ -12,7 +13,7 @@ use marquee_state::levels;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::confirm_email;
-use crate::fixtures::sales_fixture::{PASSWORD, SalesFixture};
+use crate::fixtures::sales_fixture::{PASSWORD, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::fixtures::test_node::{TestResponse, build_request, send, with_json_body};
 use crate::messaging::transactional_email::{
@@ -252,7 +253,7 @@ async fn customer_enrolls_without_confirmation_if_email_is_disabled() {
 fn known_browser_of_a_previous_holder_does_not_lock_out_the_owner() {
     let sign_in = RateLimit { per_minute: 1, burst: 2 };
     let limits = marquee_config::Limits { sign_in, ..marquee_config::Limits::default() };
-    let limiter = marquee_http::limits::rate_limits::RateLimiter::new(&limits, &[]);
+    let limiter = RateLimiter::new(&limits, &[]);
     let may_try = |host: u8| limiter.start_auth_attempt("ann", [192, 0, 2, host].into(), true).is_ok();
     assert_eq!((0..99).filter(|_guess| may_try(1)).count(), 4);
     assert!(may_try(2));
@@ -265,7 +266,7 @@ async fn second_factor_survives_a_reset_after_an_operator_changes_the_email_addr
     confirm_email(&show, &catcher, "ann@example.com").await;
     let account = show.get("/v1/accounts/me", &[("authorization", &ann)]).await.json();
     enroll(show.house.address, &ann, PASSWORD, show.house.app.now_ms()).await;
-    let operator = show.bearer(crate::fixtures::sales_fixture::STRANGER, &[Role::Operator]);
+    let operator = show.bearer(STRANGER, &[Role::Operator]);
     let path = format!("/v1/accounts/{}", account["id"].as_str().unwrap());
     for email in ["ann@example.net", "ann@example.org"] {
         let headers = [("authorization", operator.as_str()), ("if-match", "*")];

@@ -2,7 +2,9 @@
 
 use marquee_config::{AllowedEndpoints, Settings};
 use marquee_http::App;
+use marquee_ledger::box_office::member::{ClerkPermissions, OfficeRole};
 use marquee_ledger::{AccountId, OfficeId, OrganizationId};
+use marquee_services::box_office::members::add;
 use marquee_state::accounts::{EmailAddress, Role};
 use marquee_state::organizations::{Command, Edit, MemberRole, Membership};
 use serde_json::{Value, json};
@@ -75,22 +77,9 @@ async fn the_api_ends_sign_ins_and_the_page_also_ends_integrations() {
     let rotated = owner.post("webhook-endpoints", hook.clone()).await;
     leaver.post(&format!("webhook-endpoints/{}/secret", expect_str(&rotated["id"])), Value::Null).await;
     let untouched = owner.post("webhook-endpoints", hook).await;
-    let older = marquee_ledger::box_office::member::OfficeRole::Scanner {
-        gate: "West".to_owned(),
-        may_search: false,
-    };
-    let permissions = marquee_ledger::box_office::member::ClerkPermissions::default();
-    marquee_services::box_office::members::add(
-        &show.house.app.replica,
-        None,
-        office,
-        "Older".to_owned(),
-        older,
-        permissions,
-        None,
-    )
-    .await
-    .unwrap();
+    let older = OfficeRole::Scanner { gate: "West".to_owned(), may_search: false };
+    let permissions = ClerkPermissions::default();
+    add(&show.house.app.replica, None, office, "Older".to_owned(), older, permissions, None).await.unwrap();
     assert!(owner.get(&team_path("audit-log")).await.to_string().contains(r#"added clerk \"Till 2\""#));
 
     let member = team_path(&format!("members/{id}"));

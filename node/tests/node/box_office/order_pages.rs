@@ -8,6 +8,7 @@ use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::back_office::{expect_redirect, organizer_browser, poll_page, signed_in_browser};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
+use crate::organizations::shared_venue::share_venue;
 use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
 use crate::web::pages::{body_text, field_value};
 
@@ -90,7 +91,7 @@ async fn refunding_a_used_ticket_warns_and_frees_its_seat_only_on_request() {
 #[tokio::test]
 async fn a_guests_unpaid_invoice_alerts_the_guest_and_not_its_host() {
     let (mut show, office, host, clerk) = set_up_box_office(Settings::default()).await;
-    crate::organizations::shared_venue::share_venue(&mut show, &host).await;
+    share_venue(&mut show, &host).await;
     let sale = json!({"sale": best_seats_sale(show.performance, 1), "tender": "invoice", "note": "School"});
     let order = order_path(&clerk.post(&till_path(office, "/trades"), sale).await["booking"]);
     let balances = format!("{}?performance={}", balances_path(&show), show.performance);

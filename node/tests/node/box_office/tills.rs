@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER};
+use crate::operations::administration::create_and_sign_in;
 
 #[tokio::test]
 async fn till_session_sells_closes_and_exports() {
@@ -180,12 +181,7 @@ async fn till_is_restricted_to_its_offices_staff() {
     assert_eq!(other_clerk.scan(json!({"code": booking["tickets"][0]["code"]})).await, "not_here");
     assert_eq!(other_clerk.scan(json!({"ticket_id": booking["tickets"][0]["id"]})).await, "unknown");
 
-    let token = crate::operations::administration::create_and_sign_in(
-        &show.house,
-        "lee@example.com",
-        Some(Role::BoxOffice),
-    )
-    .await;
+    let token = create_and_sign_in(&show.house, "lee@example.com", Some(Role::BoxOffice)).await;
     let account = OfficeClient { bearer: format!("Bearer {token}"), ..clerk };
     account.send("GET", &till_path(office, ""), Value::Null).await.assert_problem(403, "forbidden");
     organizer

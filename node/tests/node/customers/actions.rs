@@ -1,6 +1,7 @@
 //! Staff rename, merge, move, erase and download a customer, and give them a new e-mail address.
 
 use marquee_ledger::OrganizationId;
+use marquee_views::box_office::links::renewal_path;
 use serde_json::{Value, json};
 
 use super::contacts::sell;
@@ -384,7 +385,7 @@ async fn renew_for(show: &SalesFixture, package: &str, renewal: &str) -> TestRes
     let state = show.house.app.replica.snapshot().unwrap();
     let stored = state.ledger().unwrap().renewal(id, renewal.parse().unwrap()).unwrap().unwrap();
     drop(state);
-    let link = marquee_views::box_office::links::renewal_path(&stored);
+    let link = renewal_path(&stored);
     let mut relative = Browser::new(&show.house);
     let held = post(&mut relative, &link, &[("seat-0", "adult")]).await;
     pay(&mut relative, &held, &[]).await

@@ -1,5 +1,6 @@
 //! Exchanges through the pages, without JavaScript.
 
+use marquee_http::credentials::guest_tokens::encode;
 use marquee_state::accounts::Role;
 use serde_json::json;
 
@@ -47,9 +48,7 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
     // The hold's owner is derived from the order id, which must not grant access.
     let mut stranger = Browser::new(&show.house);
     let holder = marquee_ledger::command::Secret(id.parse::<marquee_ledger::OrderId>().unwrap().0);
-    stranger
-        .cookies
-        .insert("marquee_offer".to_owned(), marquee_http::credentials::guest_tokens::encode(holder));
+    stranger.cookies.insert("marquee_offer".to_owned(), encode(holder));
     assert_eq!(stranger.get(checkout_path).await.status, 410);
 
     let opened = guest.get(link).await;

@@ -1,5 +1,6 @@
 //! Holds and the live seat stream.
 
+use marquee_api::holds::seats::geometry_version;
 use marquee_config::{Limits, Settings};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -171,7 +172,7 @@ async fn geometry_and_status_add_up_to_the_seat_map() {
     // Other prices give another version, whose URL must not cache this geometry.
     let mut repriced = (*show.house.app.selling.performance(show.performance).unwrap()).clone();
     std::sync::Arc::make_mut(&mut repriced.sale).prices[0].amount += 1;
-    let other = marquee_api::holds::seats::geometry_version(&repriced);
+    let other = geometry_version(&repriced);
     assert_eq!(get(&format!("geometry?version={other}")).await.header("cache-control"), "no-cache");
     let stream = get(&format!("stream?geometry_version={other}")).await;
     assert!(String::from_utf8_lossy(&stream.body).contains("event: reset"));

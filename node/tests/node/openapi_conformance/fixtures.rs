@@ -8,8 +8,10 @@ use marquee_ledger::gift_cards::products::CARD_VALUE_MAX;
 use marquee_state::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::checkout::page::add_performance;
 use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
+use crate::gift_cards::sales::offer;
 use crate::webhooks;
 use crate::webhooks::{ENDPOINTS_PATH, MockEndpoint};
 
@@ -65,8 +67,8 @@ impl ApiFixture {
         let performance = make("/v1/performances", performance).await;
         let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
         let hold = show.hold(&[1]).await;
-        let card_product = crate::gift_cards::sales::offer(&show, &gift_card_product()).await;
-        let later = crate::checkout::page::add_performance(&show, &json!({"concessions": ["adult"]})).await;
+        let card_product = offer(&show, &gift_card_product()).await;
+        let later = add_performance(&show, &json!({"concessions": ["adult"]})).await;
         let seats = show.seat_map().await;
         let (webhook_node, webhook_bearer) = webhooks::start_node().await;
         let receiver = MockEndpoint::start(Vec::new()).await;

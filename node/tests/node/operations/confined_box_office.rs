@@ -33,7 +33,7 @@ use serde_json::{Value, json};
 use crate::catalog::images::write_backup;
 use crate::fixtures::sales_fixture;
 use crate::fixtures::test_cluster::{prepare_data_dir, with_timeout};
-use crate::fixtures::test_node::{build_request, send};
+use crate::fixtures::test_node::{TestResponse, build_request, send};
 use crate::fixtures::three_nodes::PerformanceOnSale;
 use crate::gift_cards::sales::gift_card;
 use crate::operations::administration::PASSWORD;
@@ -328,7 +328,7 @@ async fn session_works_on_office_pages_and_the_order_reaches_the_account() {
     let set = seats.headers.get_all("set-cookie").iter();
     let cookies =
         set.map(|set| set.to_str().unwrap().split(';').next().unwrap()).collect::<Vec<_>>().join("; ");
-    let form = |page: &crate::fixtures::test_node::TestResponse, fields: &str| {
+    let form = |page: &TestResponse, fields: &str| {
         let (_before, token) =
             str::from_utf8(&page.body).unwrap().split_once("name=\"csrf-token\" content=\"").unwrap();
         format!("csrf={}&{fields}", token.split('"').next().unwrap())

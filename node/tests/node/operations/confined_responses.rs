@@ -13,6 +13,7 @@ use marquee_state::{directory, levels};
 
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{TestResponse, build_request, try_send_unlogged};
+use crate::gift_cards::sales::gift_card;
 use crate::recovery::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 
 const HTML: (&str, &str) = ("content-type", "text/html; charset=utf-8");
@@ -237,8 +238,7 @@ async fn real_pages_may_submit_all_their_forms() {
         format!("{}; marquee_order={}", set_cookies(&held)[0].split(';').next().unwrap(), order.token);
     let operator = format!("marquee_access={}", cluster.trio.town.operator_token());
     let products = format!("/v1/venues/{venue}/card-products");
-    let product =
-        cluster.trio.town.send(1, "POST", &products, &crate::gift_cards::sales::gift_card()).await.json();
+    let product = cluster.trio.town.send(1, "POST", &products, &gift_card()).await.json();
     let editor =
         format!("/organizer/venues/{venue}/card-products?product={}", product["id"].as_str().unwrap());
     for (cookies, object, pages) in [

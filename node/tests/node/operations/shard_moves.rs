@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use crate::fixtures::sales_fixture::PASSWORD;
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::fixtures::test_node::{build_request, send, with_json_body};
+use crate::operations::administration;
 use crate::webhooks::MockEndpoint;
 
 /// Begins a move from group 1 to group 2 and freezes the shard. Node 2 is stopped, so the move gets no further.
@@ -34,7 +35,7 @@ async fn frozen_shard_serves_again_after_a_cancellation_and_moves_after_a_restar
     let mut cluster = Box::pin(TestCluster::open(2, 1)).await;
     let email = "ops@example.com";
     let shard = shard_of(&email.parse().unwrap());
-    let credentials = json!({"email": email, "password": crate::operations::administration::PASSWORD});
+    let credentials = json!({"email": email, "password": administration::PASSWORD});
 
     let epoch = Box::pin(begin_stuck_move(&mut cluster, shard)).await;
     let cancel = directory::Command::EndShardMove { epoch, owner: DIRECTORY_GROUP };

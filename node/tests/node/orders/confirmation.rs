@@ -1,5 +1,6 @@
 //! After the purchase: the receipt e-mail, correcting the e-mail address, and a guest's list of bookings.
 
+use marquee_services::orders::after_sales::correct_email;
 use marquee_state::accounts::Role;
 use serde_json::json;
 
@@ -128,15 +129,7 @@ async fn the_use_case_refuses_a_correction_by_a_stranger() {
     let id = order["id"].as_str().unwrap().parse().unwrap();
     let secret = marquee_ledger::command::Secret(1);
     let context = marquee_services::RequestContext::new(show.house.app.clone(), None);
-    let result = marquee_services::orders::after_sales::correct_email(
-        &context,
-        None,
-        secret,
-        id,
-        None,
-        "eve@example.org",
-    )
-    .await;
+    let result = correct_email(&context, None, secret, id, None, "eve@example.org").await;
     assert_eq!(result.unwrap_err().status(), 404);
     drop(context);
     show.close().await;

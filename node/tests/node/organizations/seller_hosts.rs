@@ -20,6 +20,7 @@ use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::{TestResponse, build_request};
 use crate::fixtures::three_nodes::ThreeNodeCluster;
 use crate::operations::administration::create_and_sign_in;
+use crate::operations::slow_commits::stall;
 use crate::web::pages::{Browser, body_text, field_value};
 
 /// The host of the fixtures' seller.
@@ -256,7 +257,7 @@ async fn a_code_gives_only_its_browser_a_session_without_staff_rights() {
     }
     assert_eq!(shop.get(&path).await.header("location"), "/");
     assert_eq!(shop.get(&path).await.status, 410, "a code works once");
-    let stalled = crate::operations::slow_commits::stall(&fixture.house.app.replica).await;
+    let stalled = stall(&fixture.house.app.replica).await;
     assert_eq!(shop.get(&path).await.status, 410, "also while its uses cannot be counted");
     drop(stalled);
     let own = pay(&mut shop, &checkout).await;

@@ -15,6 +15,7 @@ use marquee_http::listener::tls::acme_certificate_file;
 use marquee_http::{App, monitor};
 use marquee_launcher::ReservedPort;
 use marquee_replication::NodeId;
+use marquee_services::payments::wallet_domains::wallet_domains;
 use marquee_state::secret_files::SecretFiles;
 use rustls::pki_types::{CertificateDer, ServerName};
 use tokio::net::{TcpListener, TcpStream};
@@ -103,10 +104,7 @@ async fn links_follow_the_setting_without_a_restart() {
             let Ok(storefront) = StorefrontUrl::from_request_parts(&mut parts, &node.app).await;
             assert_eq!(storefront.0, format!("https://{expected}"));
         }
-        assert_eq!(
-            Vec::from_iter(marquee_services::payments::wallet_domains::wallet_domains(&node.app)),
-            ["a.test", "b.test"]
-        );
+        assert_eq!(Vec::from_iter(wallet_domains(&node.app)), ["a.test", "b.test"]);
     }
     node.close().await;
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
 use crate::back_office::signed_in_browser;
 use crate::catalog::editing::{CatalogClient, performance_body};
-use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::messaging::transactional_email::{start_with_mail_settings, wait_for_email};
 use crate::web::pages::body_text;
 use crate::webhooks::MockEndpoint;
@@ -158,7 +158,7 @@ async fn a_verified_buyer_pays_by_transfer_or_withdraws_the_order() {
         );
     }
     show.post(&buy, &ann, &purchase).await.assert_problem(429, "bank-transfer-quota");
-    let password = json!({"current_password": crate::fixtures::sales_fixture::PASSWORD});
+    let password = json!({"current_password": PASSWORD});
     let deleted = show.send("DELETE", "/v1/accounts/me", &ann, &password).await;
     assert_eq!(deleted.header("marquee-retained-data"), "invoice_recipient, ticket_count");
     show.close().await;

@@ -1,6 +1,5 @@
 //! The query parameters that select a seller's books.
 
-use marquee_http::extract::Query;
 use serde::Deserialize;
 
 /// Selects one venue.

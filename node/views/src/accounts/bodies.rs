@@ -1,9 +1,5 @@
 //! The JSON forms of an account and its records, for the API and for the export of personal data.
 
-use std::str::FromStr;
-
-use axum::extract::FromRequestParts;
-use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::AccountId;
 use marquee_state::accounts::event_lists::EventList;

@@ -311,7 +311,7 @@ fn render_booking(
     let renderer = OrderRenderer::for_performance(app, booking.order.performance)?.with_records(records);
     let mut body = renderer.render_order(booking, &credentials, false)?;
     if booking.order.is_card_sale() {
-        body.card_message = Some(records.extension(&app.selling, &booking.order)?.card_message);
+        body.card_message = Some(records.supplement(&app.selling, &booking.order)?.card_message);
     }
     Ok(body)
 }

@@ -1,6 +1,5 @@
 //! The enrollment URL and the security notices of two-factor authentication.
 
-use axum::response::IntoResponse;
 use marquee_http::App;
 use marquee_services::organizations::branding::Branding;
 use marquee_state::accounts::EmailAddress;

@@ -1,6 +1,5 @@
 //! The JSON form of reviews.
 
-use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::EventId;
 use marquee_state::catalog::cache::CatalogIndex;

@@ -1,6 +1,5 @@
 //! The links to the pages on which a purchase begins.
 
-use askama::Template;
 use marquee_ledger::VenueId;
 use marquee_services::sales::PerformanceDetails;
 

@@ -147,7 +147,7 @@ fn render_booking(app: &App, data: &CustomerExport, order: &Order) -> Result<Exp
     let mut booking =
         renderer.render_order(&OrderWithReceipt { order: order.clone(), receipt: None }, &nobody, false)?;
     if order.is_card_sale() {
-        booking.card_message = Some(data.remote.extension(&app.selling, order)?.card_message);
+        booking.card_message = Some(data.remote.supplement(&app.selling, order)?.card_message);
     }
     Ok(ExportedBooking { name: order.buyer.name.clone(), email: order.buyer.email.clone(), booking })
 }

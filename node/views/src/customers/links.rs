@@ -1,6 +1,5 @@
 //! The link on which a customer confirms an e-mail address.
 
-use askama::Template;
 use marquee_services::customers::actions::EmailToken;
 
 pub fn confirmation_path(token: EmailToken) -> String {

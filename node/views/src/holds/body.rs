@@ -1,6 +1,5 @@
 //! The JSON form of a hold.
 
-use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::command::{PlacedHold, PricedSeat, SeatOrArea, Secret};

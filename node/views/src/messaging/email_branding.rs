@@ -17,9 +17,9 @@ const DEFAULT_COLOR: Color = Color([0x9c, 0x1c, 0x3c]);
 pub(crate) struct EmailBranding {
     pub(crate) brand: Branding,
     /// The platform's URL. Links never use a seller's host name, which the seller may give up.
-    pub(super) origin: String,
+    pub(crate) origin: String,
     /// The legal seller's name and details. Empty in a platform e-mail.
-    pub(super) legal_seller: String,
+    pub(crate) legal_seller: String,
     /// Label and URL of each link below the legal seller.
     pub(crate) links: Vec<(String, String)>,
     /// The warning above an e-mail about a test sale.

@@ -14,6 +14,7 @@ use marquee_state::messages::{MessageSubject, NotificationContent, RefundAlert};
 use marquee_state::organizations::OrganizationStatus;
 use marquee_texts::Texts;
 
+use crate::accounts::second_factor::notice_title_key;
 use crate::catalog::display_text::format_venue;
 use crate::catalog::start_text::format_start;
 use crate::gift_cards::sold_cards::wording;
@@ -258,7 +259,7 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
         },
         MessageSubject::SecondFactor(notice) => RenderedNotification {
             kind: "two_factor",
-            title: texts.t(crate::accounts::second_factor::notice_title_key(*notice)).into_owned(),
+            title: texts.t(notice_title_key(*notice)).into_owned(),
             lines: Vec::new(),
             path: Some("/account/two-factor".to_owned()),
         },

@@ -2,7 +2,6 @@
 
 use jiff::Timestamp;
 use jiff::civil::Date;
-use marquee_http::extract::Query;
 use marquee_ledger::AccountId;
 use marquee_services::organizations::api_keys::parse_id;
 use marquee_services::problem::{Problem, kinds};

@@ -1,6 +1,5 @@
 //! Parses the fields of an organization that the API and the pages both accept.
 
-use axum::extract::FromRequestParts;
 use marquee_ledger::VenueId;
 use marquee_services::problem::Problem;
 use marquee_state::organizations::{MemberRole, Membership};

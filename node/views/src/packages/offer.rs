@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use askama::Template;
 use marquee_http::App;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::packages::{PackageOffer, Renewal, RenewalStatus};

@@ -1,6 +1,5 @@
 //! A promo code's reduction, as the fields of a request.
 
-use axum::response::IntoResponse;
 use marquee_ledger::pricing::Reduction;
 
 /// Returns `percent_off`, `amount_off` and `set_price`.

@@ -8,7 +8,7 @@ use marquee_ledger::money::quote::Payout;
 use marquee_ledger::money::{OrderAccount, PurchaseState};
 use marquee_ledger::orders::eligibility::DisputeState;
 use marquee_ledger::orders::history::{Actor, OrderAction};
-use marquee_ledger::orders::order::{GatewayRefundState, RefundId, RefundStatus};
+use marquee_ledger::orders::order::{RefundId, RefundStatus};
 use marquee_texts::Texts;
 
 use crate::orders::order_emails::has_blocked_tickets;
@@ -180,7 +180,7 @@ mod tests {
     use marquee_ledger::money::currency::PostingAccount;
     use marquee_ledger::money::currency::PostingAccount::{Bank, Chargebacks, Gateway, Receivable, Sales};
     use marquee_ledger::orders::order::{
-        Buyer, OrderStatus, PaymentStatus, Posting, Refund, Ticket, TicketStatus,
+        Buyer, GatewayRefundState, OrderStatus, PaymentStatus, Posting, Refund, Ticket, TicketStatus,
     };
     use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId};
     use marquee_state::messages::{order_recipients, reminder_recipients};

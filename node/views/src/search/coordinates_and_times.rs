@@ -1,6 +1,5 @@
 //! Parses coordinates and times in query parameters.
 
-use axum::response::IntoResponse;
 use jiff::Timestamp;
 use marquee_formats::datetime;
 use marquee_formats::datetime::ParseDateTimeError;

@@ -83,10 +83,10 @@ pub struct SearchParams {
 pub struct ConditionParams {
     /// Only events for this audience: `children`, `adults` (not made for children), `adults-only`, a person's age as in
     /// `age-5`, or an exact rating as in `rated-16` and `rated-pg`.
-    pub(super) audience: Option<String>,
+    pub audience: Option<String>,
     /// Earliest and latest start on the venue's clock, both inclusive: `18:00-20:30`, `21:00-`, `-16:59`. The day lasts
     /// from 06:00 to 05:59.
-    pub(super) time_of_day: Option<String>,
+    pub time_of_day: Option<String>,
 }
 
 /// The caller's inferred location, and whether it is specific to this caller.
@@ -126,13 +126,13 @@ impl From<InferredLocation> for CallerLocation {
 /// A parsed and validated search request.
 #[derive(Debug)]
 pub struct SearchRequest {
-    pub(crate) query: Query,
+    pub query: Query,
     /// The location that `place` or `zip` resolved to.
     pub(crate) place: Option<ExtractedPlace>,
     /// Whether to include only results with available tickets.
     pub(crate) wants_free: bool,
     /// Whether the results are the same for every caller, and can be cached.
-    pub(crate) is_shared: bool,
+    pub is_shared: bool,
     first_day: Option<Date>,
     last_day: Option<Date>,
     audience: Option<Audience>,
@@ -163,7 +163,7 @@ impl SearchRequest {
     }
 
     /// Like [`from_params`](Self::from_params), with the location parameters in `named`.
-    pub(super) fn parse(
+    pub fn parse(
         app: &App,
         params: &SearchParams,
         named: &LocationParams,

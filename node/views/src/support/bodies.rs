@@ -1,6 +1,5 @@
 //! The JSON forms of support conversations.
 
-use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_ledger::ConversationId;
 use marquee_services::RequestContext;
@@ -25,20 +24,20 @@ pub struct ConversationBody {
     /// `open` while the requester waits for a reply, `answered` or `closed`.
     pub state: &'static str,
     /// Time of the last state change.
-    since: String,
+    pub since: String,
     /// Time at which the conversation was opened.
-    opened_at: String,
+    pub opened_at: String,
     /// The related booking.
     pub order_id: Option<String>,
     /// The requester. Visible only to support agents.
     #[serde(skip_serializing_if = "Option::is_none")]
-    requester: Option<RequesterBody>,
+    pub requester: Option<RequesterBody>,
     /// Account of the assigned agent. Visible only to support agents.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub assignee: Option<String>,
     /// The messages, oldest first. Omitted in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
-    messages: Option<Vec<MessageBody>>,
+    pub messages: Option<Vec<MessageBody>>,
     /// A guest's token for `X-Conversation-Token`. Returned only when the conversation is created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<String>,

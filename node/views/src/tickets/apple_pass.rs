@@ -7,11 +7,10 @@ use marquee_ledger::PerformanceId;
 use marquee_services::NodeServices as _;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::problem::{Problem, kinds};
-use marquee_services::tickets::wallets::use_cases::PassRequest;
+use marquee_services::tickets::wallets::use_cases::{PassRequest, build_wallet_pass};
 use marquee_services::tickets::wallets::{pass_auth_token, timestamp_from_ms};
 use marquee_state::wallets::PassId;
 use marquee_wallets::{AppleWalletClient, Pass, Providers};
-use subtle::ConstantTimeEq;
 
 /// The web service path written into passes. Devices append `/v1/…`.
 const WEB_SERVICE_PATH: &str = "/v1/apple-wallet";
@@ -29,8 +28,7 @@ pub fn usable_apple_provider<'w>(app: &App, wallets: &'w Providers) -> Option<&'
 pub async fn apple_pass_download(app: &App, request: PassRequest<'_>) -> Result<Response, Problem> {
     let providers = app.outbox.providers();
     let apple = usable_apple_provider(app, &providers.wallets).ok_or_else(wallet_not_offered)?;
-    let (performance, id, pass) =
-        marquee_services::tickets::wallets::use_cases::build_wallet_pass(app, request).await?;
+    let (performance, id, pass) = build_wallet_pass(app, request).await?;
     pkpass_response(app, apple, performance, &id, &pass).await
 }
 

@@ -1,6 +1,5 @@
 //! The JSON form of a ticket with its performance.
 
-use axum::response::IntoResponse;
 use marquee_formats::timestamps::{format_local_time, format_timestamp};
 use marquee_http::App;
 use marquee_http::extract::VerifiedClaims;

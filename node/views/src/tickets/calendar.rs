@@ -1,6 +1,5 @@
 //! Calendar entries for tickets.
 
-use axum::response::IntoResponse;
 use icalendar::{Calendar, Component, EventStatus};
 use marquee_formats::calendar;
 use marquee_http::App;

@@ -25,9 +25,10 @@ use tokio::sync::Semaphore;
 
 use crate::catalog::display_text::{
     distinct_hall_name, format_door_time, format_legal_seller, format_line_item, format_order_refund_terms,
-    format_venue, seat_label_parts, test_sale_notice,
+    format_venue, seat_label_parts, test_sale_notice, title_with_formats,
 };
 use crate::catalog::start_text::{format_program_day, late_show_label};
+use crate::packages::subscription_codes::subscription_codes;
 
 /// Limits the PDFs rendered concurrently to one per core, but allows at least four.
 static RENDER_PERMITS: LazyLock<Semaphore> =
@@ -150,7 +151,7 @@ async fn render_on_paper(
     let records = RemoteRecords::fetch(&app.replica, &ids).await?;
     let mut sheets = Vec::new();
     if only.is_none() {
-        for code in crate::packages::subscription_codes::subscription_codes(app, orders, asker).await? {
+        for code in subscription_codes(app, orders, asker).await? {
             sheets.push(code.build_sheet(app, orders, &records, asker, texts)?);
         }
     }
@@ -279,7 +280,7 @@ pub fn build_ticket_sheet(
         },
         title: texts.with("printed-title", "title", title),
         language: texts.tag().to_owned(),
-        event: crate::catalog::display_text::title_with_formats(texts, &showing),
+        event: title_with_formats(texts, &showing),
         when: format!("{}, {}{abbreviation}{night}", start.date, start.time),
         when_more: [doors, zone].into_iter().flatten().collect::<Vec<_>>().join(" "),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },

@@ -125,12 +125,12 @@ impl PassComposer for WalletPasses {
             };
             notes.push(field("printed-terms", &terms));
         }
-        notes.extend(test_sale_notice(self, texts, order).map(|notice| field("wallet-status", &notice)));
+        notes.extend(test_sale_notice(&self.0, texts, order).map(|notice| field("wallet-status", &notice)));
         notes.push(field("seller", &self.0.selling.legal_seller(&showing, Some(order)).name));
         let mut pass = Pass {
             id: id.to_string(),
             language: id.language.clone(),
-            occasion: pass_event_details(self, &showing),
+            occasion: pass_event_details(&self.0, &showing),
             code,
             status: field("wallet-status", &status),
             section,

@@ -1,6 +1,5 @@
 //! The links in a waitlist's e-mails, and their tokens.
 
-use axum::response::IntoResponse;
 use marquee_http::credentials::guest_tokens;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;

@@ -1,6 +1,5 @@
 //! Describes a waiting party, its performance and its offer.
 
-use askama::Template;
 use marquee_http::App;
 use marquee_ledger::Hold;
 use marquee_ledger::waitlist::{Party, offer_deadline_ms};

@@ -1,6 +1,5 @@
 //! The JSON form of a webhook endpoint.
 
-use axum::response::IntoResponse;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_services::organizations::credentials::CredentialCreator;
 use marquee_services::webhooks::use_cases::AttributedEndpoint;

@@ -148,7 +148,7 @@ pub(super) fn change_prices(world: &mut World) -> Option<()> {
             let resolved = writer.resolve_terms(&request);
             let offer = resolved.to_offer(schedule, &mut FieldFaults::default())?;
             let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
-            writer.write_with_terms(None, action, resolved.extension()).await.ok()
+            writer.write_with_terms(None, action, resolved.supplement()).await.ok()
         })?;
     }
     layer.terms.prices = vec![TermsPrice::new(None, None, Some(1_200))];

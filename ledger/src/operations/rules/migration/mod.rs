@@ -18,7 +18,7 @@ use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::HoldId;
 use crate::operations::migration::{
-    Cutover, DestinationProgress, MigrationAction, MigrationPhase, MigrationState, MigrationStep,
+    Cutover, DestinationProgress, Digest, MigrationAction, MigrationPhase, MigrationState, MigrationStep,
     MoveDecision, RowBatch, SourceProgress, venue_from_key,
 };
 use crate::refusal::Refusal;
@@ -149,12 +149,7 @@ impl LedgerEntry<'_> {
 
     fn accept_migration_attempt(&mut self, venue: u32, epoch: u64, attempt: u64) -> CommandResult {
         let known = self.memory.migration_state(venue);
-        let fresh = DestinationProgress {
-            attempt,
-            pieces: 0,
-            through: 0,
-            digest: crate::operations::migration::Digest::default(),
-        };
+        let fresh = DestinationProgress { attempt, pieces: 0, through: 0, digest: Digest::default() };
         let arrival = match known.map(|known| (known.epoch, known.stage)) {
             None if self.has_venue_rows(venue)? => return Err(Refusal::LeftOver.into()),
             None => fresh,

@@ -10,9 +10,8 @@ use axum::response::{IntoResponse, Response};
 pub(crate) use body::{IMAGE_ROLES, ImageBody};
 use body::{ImageImportForm, ImageOrderForm, ImagePatch, ImageUploadQuery};
 use marquee_http::extract::{Access, IdempotencyKey, Json, PagedList, Query, RawBody};
-use marquee_http::routing::erased_handler::routes;
 use marquee_http::routing::{RouteFlag, Routes};
-use marquee_http::{App, routes, routing};
+use marquee_http::{App, api_handler, routes, routing};
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::catalog::images::Album;
 use marquee_services::problem::{Problem, kinds};
@@ -22,12 +21,12 @@ pub(crate) use serving::serve_image;
 
 pub(crate) fn router(app: &App) -> Routes {
     let all = [
-        (&routes::EVENT_IMAGES, &routes::VENUE_IMAGES, routes!(list_images)),
-        (&routes::EVENT_IMAGES_POST, &routes::VENUE_IMAGES_POST, routes!(upload_image)),
-        (&routes::EVENT_IMAGES_IMPORT, &routes::VENUE_IMAGES_IMPORT, routes!(import_image)),
-        (&routes::EVENT_IMAGES_ORDER, &routes::VENUE_IMAGES_ORDER, routes!(reorder_images)),
-        (&routes::EVENT_IMAGE_PATCH, &routes::VENUE_IMAGE_PATCH, routes!(update_image)),
-        (&routes::EVENT_IMAGE_DELETE, &routes::VENUE_IMAGE_DELETE, routes!(delete_image)),
+        (&routes::EVENT_IMAGES, &routes::VENUE_IMAGES, api_handler!(list_images)),
+        (&routes::EVENT_IMAGES_POST, &routes::VENUE_IMAGES_POST, api_handler!(upload_image)),
+        (&routes::EVENT_IMAGES_IMPORT, &routes::VENUE_IMAGES_IMPORT, api_handler!(import_image)),
+        (&routes::EVENT_IMAGES_ORDER, &routes::VENUE_IMAGES_ORDER, api_handler!(reorder_images)),
+        (&routes::EVENT_IMAGE_PATCH, &routes::VENUE_IMAGE_PATCH, api_handler!(update_image)),
+        (&routes::EVENT_IMAGE_DELETE, &routes::VENUE_IMAGE_DELETE, api_handler!(delete_image)),
     ];
     all.into_iter().fold(Routes::new(app), |routes, (of_event, of_venue, handler)| {
         routes.api_route(of_event, handler).api_route(of_venue, handler.with_id_suffix("_of_venue"))

@@ -13,7 +13,6 @@ use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
 use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::Performance;
-use marquee_state::catalog::prices::PriceTable;
 use marquee_views::holds::geometry_version::geometry_version_for;
 use serde::Deserialize;
 

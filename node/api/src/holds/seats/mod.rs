@@ -11,8 +11,7 @@ pub use geometry::geometry_version;
 use marquee_formats::timestamps::{format_local_time, format_timestamp};
 use marquee_http::extract::{DraftAccess, Id, IfNoneMatch, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::problem::Problem;
 use marquee_state::catalog::EventKind;
@@ -25,12 +24,12 @@ use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCE_SEATS, routes!(read_performance_seats))
-        .api_route(&routes::PERFORMANCE_SEATS_GEOMETRY, routes!(geometry::read_seat_geometry))
-        .api_route(&routes::PERFORMANCE_SEATS_STATUS, routes!(status::read_seat_status))
-        .api_route(&routes::PERFORMANCE_SEATS_STREAM, routes!(stream::stream_seat_changes))
-        .api_route(&routes::EVENT_SEATS, routes!(read_event_availability))
-        .api_route(&routes::MOVIE_SEATS, routes!(read_movie_availability))
+        .api_route(&routes::PERFORMANCE_SEATS, api_handler!(read_performance_seats))
+        .api_route(&routes::PERFORMANCE_SEATS_GEOMETRY, api_handler!(geometry::read_seat_geometry))
+        .api_route(&routes::PERFORMANCE_SEATS_STATUS, api_handler!(status::read_seat_status))
+        .api_route(&routes::PERFORMANCE_SEATS_STREAM, api_handler!(stream::stream_seat_changes))
+        .api_route(&routes::EVENT_SEATS, api_handler!(read_event_availability))
+        .api_route(&routes::MOVIE_SEATS, api_handler!(read_movie_availability))
 }
 
 /// A performance's seats with their status and prices.

@@ -1,27 +1,14 @@
 //! The status document: at most two bits per seat. Any node serves it without contacting a quorum.
 
-use std::sync::Arc;
-use std::time::Duration;
-
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
-use marquee_http::extract::{DraftAccess, ETag, Id, IfNoneMatch};
-use marquee_http::holds::seat_map_cache::LARGE_HALL_SEATS_MIN;
-use marquee_http::holds::seat_map_json::pack_statuses;
-use marquee_http::holds::seat_source::SeatSource;
-use marquee_http::holds::status_cache::{EncodedStatus, StatusBody, encode_runs};
-use marquee_http::responses::precompressed::CachedBody;
+use marquee_http::extract::{DraftAccess, Id, IfNoneMatch};
+use marquee_http::holds::status_cache::StatusBody;
 use marquee_http::{App, routes};
 use marquee_ledger::PerformanceId;
-use marquee_ledger::change::SeatStatus;
-use marquee_ledger::store::read::Availability;
 use marquee_services::problem::Problem;
 use marquee_views::holds::geometry_version::geometry_version_for;
-use moka::sync::Cache;
-use serde::Serialize;
-use tokio::time::Instant;
-use utoipa::ToSchema;
 
 use super::geometry::visible_performance;
 
@@ -52,6 +39,10 @@ pub(crate) async fn read_seat_status(
 
 #[cfg(test)]
 mod tests {
+    use marquee_http::holds::status_cache::{EncodedStatus, encode_runs};
+    use marquee_ledger::change::SeatStatus;
+    use marquee_ledger::store::read::Availability;
+
     use super::*;
 
     #[test]

@@ -8,8 +8,7 @@ use marquee_formats::forms::PartialTermsForm;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::extract::{Access, IdempotencyKey, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{RequestKey, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::pricing::terms::{
@@ -27,8 +26,8 @@ use crate::catalog::organizer_access::{created_response, updated_response};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::TERMS_UPDATES, routes!(list_terms_updates))
-        .api_route(&routes::TERMS_UPDATES_POST, routes!(resume_terms_updates))
+        .api_route(&routes::TERMS_UPDATES, api_handler!(list_terms_updates))
+        .api_route(&routes::TERMS_UPDATES_POST, api_handler!(resume_terms_updates))
 }
 
 /// The effect of a change of terms on the performances that inherit them.

@@ -4,8 +4,7 @@ use axum::response::Response;
 use marquee_formats::forms::PartialTermsForm;
 use marquee_http::extract::{Access, Id, IdempotencyKey, IfMatch, Json, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{EventId, OrganizationId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::pricing::terms::{LayerChange, layer_zone, read_layer};
@@ -19,12 +18,12 @@ use crate::catalog::organizer_access::{updated_response, validate_form};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::ORGANIZATION_TERMS, routes!(read_organization_terms))
-        .api_route(&routes::ORGANIZATION_TERMS_PUT, routes!(update_organization_terms))
-        .api_route(&routes::VENUE_TERMS, routes!(read_venue_terms))
-        .api_route(&routes::VENUE_TERMS_PUT, routes!(update_venue_terms))
-        .api_route(&routes::EVENT_TERMS, routes!(read_event_terms))
-        .api_route(&routes::EVENT_TERMS_PUT, routes!(update_event_terms))
+        .api_route(&routes::ORGANIZATION_TERMS, api_handler!(read_organization_terms))
+        .api_route(&routes::ORGANIZATION_TERMS_PUT, api_handler!(update_organization_terms))
+        .api_route(&routes::VENUE_TERMS, api_handler!(read_venue_terms))
+        .api_route(&routes::VENUE_TERMS_PUT, api_handler!(update_venue_terms))
+        .api_route(&routes::EVENT_TERMS, api_handler!(read_event_terms))
+        .api_route(&routes::EVENT_TERMS_PUT, api_handler!(update_event_terms))
 }
 
 /// The terms that the performances of an organization, venue or event inherit.

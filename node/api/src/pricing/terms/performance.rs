@@ -7,8 +7,7 @@ use axum::response::Response;
 use marquee_formats::forms::PartialTermsForm;
 use marquee_http::extract::{Id, IdempotencyKey, IfMatch, Json, Query};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
@@ -25,8 +24,8 @@ use crate::catalog::organizer_access::{updated_response, validate_form};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PERFORMANCE_TERMS, routes!(read_performance_terms))
-        .api_route(&routes::PERFORMANCE_TERMS_PUT, routes!(update_performance_terms))
+        .api_route(&routes::PERFORMANCE_TERMS, api_handler!(read_performance_terms))
+        .api_route(&routes::PERFORMANCE_TERMS_PUT, api_handler!(update_performance_terms))
 }
 
 /// The resolved terms of a performance, with their sources.
@@ -107,7 +106,7 @@ fn render(context: &RequestContext, performance: &Performance, resolved: &Resolv
     });
     let names = |field: &str, source: &str| (field.to_owned(), source.to_owned());
     let body = PerformanceTermsBody {
-        price_list: resolved.extension().inheritance.map(|inheritance| inheritance.price_list.to_string()),
+        price_list: resolved.supplement().inheritance.map(|inheritance| inheritance.price_list.to_string()),
         applied_price_list: resolved.price_list.as_ref().map(|(id, _name)| id.to_string()),
         overrides: PartialTermsForm::from_terms(resolved.overrides()),
         terms: PartialTermsForm::from_terms(&resolved.terms),
@@ -187,6 +186,6 @@ async fn update_performance_terms(
     }
     let version = if_match.version().or(Some(performance.stamp.version));
     let action = Action::UpdatePerformance { performance: id, version, offer };
-    writer.write_with_terms(key.key(), action, resolved.extension()).await?;
+    writer.write_with_terms(key.key(), action, resolved.supplement()).await?;
     render_stored(&context, id)
 }

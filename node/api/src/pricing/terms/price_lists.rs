@@ -5,8 +5,7 @@ use marquee_formats::forms::PartialTermsForm;
 use marquee_formats::forms::recurrence::WEEKDAYS;
 use marquee_http::extract::{Access, Id, IdempotencyKey, IfMatch, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
+use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{OrganizationId, PriceListId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::pricing::terms::{LayerChange, layer_zone, new_list_id, price_lists, read_layer};
@@ -22,11 +21,11 @@ use crate::catalog::organizer_access::{expected_version, updated_response, valid
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::PRICE_LISTS, routes!(list_price_lists))
-        .api_route(&routes::PRICE_LISTS_POST, routes!(create_price_list))
-        .api_route(&routes::PRICE_LIST, routes!(read_price_list))
-        .api_route(&routes::PRICE_LIST_PUT, routes!(update_price_list))
-        .api_route(&routes::PRICE_LIST_DELETE, routes!(delete_price_list))
+        .api_route(&routes::PRICE_LISTS, api_handler!(list_price_lists))
+        .api_route(&routes::PRICE_LISTS_POST, api_handler!(create_price_list))
+        .api_route(&routes::PRICE_LIST, api_handler!(read_price_list))
+        .api_route(&routes::PRICE_LIST_PUT, api_handler!(update_price_list))
+        .api_route(&routes::PRICE_LIST_DELETE, api_handler!(delete_price_list))
 }
 
 /// Named ticket types, prices and sales rules that performances inherit.

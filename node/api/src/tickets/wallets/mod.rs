@@ -4,28 +4,22 @@
 pub mod apple_web_service;
 
 use axum::extract::State;
-use axum::http::header;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use marquee_http::extract::Id;
 use marquee_http::routing::Routes;
-use marquee_http::routing::erased_handler::routes;
-use marquee_http::{App, routes};
-use marquee_ledger::{PerformanceId, TicketId};
+use marquee_http::{App, api_handler, routes};
+use marquee_ledger::TicketId;
 use marquee_services::RequestContext;
-use marquee_services::organizations::branding::Branding;
-use marquee_services::problem::{Problem, kinds};
-use marquee_services::tickets::wallets::use_cases::PassRequest;
-use marquee_services::tickets::wallets::{pass_auth_token, timestamp_from_ms};
-use marquee_state::wallets::PassId;
+use marquee_services::problem::Problem;
+use marquee_services::tickets::wallets::use_cases::{PassRequest, save_google_pass};
 use marquee_views::tickets::apple_pass::apple_pass_download;
-use marquee_wallets::{AppleWalletClient, Pass, Providers};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
-        .api_route(&routes::TICKET_APPLE, routes!(download_apple_pass))
-        .api_route(&routes::TICKET_GOOGLE, routes!(add_google_pass))
+        .api_route(&routes::TICKET_APPLE, api_handler!(download_apple_pass))
+        .api_route(&routes::TICKET_GOOGLE, api_handler!(add_google_pass))
         .merge(apple_web_service::router(app))
 }
 
@@ -76,8 +70,7 @@ async fn add_google_pass(
 ) -> Result<axum::Json<WalletLink>, Problem> {
     let credentials = context.credentials();
     let request = PassRequest::new(id, &credentials, context.locale());
-    let url =
-        marquee_services::tickets::wallets::use_cases::save_google_pass(context.node(), request).await?;
+    let url = save_google_pass(context.node(), request).await?;
     Ok(axum::Json(WalletLink { url }))
 }
 

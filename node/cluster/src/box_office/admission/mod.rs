@@ -11,6 +11,7 @@ use bytes::Bytes;
 use marquee_ledger::box_office::OfficeCommand;
 use marquee_ledger::box_office::allotment::AllotmentCommand;
 use marquee_ledger::operations::migration::{Cutover, MigrationAction, decode_for_venue};
+use marquee_ledger::store::record::encode;
 use marquee_ledger::{OfficeId, Order, PerformanceId};
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::catalog::{self, Action};
@@ -107,7 +108,7 @@ fn synthetic_client_ip(node: NodeId) -> Ipv6Addr {
 fn is_well_formed(shard: u32, draft: &MessageDraft) -> bool {
     shard == accounts::shard_of(&draft.to)
         && is_id_of(draft.id, &draft.to)
-        && marquee_ledger::store::record::encode(draft).len() <= MESSAGE_BYTES_MAX
+        && encode(draft).len() <= MESSAGE_BYTES_MAX
 }
 
 fn is_id_of(id: MessageId, to: &accounts::EmailAddress) -> bool {
@@ -247,7 +248,7 @@ impl ConfinedSender<'_> {
             }),
             Of::Queue(draft) => {
                 is_id_of(draft.id, &draft.to)
-                    && marquee_ledger::store::record::encode(draft).len() <= MESSAGE_BYTES_MAX
+                    && encode(draft).len() <= MESSAGE_BYTES_MAX
                     && draft.about.venue().is_some_and(|venue| self.office.covers_partition(venue))
             }
             Of::Notify { notes, .. } => {

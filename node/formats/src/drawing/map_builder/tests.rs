@@ -1,5 +1,6 @@
 //! Tests for building seat maps from drawings and for the errors of invalid drawings.
 
+use marquee_state::catalog::example::small_map;
 use marquee_state::catalog::seat_map::to_ledger_layout;
 
 use super::*;
@@ -212,7 +213,7 @@ fn stored_drawing_rebuilds_the_same_map() {
 
 #[test]
 fn traced_map_round_trips() {
-    let small = marquee_state::catalog::example::small_map();
+    let small = small_map();
     let curved = build_map(&drawing_with_block(
         r#""rows": "A-F", "seats": 9, "growth": 0.5, "curve": 14, "turn": -20, "aisle_after": [3],
            "price_rows": [{"rows": "F", "price_category": "blue"}], "accessible": [{"rows": "F", "seats": "1"}]"#,

@@ -1,6 +1,7 @@
 //! Tests for valid documents, and for each kind of error with its position.
 
 use super::*;
+use crate::import::diagnostic::DIAGNOSTICS_MAX;
 
 const SAMPLE_DOCUMENT: &str = r##"{
   "marquee_catalog": 1,
@@ -173,7 +174,7 @@ fn errors_are_reported_together_up_to_a_limit() {
     assert_eq!(twice, ["1.json:1:43: /events/0/key: there is another event with the key \"hamlet\""]);
     let events = vec!["{}"; 1_000].join(",\n");
     let many = validation_errors(&[&format!("{{\"marquee_catalog\": 1, \"events\": [{events}]}}")]);
-    assert_eq!(many.len(), crate::import::diagnostic::DIAGNOSTICS_MAX);
+    assert_eq!(many.len(), DIAGNOSTICS_MAX);
 }
 
 #[test]

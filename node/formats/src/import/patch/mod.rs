@@ -191,7 +191,7 @@ impl TermsPatch {
             }
         } else {
             let with_fallback = resolver.resolve(&request.clone().or_last_performance());
-            request.inheritance = with_fallback.extension().inheritance.unwrap_or_default();
+            request.inheritance = with_fallback.supplement().inheritance.unwrap_or_default();
             // Another night's child price or balcony does not belong next to the file's own prices.
             if self.terms.prices.iter().any(|price| price.amount.is_some()) {
                 request

@@ -100,7 +100,7 @@ fn organization_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<A
     }
     {
         let catalog = organizer.app.replica.catalog_cache().read();
-        let taken_down = &catalog.organizations().extension(record.id).taken_down;
+        let taken_down = &catalog.organizations().supplement(record.id).taken_down;
         for event in taken_down.iter().filter_map(|id| catalog.event_or_draft(*id)) {
             let text = localizer.with("takedown-notice", "title", &event.facts.title);
             items.push(AttentionItem::new("takedown", text, &format!("/organizer/events/{}", event.id)));

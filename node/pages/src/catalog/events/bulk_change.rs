@@ -208,11 +208,11 @@ impl Change {
         }
         let performance = reviewed.id;
         let version = Some(reviewed.version);
-        let mut extension = None;
+        let mut supplement = None;
         let action = match self {
             Self::List(change) => {
                 let (offer, resolved) = change.resolve(organizer, details)?;
-                extension = Some(resolved.extension());
+                supplement = Some(resolved.supplement());
                 Action::UpdatePerformance { performance, version, offer }
             }
             Self::Terms(terms) => {
@@ -243,8 +243,8 @@ impl Change {
                 return kill.await.map_err(NotChanged::Failed);
             }
         };
-        let result = if let Some(extension) = extension {
-            organizer.writer.write_with_terms(key, action, extension).await
+        let result = if let Some(supplement) = supplement {
+            organizer.writer.write_with_terms(key, action, supplement).await
         } else if let Self::Rules(copy) = self {
             let stated = copy.to_terms(organizer, details)?;
             organizer.writer.write_with_rules(key, action, &stated).await

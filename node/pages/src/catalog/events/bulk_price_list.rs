@@ -60,7 +60,7 @@ impl ListChange {
         let (request, current) = stored_terms(organizer, details)?;
         let before = organizer.writer.resolve_terms(&request);
         let after = self.resolve(organizer, details)?.1;
-        if before.extension() == after.extension() && !after.differs_from(&current) {
+        if before.supplement() == after.supplement() && !after.differs_from(&current) {
             return Ok(Vec::new());
         }
         let mut lines = vec![describe_list(localizer, &after)];

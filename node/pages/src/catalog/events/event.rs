@@ -21,6 +21,7 @@ use serde::Deserialize;
 use super::performance_table::{self, PerformanceRow, PerformanceSelector, ROWS_PER_PAGE, StatusFilter};
 use super::publishing::PublicationPanel;
 use crate::back_office::access::OrganizerContext;
+use crate::back_office::overview::setup;
 use crate::back_office::view_models::{Breadcrumb, format_amounts};
 use crate::catalog::performances::add_ons::AddOnTable;
 use crate::site::formatting::type_label;
@@ -249,7 +250,7 @@ pub(crate) async fn show_event(
         whole_href: address("whole", "true"),
         made: filter.made.map(|made| localizer.count("org-performances-made", made)),
         has_hall,
-        needs_payouts: crate::back_office::overview::setup::needs_payouts(&organizer),
+        needs_payouts: setup::needs_payouts(&organizer),
         covers_event,
         shows_sales,
         twice: find_hall_conflicts(&organizer, id),

@@ -79,7 +79,7 @@ impl PublicationPanel {
             is_promoted: event.showcase.is_promoted,
             is_taken_down: catalog
                 .organizations()
-                .extension(OrganizationId::from_owner(event.stamp.owner))
+                .supplement(OrganizationId::from_owner(event.stamp.owner))
                 .taken_down
                 .contains(&event.id),
             may_take_down: organizer.is_operator(),

@@ -205,7 +205,7 @@ impl StandingForm {
             self.place.clone(),
             capacity?,
             offer,
-            terms.editor.resolved.extension(),
+            terms.editor.resolved.supplement(),
         )))
     }
 

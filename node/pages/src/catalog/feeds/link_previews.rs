@@ -19,7 +19,7 @@ use marquee_services::organizations::branding::Branding;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::catalog::entity::Event;
+use marquee_state::catalog::entity::{Event, Performance};
 use marquee_texts::{Language, Texts, to_sentence_case as title};
 use moka::sync::Cache;
 use tokio::sync::Semaphore;
@@ -82,7 +82,7 @@ fn build_event_card(catalog: &CatalogIndex, event: &Event, now_ms: u64) -> Card 
         [venue] => catalog.venue(*venue).map(|venue| format!("{}, {}", venue.facts.name, venue.facts.city)),
         several => Some(counted(several.len(), "venue", "venues")),
     };
-    let date = |performance: &marquee_state::catalog::entity::Performance| {
+    let date = |performance: &Performance| {
         let zone = catalog.time_zone(performance.venue);
         Texts::for_language(Language::English).format_time(performance.schedule.starts_at_ms, &zone, 0)
     };

@@ -89,7 +89,7 @@ pub(crate) async fn create_performance(
             Action::CreatePerformance { key, event: id, event_owner: None, hall: hall.hall.id, offer };
         let result = organizer
             .writer
-            .write_with_terms(posted.idempotency_key(), action, terms.editor.resolved.extension())
+            .write_with_terms(posted.idempotency_key(), action, terms.editor.resolved.supplement())
             .await;
         if let Some(outcome) = state.record_result(result, field_for_pointer)? {
             move_first_terms_to_event(&organizer.context(), id, Some(hall.hall.id)).await;
@@ -144,7 +144,7 @@ pub(crate) async fn update_performance(
         if let Some(page) = organizer.confirm_package_impact(&posted.form, vec![action], &here).await? {
             return Ok(page);
         }
-        let supplement = terms.editor.resolved.extension();
+        let supplement = terms.editor.resolved.supplement();
         let update = Update { version: state.version(), offer, supplement, capacity };
         let result = update.save(&organizer, &details, posted.idempotency_key()).await;
         if state.record_result(result, field_for_pointer)?.is_some() {

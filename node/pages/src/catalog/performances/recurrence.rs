@@ -177,7 +177,7 @@ impl Series {
                 event,
                 hall,
                 PerformanceOffer { schedule, ..offer.clone() },
-                resolved.extension(),
+                resolved.supplement(),
             )
         });
         performances.collect()
@@ -216,7 +216,7 @@ fn parse_schedules(
     hall: &SelectedHall,
     state: &mut FormState,
 ) -> Vec<Schedule> {
-    let FormState { fields, errors: errors, .. } = state;
+    let FormState { fields, errors, .. } = state;
     let now_ms = organizer.localizer.now_ms();
     let mut weekdays = fields.get_all("weekdays");
     if weekdays.is_empty() {
@@ -269,7 +269,7 @@ fn parse_schedules(
 }
 
 fn parse_window(state: &mut FormState) -> AdmissionWindow {
-    let FormState { fields, errors: errors, .. } = state;
+    let FormState { fields, errors, .. } = state;
     let opens = fields.parse_number("opens_minutes_before", errors);
     let closes = fields.parse_number("closes_minutes_after", errors);
     let mut faults = FieldFaults::default();

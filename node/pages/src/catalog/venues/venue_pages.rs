@@ -27,6 +27,7 @@ use crate::back_office::forms::form_json;
 use crate::back_office::forms::form_state::FormState;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::view_models::Breadcrumb;
+use crate::catalog::embed::embed_snippet;
 use crate::pricing::rules_form;
 use crate::site::error_pages::ProblemView;
 use crate::site::formatting::type_label;
@@ -251,7 +252,7 @@ fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, form_state: &For
         deletion: format!("{here}/deletion"),
         is_in_use: catalog.has_performances(venue.id)
             || has_cards(&organizer.app.replica, venue.id).unwrap_or(true),
-        embed_line: crate::catalog::embed::embed_snippet(&organizer.page_context, venue.id),
+        embed_line: embed_snippet(&organizer.page_context, venue.id),
         has_seats,
         halls: halls.collect(),
     };

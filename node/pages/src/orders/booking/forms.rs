@@ -7,6 +7,7 @@ use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::{OrderId, TicketId};
 use marquee_services::orders::after_sales;
 use marquee_services::problem::Problem;
+use marquee_services::transfers::use_cases;
 
 use super::show_booking_with_problem;
 use crate::site::page_context::{EmptyForm, PageContext, PostedForm, redirect_to};
@@ -41,12 +42,7 @@ pub(crate) async fn cancel_transfer(
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
     let id = parse_ticket_id(&order, index)?;
-    let canceled = marquee_services::transfers::use_cases::cancel_transfer(
-        &page_context.context(),
-        posted.idempotency_key(),
-        id,
-    )
-    .await;
+    let canceled = use_cases::cancel_transfer(&page_context.context(), posted.idempotency_key(), id).await;
     redirect_or_show_error(&page_context, id, canceled)
 }
 

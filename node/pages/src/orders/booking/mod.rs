@@ -16,6 +16,7 @@ use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::orders::order::{OrderStatus, TicketStatus};
 use marquee_ledger::{Order, OrderId};
+use marquee_services::orders::access::load_authorized_order;
 use marquee_services::orders::lifecycle::OrderWithReceipt;
 use marquee_services::orders::permissions::OrderRole;
 use marquee_services::problem::Problem;
@@ -172,11 +173,7 @@ pub(crate) fn load_visible_order(
     page_context: &PageContext,
     id: OrderId,
 ) -> Result<(OrderWithReceipt, OrderRole), Problem> {
-    marquee_services::orders::access::load_authorized_order(
-        &page_context.app,
-        id,
-        &page_context.credentials(),
-    )
+    load_authorized_order(&page_context.app, id, &page_context.credentials())
 }
 
 /// Until a basket is booked, only the page of the order that carries the payment can explain its state.

@@ -2,14 +2,13 @@
 
 use marquee_ledger::Order;
 use marquee_ledger::money::granting_orders;
-use marquee_ledger::orders::order::{PaymentStatus, Refund, RefundStatus};
+use marquee_ledger::orders::order::{Refund, RefundStatus};
 use marquee_services::problem::Problem;
-use marquee_texts::{FormattedTime, Texts};
-use marquee_views::gift_cards::wording::with_card_part;
+use marquee_texts::FormattedTime;
 use marquee_views::orders::donations::{donation_line, donation_note_lines, open_donation};
 use marquee_views::orders::order_summary::OrderSummary;
 use marquee_views::orders::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
-use marquee_views::orders::purchase_summary::{PurchaseSummary, till_payment_key};
+use marquee_views::orders::purchase_summary::PurchaseSummary;
 use marquee_views::payments::status_text::describe_payment;
 
 use super::access::OpenedPurchase;

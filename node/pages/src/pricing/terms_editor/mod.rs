@@ -168,7 +168,7 @@ impl TermsEditor {
 
     /// Returns the terms that replace `own`, and records malformed input. The caller validates the result.
     pub(crate) fn parse(&self, state: &mut FormState) -> Option<(PartialTerms, FieldNames)> {
-        let FormState { fields, errors: errors, .. } = state;
+        let FormState { fields, errors, .. } = state;
         rules_form::remove_unnamed_rows(fields);
         self.read_ticket_types(fields, errors);
         let typed = fields.get_non_empty("currency").map(|text| normalize_currency_code(&text));

@@ -51,7 +51,7 @@ impl EnteredTerms {
         country: &str,
         state: &mut FormState,
     ) -> Box<Self> {
-        let FormState { fields, errors: errors, .. } = state;
+        let FormState { fields, errors, .. } = state;
         let mut faults = FieldFaults::default();
         if fields.contains("inherit") {
             clear_overrides(fields);

@@ -22,7 +22,7 @@ use jiff::tz::TimeZone;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_formats::datetime;
 use marquee_http::extract::Query;
-use marquee_ledger::reports::sales_totals::{Day, DaySales};
+use marquee_ledger::reports::sales_totals::{CurrencySales, Day, DaySales};
 use marquee_ledger::{Currency, EventId, PerformanceId};
 use marquee_services::problem::Problem;
 use marquee_services::reports::analysis::{SalesAnalysis, add_daily_sales, date_to_day};
@@ -386,9 +386,7 @@ pub(crate) fn current_day(now_ms: u64, zone: &TimeZone) -> Day {
 /// Returns the currency to show: the requested one, else the one with the most tickets sold.
 fn select_currency(analysis: &SalesAnalysis, query: &str) -> Option<Currency> {
     let wanted = query.parse().ok().filter(|wanted| analysis.total.sales.contains_key(wanted));
-    let tickets = |sales: &marquee_ledger::reports::sales_totals::CurrencySales| {
-        sales.types.values().map(|sold| sold.tickets).sum::<i64>()
-    };
+    let tickets = |sales: &CurrencySales| sales.types.values().map(|sold| sold.tickets).sum::<i64>();
     let most = analysis.total.sales.iter().max_by_key(|(_currency, sales)| tickets(sales));
     wanted.or_else(|| most.map(|(currency, _sales)| *currency))
 }

@@ -42,9 +42,9 @@ mod supervisor;
 use marquee_config::SecretError;
 
 pub(crate) use self::node_archiver::is_archived_here;
-pub(crate) use self::probe::probe_archive;
-pub(crate) use self::replay::{ArchiveSource, RestorePoint};
-pub(crate) use self::store::ArchiveStore;
+pub use self::probe::probe_archive;
+pub use self::replay::{ArchiveSource, RestorePoint};
+pub use self::store::ArchiveStore;
 pub(crate) use self::supervisor::ArchiveSupervisor;
 use super::FolderError;
 

@@ -27,7 +27,7 @@ use marquee_state::machine::parts_journal_name;
 use tokio::runtime::Runtime;
 
 use self::plan::Plan;
-pub(crate) use self::report::DecisionReport;
+pub use self::report::DecisionReport;
 use self::report::{Status, check_exclusions};
 use self::revocation::Revocation;
 pub(super) use self::revocation::Revocations;

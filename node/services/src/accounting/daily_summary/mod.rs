@@ -82,7 +82,7 @@ impl DailySummary {
             .catalog_cache()
             .read()
             .organizations()
-            .extension(organization)
+            .supplement(organization)
             .account_mapping
             .clone();
         let venue =

@@ -210,12 +210,12 @@ impl Planner {
                 return Err(Problem::invalid("/starts_at", obstacle));
             }
             if let Some(offer) = proposal.offer.clone() {
-                let extension = proposal.terms.extension();
+                let supplement = proposal.terms.supplement();
                 performances.push(NewPerformance::new(
                     proposal.event.id,
                     proposal.slot.hall,
                     offer,
-                    extension,
+                    supplement,
                 ));
             }
         }

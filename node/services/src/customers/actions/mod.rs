@@ -34,6 +34,7 @@ pub use self::merging::{
 };
 pub use self::search::find_unlisted_customers;
 use super::contacts::{CustomerProfile, NamedCustomer, correct_contact, load_customer};
+use crate::box_office::customer_picks::format_pick;
 use crate::customers::queries::customer_lookup::{BuyerData, BuyerDataQuery, FindPersonQuery, find_person};
 use crate::sales::input::{NAME_CHARS_MAX, validate_line};
 use crate::{Problem, RequestContext, kinds};
@@ -62,7 +63,7 @@ pub const fn can_manage_customers(grant: &Grant) -> bool {
 /// Returns the text by which URLs name the customer of an order or a renewal.
 #[must_use]
 pub fn format_reference(record: CustomerRecord) -> String {
-    crate::box_office::customer_picks::format_pick(CustomerRef::Record(record))
+    format_pick(CustomerRef::Record(record))
 }
 
 /// Applies an edit, and returns the customer with it. Ticket codes and links stay valid.

@@ -1,4 +1,5 @@
 use marquee_ledger::command::SeatOrArea::{self, Area, Seat};
+use marquee_ledger::customers::contact::ContactInput;
 use marquee_ledger::packages::{PackagePrice, Subscriber};
 use marquee_state::catalog::example::small_map;
 use marquee_state::catalog::seat_map::SeatMap;
@@ -90,8 +91,7 @@ fn subscribers_keep_their_own_seats_and_contact_details() {
     let (found, file) = read_subscribers(&text, &interactive(json!({"status": {"Current": "import"}})));
     let people: Vec<_> = found.iter().map(|one| (one.buyer.email.as_str(), one.seats.len())).collect();
     assert_eq!(people, [("kim@example.org", 2), ("", 1), ("", 1), ("max@example.org", 1)]);
-    let expected =
-        marquee_ledger::customers::contact::ContactInput::filled("0113 496 0000", "Elm St 2\nLeeds", "Aisle");
+    let expected = ContactInput::filled("0113 496 0000", "Elm St 2\nLeeds", "Aisle");
     assert_eq!((&found[0].contact, found[1].contact.is_empty()), (&expected, true));
     assert!(file.notes.iter().map(|note| note.line).eq([4, 5, 6].map(Some)));
 

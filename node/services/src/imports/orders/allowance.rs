@@ -56,7 +56,7 @@ fn allowance(replica: &Replica, seller: OrganizationId) -> u64 {
         Some(record) if record.is_signed_up() => settings.cluster.catalog.signed_up_imported_emails,
         Some(_) | None => settings.cluster.catalog.imported_emails,
     };
-    catalog.organizations().extension(seller).controls.imported_emails_max.unwrap_or(configured)
+    catalog.organizations().supplement(seller).controls.imported_emails_max.unwrap_or(configured)
 }
 
 fn venues(replica: &Replica, seller: OrganizationId) -> BTreeSet<u32> {

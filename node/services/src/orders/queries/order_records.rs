@@ -202,13 +202,13 @@ mod tests {
     fn order_fields_reach_and_come_from_the_previous_release() {
         let previous = PreviousRecords { card_message: "Enjoy".to_owned(), ..PreviousRecords::default() };
         let mut records: OrderRecords = decode_message(&encode_message(&previous)).unwrap();
-        let mut supplement = records.extension();
+        let mut supplement = records.supplement();
         assert_eq!(supplement.card_message, "Enjoy");
 
         supplement.taken_by = Some("Ada".to_owned());
         records.supplement = Some(supplement.clone());
         let message = encode_message(&records);
-        assert_eq!(decode_message::<OrderRecords>(&message).unwrap().extension(), supplement);
+        assert_eq!(decode_message::<OrderRecords>(&message).unwrap().supplement(), supplement);
         assert_eq!(decode_message::<PreviousRecords>(&message).unwrap().card_message, "Enjoy");
     }
 }

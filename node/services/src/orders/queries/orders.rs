@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 use marquee_cluster::box_office::admission::is_order_trusted;
-use marquee_cluster::queries::{ConfinedAccess, ReadQuery, distinct_venues};
+use marquee_cluster::queries::{ReadQuery, distinct_venues};
 use marquee_cluster::remote_query;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::money::Payment;
-use marquee_ledger::store::command_log::ChainLink;
-use marquee_ledger::{Currency, EventId, Order, OrderId, PerformanceId, TicketId};
+use marquee_ledger::{Currency, OrderId, PerformanceId, TicketId};
 use marquee_replication::GroupId;
 use marquee_state::directory::DirectoryView;
 use serde::{Deserialize, Serialize};

@@ -23,7 +23,7 @@ const CALLER_ORDERS_MAX: usize = 200;
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn referenced_orders(
+pub(crate) fn referenced_orders(
     index: &SalesIndex,
     ledger: &Reader<'_>,
     venues: &[u32],
@@ -47,7 +47,7 @@ pub fn referenced_orders(
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn orders_of_caller(
+pub(crate) fn orders_of_caller(
     index: &SalesIndex,
     ledger: &Reader<'_>,
     venues: &[u32],

@@ -19,7 +19,6 @@ use super::use_cases::{confirm, load};
 use crate::accounting::books::Books;
 use crate::payments::merchants::Onboarding;
 use crate::payments::payout_import::PayoutImportStatus;
-use crate::payments::wallet_domains;
 use crate::payments::wallet_domains::wallet_domains;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
@@ -58,7 +57,7 @@ pub fn payout_account<'r>(node: &dyn NodeServices, record: &'r Organization) -> 
 /// Returns the record of the members who set up the organization's payout account.
 #[must_use]
 pub fn payout_origin(node: &dyn NodeServices, id: OrganizationId) -> PayoutOrigin {
-    node.replica().catalog_cache().read().organizations().extension(id).payout.clone()
+    node.replica().catalog_cache().read().organizations().supplement(id).payout.clone()
 }
 
 /// Asks the gateway for the account's state, and stores that onboarding or a replacement has finished. Returns the

@@ -108,7 +108,7 @@ impl Schedule {
         if context.replica(DIRECTORY_GROUP).is_some_and(|replica| replica.is_leader()) {
             let catalog = node.replica().catalog_cache().read();
             for seller in catalog.organizations().all() {
-                let block = catalog.organizations().extension(seller.id).payment_block.as_ref();
+                let block = catalog.organizations().supplement(seller.id).payment_block.as_ref();
                 let interval = match block {
                     Some(block) => Duration::from_millis(now_ms.saturating_sub(block.since_ms) / 4)
                         .min(BLOCKED_INTERVAL_MAX),
@@ -176,7 +176,7 @@ async fn check_seller(
         let prices = top_prices(&catalog, now_ms, &mut catalog.unfinished_organization_schedule(id, now_ms))
             .remove(&id)
             .unwrap_or_default();
-        (catalog.organizations().extension(id).payment_block.clone(), prices)
+        (catalog.organizations().supplement(id).payment_block.clone(), prices)
     };
     let outbox = node.outbox();
     let account = ready_account(seller, gateway);
@@ -200,7 +200,7 @@ async fn check_seller(
     let result = node.organizations().submit_validated(None, None, id, edit).await;
     if stored.is_none() {
         let has_block =
-            |catalog: &CatalogIndex| catalog.organizations().extension(id).payment_block.is_some();
+            |catalog: &CatalogIndex| catalog.organizations().supplement(id).payment_block.is_some();
         node.replica().context().await_catalog(&has_block).await;
         for (seller, since_ms) in sellers_to_notify(node, id) {
             notify_payment_problem(node, OwnerNotice::PaymentsBlocked, seller, since_ms).await;

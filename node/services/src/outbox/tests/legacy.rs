@@ -5,6 +5,7 @@ use marquee_cluster::rpc::RpcRequest;
 use marquee_cluster::rpc::handlers::handle_query;
 use marquee_cluster::rpc::leader_client::{LocalHandler, RpcResponse};
 use marquee_ledger::command::PaymentResult;
+use marquee_ledger::orders::order;
 use marquee_ledger::orders::order::GatewayRefundState;
 use marquee_ledger::payments::debts::LegacyFault;
 use marquee_ledger::payments::debts::LegacyFault::{
@@ -52,9 +53,7 @@ async fn refund_at_level_8(result: Result<(), String>) -> (Stage, OrderId) {
     let reason = "ill".to_owned();
     let ground = CancellingParty::Seller;
     stage.submit(Command::CancelTickets { order, tickets, ground, reason, by: None }).await;
-    stage
-        .submit(Command::SettleRefund { order, refund: marquee_ledger::orders::order::RefundId(0), result })
-        .await;
+    stage.submit(Command::SettleRefund { order, refund: order::RefundId(0), result }).await;
     (stage, order)
 }
 
@@ -108,7 +107,7 @@ async fn failed_refund_is_listed_from_the_upgrade_until_it_is_settled() {
     stage.replica.raise_feature_level().await.unwrap();
     assert_eq!(reconcile(&stage, true).await, [(FailedRefundNotOwed, false)]);
 
-    let action = DebtAction::PaidOtherwise(marquee_ledger::orders::order::RefundId(0));
+    let action = DebtAction::PaidOtherwise(order::RefundId(0));
     let reason = "Bank transfer".to_owned();
     let by = marquee_ledger::AccountId(1);
     stage.submit(Command::SettleDebt(DebtSettlement { order, action, reason, by })).await;

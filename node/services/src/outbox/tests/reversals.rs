@@ -1,6 +1,7 @@
 //! Tests of refunds that meet a dispute or fail.
 
 use marquee_cluster::queries::ReadQuery as _;
+use marquee_ledger::orders::order;
 use marquee_ledger::orders::order::GatewayRefundState;
 use marquee_ledger::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed};
 use marquee_ledger::payments::debts::{
@@ -281,7 +282,7 @@ async fn dashboard_refund_replaces_a_failed_one_in_either_order_of_events() {
 async fn refund_that_failed_before_the_upgrade_is_found() {
     let stage = Stage::at_first_level().await;
     let order = queue_refund(&stage).await;
-    let refund = marquee_ledger::orders::order::RefundId(0);
+    let refund = order::RefundId(0);
     let result = Err("expired_card".to_owned());
     stage.submit(Command::SettleRefund { order, refund, result }).await;
     stage.replica.raise_feature_level().await.unwrap();
@@ -302,7 +303,7 @@ async fn unconfirmed_refund_that_was_paid_is_settled_by_a_retry_or_a_webhook() {
     for is_retried in [true, false] {
         let stage = Stage::new().await;
         let order = queue_refund(&stage).await;
-        let refund = marquee_ledger::orders::order::RefundId(0);
+        let refund = order::RefundId(0);
         let result = Err(UNCONFIRMED_REFUND.to_owned());
         stage.submit(Command::SettleRefund { order, refund, result }).await;
         let paid = Refund {

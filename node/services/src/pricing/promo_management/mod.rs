@@ -11,6 +11,7 @@ use marquee_ledger::{EventId, RequestKey, VenueId};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::sanitize::parse_promo_code;
 
+use crate::context::access::default_code_venue;
 use crate::pricing::promo_codes::{CodeList, random_codes};
 use crate::{Problem, RequestContext, kinds};
 
@@ -72,8 +73,7 @@ pub async fn create_codes(
 ) -> Result<(PromoCode, Vec<String>), Problem> {
     authorize_event(context, event)?;
     if form.venue_id.is_none() {
-        form.venue_id =
-            crate::context::access::default_code_venue(context.replica(), context.account()?, event)?;
+        form.venue_id = default_code_venue(context.replica(), context.account()?, event)?;
     }
     let random_count = form.count.or_else(|| form.code.is_none().then_some(1));
     let mut definition = form.validate(context, event)?;

@@ -258,7 +258,7 @@ pub(super) fn check_change(
             .check_added_bytes(stored_size(layer).saturating_sub(stored_size(&*current)))
             .map_err(WriteError::Quota)?;
     } else {
-        check_layer_change(&catalog.organizations().extension(organization).terms, scope, layer)
+        check_layer_change(&catalog.organizations().supplement(organization).terms, scope, layer)
             .map_err(explain)?;
     }
     Ok((grant, current))

@@ -6,7 +6,7 @@
 //! let resolved = writer.resolve_terms(&request);           // or Resolver::new(&catalog, &selling).resolve(&request)
 //! let offer = resolved.to_offer(schedule, &mut faults)?;   // `None` if, for example, there is no price
 //! let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
-//! writer.write_with_terms(key, action, resolved.extension()).await?;
+//! writer.write_with_terms(key, action, resolved.supplement()).await?;
 //! ```
 //!
 //! | Caller | Request |

@@ -319,7 +319,7 @@ impl Rollout {
         let Some(update) = self.find_update(id) else { return Ok(()) };
         let version = Some(update.performance.stamp.version);
         let action = Action::UpdatePerformance { performance: id, version, offer: update.offer()? };
-        let result = self.writer.write_with_terms(None, action, update.resolved.extension()).await.map(drop);
+        let result = self.writer.write_with_terms(None, action, update.resolved.supplement()).await.map(drop);
         // A request and the worker can make the same update at the same time.
         if matches!(result, Err(WriteError::Refused(Refusal::Stale { .. }))) {
             let has_changed = |catalog: &CatalogIndex| {

@@ -126,7 +126,7 @@ impl CatalogWriter {
             let mut faults = FieldFaults::default();
             let offer = resolved.to_offer(schedule, &mut faults);
             faults.finish().map_err(WriteError::Invalid)?;
-            supplement = resolved.extension();
+            supplement = resolved.supplement();
             offer
         };
         let Some(offer) = offer else { return Ok(None) };

@@ -22,6 +22,7 @@ use marquee_wallets::Pass;
 use crate::orders::permissions::CallerCredentials;
 use crate::orders::remote_records::RemoteRecords;
 use crate::sales::SalesService;
+use crate::webhooks::delivery;
 
 /// Renders the contents of wallet passes.
 pub trait PassComposer: Send + Sync {
@@ -94,5 +95,5 @@ pub async fn fetch_orders(replica: &Replica, ids: Vec<OrderId>) -> Result<Vec<Or
 /// Converts Unix milliseconds to the timestamp type of the wallet providers.
 #[must_use]
 pub fn timestamp_from_ms(at_ms: u64) -> Timestamp {
-    crate::webhooks::delivery::timestamp_from_ms(at_ms)
+    delivery::timestamp_from_ms(at_ms)
 }

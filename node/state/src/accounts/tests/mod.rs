@@ -742,7 +742,7 @@ fn refusal_codes_are_unique() {
 
 #[test]
 fn cached_operators_follow_role_changes() {
-    for level in [levels::SUPPLEMENTS, levels::BOUNDED_WORK] {
+    for level in [levels::EXTENSIONS, levels::BOUNDED_WORK] {
         let mut fixture = Fixture::new();
         let mut cache = OperatorCache::default();
         fixture.level = level;

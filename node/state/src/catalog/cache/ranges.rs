@@ -6,6 +6,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use marquee_ledger::store::rows_read;
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
 
 use super::{CatalogIndex, EventScope};
@@ -85,7 +86,7 @@ impl CatalogIndex {
             Some(seller) => Box::new(self.by_seller.between(seller.owner(), 0..u64::MAX)),
             None => Box::new(self.by_start.between((), 0..u64::MAX)),
         };
-        entries.map(|(_, id)| id).inspect(|_id| marquee_ledger::store::rows_read::count(1))
+        entries.map(|(_, id)| id).inspect(|_id| rows_read::count(1))
     }
 
     /// Like [`performance_ids`](Self::performance_ids), for one venue and grouped by event.
@@ -93,7 +94,7 @@ impl CatalogIndex {
         let runs = self.event_ids_at(venue, 0).flat_map(move |event| {
             self.by_run.between((event, venue), 0..u64::MAX).map(move |(_, id)| (event, id))
         });
-        runs.inspect(|_ids| marquee_ledger::store::rows_read::count(1))
+        runs.inspect(|_ids| rows_read::count(1))
     }
 
     /// Iterates over the halls and seat map versions of an event, each with its number of performances.
@@ -112,7 +113,7 @@ impl CatalogIndex {
     #[must_use]
     pub fn upcoming_count(&self, event: EventId, from_ms: u64) -> usize {
         let count = self.by_event.between(event, from_ms..u64::MAX).count();
-        marquee_ledger::store::rows_read::count(count as u64);
+        rows_read::count(count as u64);
         count
     }
 

@@ -100,7 +100,7 @@ impl PartialTerms {
             refund_share_basis_points: Some(10_000),
             ticket_limit: Some(settings.ticket_limit),
             hold_ms: millis(settings.hold),
-            extension_ms: millis(settings.supplement),
+            extension_ms: millis(settings.extension),
             payment_ms: millis(settings.payment),
             rules: vec![
                 RuleChange::Tax(None),

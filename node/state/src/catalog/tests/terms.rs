@@ -59,7 +59,7 @@ impl Fixture {
         let hall = request.hall.unwrap();
         let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
         let command = Box::new(ActionRequest { by: OWNER, action });
-        let supplement = Box::new(resolved.extension());
+        let supplement = Box::new(resolved.supplement());
         let Outcome::Created(created) = self.submit(&Command::WithTerms { command, supplement }) else {
             panic!()
         };

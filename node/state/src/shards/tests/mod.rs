@@ -316,7 +316,7 @@ fn webhook_creator_moves_only_to_a_group_that_can_store_it() {
     let ann = source.populate(&email("ann"));
     let attempt = destination.prepare(1);
     let batches = source.batches(RowReader::for_copy);
-    assert_eq!(marquee_schema::Stored::required_level(&batches), levels::SUPPLEMENTS);
+    assert_eq!(marquee_schema::Stored::required_level(&batches), levels::EXTENSIONS);
     destination.store(attempt, &batches);
     let state = destination.state.begin_read().unwrap();
     let supplement = webhooks::Snapshot::new(&state, "g3").supplement(ann, EndpointId(!ann.0)).unwrap();

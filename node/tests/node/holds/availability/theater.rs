@@ -5,7 +5,7 @@ use marquee_config::{Mail, MailServer};
 use marquee_http::App;
 use marquee_ledger::catalog::layout::SeatKind;
 use marquee_ledger::command::Secret as LedgerSecret;
-use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::orders::order::{Buyer, OrderStatus};
 use marquee_ledger::waitlist::Party;
 use marquee_ledger::{EventId, HallId, PerformanceId, VenueId};
 use marquee_mail::MailCatcher;
@@ -244,7 +244,7 @@ impl Theater {
         let id = id_of(&self.call("POST", "bookings", purchase).await);
         let is_booked = |app: &App| {
             let order = app.replica.snapshot().unwrap().ledger().unwrap().order(id.parse().unwrap()).unwrap();
-            order.is_some_and(|order| order.status == marquee_ledger::orders::order::OrderStatus::Booked)
+            order.is_some_and(|order| order.status == OrderStatus::Booked)
         };
         self.cluster.wait_until("the booking is paid", HOME, is_booked).await;
         id

@@ -1,5 +1,6 @@
 //! The pass of a seat in a series.
 
+use marquee_http::credentials::guest_tokens::encode;
 use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::tickets::wallets::subscriptions::SubscriptionWalletPass;
 use marquee_state::wallets::PassId;
@@ -26,7 +27,7 @@ async fn a_series_pass_displays_the_next_performance_until_the_buyer_changes() {
     let button = |wallet| format!("/bookings/{}/wallets/{wallet}/{}", medea.id, medea.id.ticket(0));
     let pass = providers.verify_pass(&ada.get(&button("apple")).await);
     let object = providers.saved_object_id(ada.get(&button("google")).await.header("location"));
-    let token = marquee_http::credentials::guest_tokens::encode(hamlet.secret);
+    let token = encode(hamlet.secret);
     let guest = [("x-order-token", token.as_str())];
     let booking = show.get(&format!("/v1/bookings/{}", faust.id), &guest).await.json();
     assert_eq!(*pass_barcode(&pass), booking["tickets"][0]["series_barcode"]);

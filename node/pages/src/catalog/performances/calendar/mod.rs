@@ -29,6 +29,7 @@ use self::timeline::Timeline;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::forms::form::{FieldOption, FormValues, FormView};
 use crate::back_office::forms::form_state::FormState;
+use crate::back_office::overview::setup;
 use crate::site::error_pages::ProblemView;
 use crate::site::page_context::{NavItem, PageLayout, random_token};
 
@@ -268,7 +269,7 @@ impl<'o> Calendar<'o> {
         Ok(CalendarPage {
             frame: self.organizer.layout(NavItem::Organize),
             week: Some(week),
-            needs_payouts: crate::back_office::overview::setup::needs_payouts(self.organizer),
+            needs_payouts: setup::needs_payouts(self.organizer),
         })
     }
 

@@ -36,7 +36,7 @@ impl Plan<'_> {
         records.extend(self.missing_events().chunks(EVENT_BATCH_MAX).map(|batch| self.event_creation(batch)));
         let performances = self.performances.iter().enumerate().filter_map(|(nth, planned)| {
             let action = self.performance_action(nth, HallId(0), EventId(0)).ok()??;
-            Some((action, planned.extension.as_deref()))
+            Some((action, planned.supplement.as_deref()))
         });
         writer.check_total_quotas(records.into_iter().map(|action| (action, None)).chain(performances))
     }

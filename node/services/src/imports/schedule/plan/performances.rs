@@ -49,7 +49,7 @@ impl CatalogLookup<'_> {
         let patched = performance.terms.apply(&target, schedule);
         let valid = patched.as_ref().ok();
         let fields = valid.map(|patched| performance_fields(&target, patched)).unwrap_or_default();
-        let extension = valid.and_then(|patched| Some(Arc::new(patched.resolved.as_ref()?.extension())));
+        let supplement = valid.and_then(|patched| Some(Arc::new(patched.resolved.as_ref()?.supplement())));
         let is_repriced = fields.iter().any(|field| field.name.starts_with("prices/"));
         let previous_prices = stored.filter(|_stored| is_repriced).map(|stored| {
             let prices = target.offered_prices(&catalog.current_terms(stored));
@@ -58,18 +58,18 @@ impl CatalogLookup<'_> {
         });
         let standing = to_comparison(stored.map(|stored| (stored.id, valid.is_some() && fields.is_empty())));
         // The performances of a run usually have equal terms, and then share their memory.
-        let (fields, extension) = match plan.performances.last() {
-            Some(last) if last.fields[..] == fields[..] && last.extension == extension => {
-                (Arc::clone(&last.fields), last.extension.clone())
+        let (fields, supplement) = match plan.performances.last() {
+            Some(last) if last.fields[..] == fields[..] && last.supplement == supplement => {
+                (Arc::clone(&last.fields), last.supplement.clone())
             }
-            Some(_) | None => (Arc::<[ImportField]>::from(fields), extension),
+            Some(_) | None => (Arc::<[ImportField]>::from(fields), supplement),
         };
         PlannedPerformance {
             standing,
             key,
             schedule,
             offer: patched.map(|patched| patched.offer),
-            extension,
+            supplement,
             fields,
             stored_start_ms: stored.map(|stored| stored.schedule.starts_at_ms),
             stored_version: stored.map(|stored| stored.stamp.version),
