@@ -122,7 +122,7 @@ async fn erase_ticket(
     context: RequestContext,
     _harmless_twice: IdempotencyKey,
 ) -> Result<axum::Json<ErasureBody>, Problem> {
-    marquee_services::privacy::use_cases::erase_ticket(&context, id).await?;
+    use_cases::erase_ticket(&context, id).await?;
     Ok(axum::Json(ErasureBody { retained: Some(Vec::new()), ..ErasureBody::new(id.order(), None) }))
 }
 

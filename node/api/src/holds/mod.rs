@@ -227,7 +227,7 @@ async fn extend_hold(
 ) -> Result<axum::Json<HoldExtensionBody>, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
     let expires_at_ms =
-        marquee_services::holds::use_cases::extend_hold(&context, idempotency.key(), id, token).await?;
+        use_cases::extend_hold(&context, idempotency.key(), id, token).await?;
     Ok(axum::Json(HoldExtensionBody { expires_at: format_timestamp(expires_at_ms) }))
 }
 

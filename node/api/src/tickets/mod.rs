@@ -251,7 +251,7 @@ async fn cancel_transfer(
     context: RequestContext,
     idempotency: IdempotencyKey,
 ) -> Result<axum::Json<TicketDetailsBody>, Problem> {
-    marquee_services::transfers::use_cases::cancel_transfer(&context, idempotency.key(), id).await?;
+    use_cases::cancel_transfer(&context, idempotency.key(), id).await?;
     ticket_response(&app, id, &context.credentials())
 }
 
@@ -276,7 +276,7 @@ async fn accept_transfer(
     let key = idempotency.key();
     let secret = guest_tokens::new_secret(&idempotency);
     context.ticket_token = guest_tokens::decode(&form.token);
-    marquee_services::transfers::use_cases::accept_transfer(
+    use_cases::accept_transfer(
         &context,
         key,
         secret,

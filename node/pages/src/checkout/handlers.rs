@@ -361,7 +361,7 @@ async fn release(
     for BasketItem { hold, token, .. } in basket.items() {
         if holds.contains(&hold)
             && let Err(problem) =
-                marquee_services::holds::use_cases::release_hold(&page_context.context(), None, hold, token)
+                use_cases::release_hold(&page_context.context(), None, hold, token)
                     .await
             && problem.code() != "hold-lapsed"
         {

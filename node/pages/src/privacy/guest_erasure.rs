@@ -60,7 +60,7 @@ pub(crate) async fn erase_ticket(
     Id(id): Id<TicketId>,
     _posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    marquee_services::privacy::use_cases::erase_ticket(&page_context.context(), id).await?;
+    use_cases::erase_ticket(&page_context.context(), id).await?;
     render(&page_context, format!("/tickets/{id}"), true, RetainedData::default())
 }
 

@@ -403,7 +403,7 @@ pub(crate) async fn cancel_transfer(
     Id(id): Id<TicketId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let canceled = marquee_services::transfers::use_cases::cancel_transfer(
+    let canceled = use_cases::cancel_transfer(
         &page_context.context(),
         posted.idempotency_key(),
         id,
