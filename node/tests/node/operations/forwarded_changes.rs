@@ -53,7 +53,7 @@ fn key_creators(replica: &Replica) -> Vec<AccountId> {
         .catalog_cache()
         .read()
         .organizations()
-        .extension(THEATER)
+        .supplement(THEATER)
         .api_key_creators
         .values()
         .copied()

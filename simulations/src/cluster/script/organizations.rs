@@ -53,7 +53,7 @@ fn rights(world: &World, node: NodeId, share: VenueShare) -> Option<[bool; 5]> {
     Some([
         catalog.allows(Capability::Sell, Resource::Organization(host())),
         !catalog.organizations().get(host())?.api_keys.is_empty(),
-        !catalog.organizations().extension(host()).taken_down.contains(&EVENT),
+        !catalog.organizations().supplement(host()).taken_down.contains(&EVENT),
         terms.allows_overlap,
         terms.consent.refunds,
     ])
