@@ -53,6 +53,7 @@ pub const OPERATOR_TOKEN_ROUTE: &str = "/operator-token";
 /// Lifetime of the access token of a local command.
 pub const LOCAL_TOKEN_LIFETIME: Duration = Duration::from_secs(3_600);
 
+/// The subdirectory of the data directory that contains the socket.
 pub const SOCKET_DIR: &str = "control";
 const SOCKET_FILE: &str = "socket";
 /// Maximum length of a Unix socket path that the operating system accepts.

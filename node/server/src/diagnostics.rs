@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Diagnostics {
+    /// The version of the running binary, which may differ from the installed one.
     pub version: String,
     /// The listeners in the configuration that the node started with.
     pub listeners: Vec<Listener>,
@@ -25,6 +26,7 @@ pub struct Diagnostics {
     pub open_files_max: Option<u64>,
     /// How far the peers' clocks are ahead of this machine's, or 0 if they agree.
     pub clock_correction_ms: i64,
+    /// Whether the node is read-only until an operator confirms the system time.
     pub clock_needs_confirmation: bool,
     /// Ids of the peers that the node considers alive.
     pub live_peers: Vec<u64>,
@@ -56,8 +58,11 @@ pub struct BoxOfficeStatus {
 /// A socket that a node listens on.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listener {
+    /// The setting that configures it, such as `http.listen`.
     pub setting: String,
+    /// The configured IP address and port.
     pub address: SocketAddr,
+    /// False for TCP. The DNS server has one listener for each protocol.
     pub is_udp: bool,
 }
 
@@ -106,6 +111,7 @@ pub fn open_files_max() -> Option<u64> {
     getrlimit(Resource::Nofile).current
 }
 
+/// Lists the sockets that a node with these settings listens on.
 pub fn configured_listeners(settings: &Settings) -> Vec<Listener> {
     let dns = settings.dns.zone.is_some().then_some(settings.dns.listen);
     let all: [(&str, Option<ListenAddress>, bool); 5] = [

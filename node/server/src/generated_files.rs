@@ -94,6 +94,7 @@ pub struct Handover {
 }
 
 impl Handover {
+    /// Notes the entries that stay root's. Returns `None` if no handover is needed, or the directory cannot be read.
     pub fn begin(data_dir: &Path) -> Option<Self> {
         let user = NodeUser::of(data_dir)?;
         let entries = fs::read_dir(data_dir).ok()?.flatten();

@@ -25,48 +25,61 @@ use marquee_state::sandbox::{PAYMENT_MODE_RECORD, SandboxData, plan_removal};
 /// The reason why an installation cannot go live, or cannot start.
 #[derive(Debug, thiserror::Error)]
 pub enum GoLiveError {
+    /// The settings are for live payments, but the data has sandbox sales.
     #[error(
         "it has sandbox data, and cluster.payments has a live key or gateway = \"none\"; run `marquee go-live`, or \
          restore the test settings"
     )]
     LiveKey,
+    /// The installation is live, but the settings are for test payments.
     #[error(
         "it is live, and cluster.payments has the sandbox or a test key, whose orders would stay in the books; use \
          live keys or gateway = \"none\", and test on a separate installation"
     )]
     TestKey,
+    /// The settings turn the payment gateway off, although it is in use.
     #[error("{}", GATEWAY_IN_USE)]
     GatewayInUse,
+    /// The configuration file of one node in a cluster turns the payment gateway off.
     #[error(
         "one node's file cannot turn off a cluster's gateway; restore cluster.payments, run `marquee cluster settings \
          adopt`, and then `marquee cluster settings set cluster.payments.gateway=none`"
     )]
     GatewayOfCluster,
+    /// An earlier run removed only part of the sandbox data.
     #[error("going live was interrupted; repeat `marquee go-live` with --delete-orders to finish it")]
     Interrupted,
+    /// The cluster has other nodes, which the text lists.
     #[error(
         "going live needs a cluster of one node, but it also has {0}. With the test keys, start all nodes, and run \
          `marquee cluster remove NODE --yes` for each of the others while it runs. Join them again after going live"
     )]
     OtherNodes(String),
+    /// This group has a replica on another node.
     #[error(
         "this node is not the only replica of {0}. With the test keys, start the node, and wait until `marquee \
          cluster groups` lists no other replica"
     )]
     OtherReplicas(GroupId),
+    /// A venue or an account shard is moving, or a takeover is unfinished.
     #[error(
         "a move or takeover is unfinished. With the test keys, start the node, and wait until `marquee cluster \
          status` reports no move and no conflict"
     )]
     Moving,
+    /// This group rejected a command, for the given reason.
     #[error("{0} rejected a step of going live: {1}")]
     Rejected(GroupId, String),
+    /// The node's storage failed.
     #[error(transparent)]
     Store(#[from] StoreError),
+    /// A Raft group failed.
     #[error(transparent)]
     Group(#[from] GroupError),
+    /// A command or read got no result.
     #[error(transparent)]
     Failure(#[from] Failure),
+    /// The stored state could not be read.
     #[error(transparent)]
     State(#[from] FatalError),
 }
@@ -74,6 +87,7 @@ pub enum GoLiveError {
 /// The sandbox data of all groups, and the commands that remove it.
 #[derive(Default)]
 pub struct RemovalPlan {
+    /// A summary of the data that would be removed.
     pub data: SandboxData,
     /// Whether a restore or recovery may have undone the record of an earlier live key.
     pub has_lost_history: bool,
@@ -148,6 +162,7 @@ pub(crate) async fn check_start_without_gateway(
 }
 
 impl StoppedNode {
+    /// Wraps the store without opening a group. `membership` is `None` for a standalone node.
     pub fn new(store: &Store, membership: Option<&ClusterMembership>) -> Self {
         Self {
             store: store.clone(),
@@ -162,6 +177,7 @@ impl StoppedNode {
         Ok(PaymentMode::from_record(&self.mode_record()?))
     }
 
+    /// Stores the mode in the directory, replacing the current one.
     pub async fn set_mode(&self, mode: PaymentMode) -> Result<(), GoLiveError> {
         let directory = self.open_group(DIRECTORY_GROUP).await?;
         let version = self.mode_record()?.version;

@@ -57,6 +57,7 @@ pub struct HallReference {
 }
 
 impl MoneyBody {
+    /// Wraps an amount in minor units.
     pub const fn new(amount: i64, currency: Currency) -> Self {
         Self { amount, currency }
     }
@@ -68,6 +69,7 @@ impl MoneyBody {
 }
 
 impl VenueReference {
+    /// Copies the venue's id, name, location and time zone.
     pub fn new(venue: &Venue) -> Self {
         let facts = &venue.facts;
         Self {
@@ -105,6 +107,7 @@ impl VenueReference {
 }
 
 impl HallReference {
+    /// Copies the hall's id and name.
     pub fn new(hall: &Hall) -> Self {
         Self { id: hall.id.to_string(), name: hall.name.clone() }
     }

@@ -28,10 +28,12 @@ impl PartialEq for SnapshotId {
 }
 
 impl Snapshot {
+    /// Returns an id with which a cache can recognize this snapshot later.
     pub fn id(&self) -> SnapshotId {
         SnapshotId(Arc::downgrade(&self.0))
     }
 
+    /// Returns the read transaction, for tables that have no reader of their own here.
     pub fn transaction(&self) -> &ReadTransaction {
         self.0.transaction()
     }

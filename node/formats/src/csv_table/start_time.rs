@@ -9,7 +9,9 @@ use crate::import::builder::format_local_time;
 /// The cells that determine a row's start. A "start" column may hold a date, a time or both.
 #[derive(Debug, Clone, Copy)]
 pub struct StartTimeCells<'r> {
+    /// The cell of the start column, or an empty string.
     pub start: &'r str,
+    /// The cell of the date column, or an empty string.
     pub date: &'r str,
     /// `None` if the file has no time column.
     pub time: Option<&'r str>,

@@ -4,6 +4,7 @@ use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::ShareTerms;
 
+/// The error message for a guest seller's `shares_hall`, if the host allows no overlaps.
 pub const OVERLAP_FAULT: &str = "only the venue's host can allow an overlap";
 
 /// Checks the start and `shares_hall` of a new or changed performance against the host's terms.

@@ -32,6 +32,7 @@ pub struct ImportField {
 }
 
 impl ImportField {
+    /// Describes a field that the file changes from `previous` to `value`.
     pub fn changed(name: &str, previous: String, value: String) -> Self {
         Self { previous: Some(previous), ..Self::new(name, value) }
     }

@@ -13,11 +13,14 @@ pub struct ImageUrls(pub BTreeMap<ImportedItem, String>);
 /// An index into the events or venues of a `CheckedImport`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ImportedItem {
+    /// An index into `CheckedImport::events`.
     Event(usize),
+    /// An index into `CheckedImport::venues`.
     Venue(usize),
 }
 
 impl ImageUrls {
+    /// Records an item's image URL, unless the URL is blank or the item already has one.
     pub fn add(&mut self, of: ImportedItem, url: &str) {
         if !url.trim().is_empty() {
             self.0.entry(of).or_insert_with(|| url.trim().to_owned());

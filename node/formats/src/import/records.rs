@@ -20,6 +20,7 @@ macro_rules! patched {
 }
 
 impl CheckedVenue {
+    /// Returns the stored venue's details, with the fields that the file states replaced.
     pub fn patch(&self, stored: &Venue) -> VenueDetails {
         patched!(
             VenueDetails,
@@ -29,6 +30,7 @@ impl CheckedVenue {
         )
     }
 
+    /// Lists the fields that [`patch`](Self::patch) changes, with their old and new values.
     pub fn changed_fields(&self, stored: &Venue) -> Vec<ImportField> {
         let after = Venue { facts: self.patch(stored), ..stored.clone() };
         compare_forms(&json!(VenueForm::from_venue(stored)), &json!(VenueForm::from_venue(&after)))
@@ -36,6 +38,7 @@ impl CheckedVenue {
 }
 
 impl CheckedEvent {
+    /// Returns the stored event's details, with the fields that the file states replaced.
     pub fn patch(&self, stored: &Event) -> EventDetails {
         patched!(
             EventDetails,
@@ -59,6 +62,7 @@ impl CheckedEvent {
         )
     }
 
+    /// Lists the fields that [`patch`](Self::patch) changes. An event that the file only refers to has none.
     pub fn changed_fields(&self, stored: &Event) -> Vec<ImportField> {
         if !self.is_from_file {
             return Vec::new();

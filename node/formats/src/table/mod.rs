@@ -33,11 +33,13 @@ pub struct HeaderRule {
     pub takes_first: bool,
 }
 
+/// A table whose header row and delimiter are known, and whose rows are within the size limits.
 pub struct TableReader<'t> {
     text: Cow<'t, str>,
     /// The byte offset of the header row.
     start: usize,
     delimiter: u8,
+    /// The cells of the header row.
     pub header: StringRecord,
     /// Starts at 1, like all line numbers.
     pub header_line: usize,
@@ -74,6 +76,7 @@ pub fn header_candidates(text: &str) -> impl Iterator<Item = StringRecord> {
     text.lines().take(HEADER_SEARCH_LINES).flat_map(parse_candidates).map(|(_delimiter, cells)| cells)
 }
 
+/// Returns whether none of a row's cells has a value.
 pub fn is_blank(record: &StringRecord) -> bool {
     values(record).next().is_none()
 }
@@ -84,6 +87,7 @@ pub fn starts_with_totals_word(record: &StringRecord) -> bool {
     values(record).next().is_some_and(is_totals_word)
 }
 
+/// Returns whether a cell is a word such as `Total`, ignoring case.
 pub fn is_totals_word(cell: &str) -> bool {
     TOTALS_WORDS.contains(&fold(cell).as_str())
 }

@@ -42,9 +42,13 @@ pub struct TableKind {
     pub has_header_row: fn(&str) -> bool,
     /// Whether numbers may be barcodes; see [`NumberFormat::format_code`].
     pub has_codes: bool,
+    /// Maximum number of cells in a sheet's used range.
     pub cells_max: usize,
+    /// Maximum size of the text of one sheet.
     pub sheet_bytes_max: usize,
+    /// Maximum size of the strings that all sheets share.
     pub shared_bytes_max: usize,
+    /// Maximum total size of the parts that are read, after decompression.
     pub unpacked_bytes_max: usize,
 }
 
@@ -65,6 +69,7 @@ impl TableKind {
 /// One sheet as CSV.
 #[derive(Debug)]
 pub struct Table {
+    /// The text, whose line numbers equal the sheet's row numbers.
     pub csv: String,
     /// Notes for the user, each with its row number.
     pub notes: Vec<(usize, String)>,

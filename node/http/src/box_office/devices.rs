@@ -12,7 +12,9 @@ use utoipa::ToSchema;
 /// The last known device status of a group's tills.
 #[derive(Default)]
 pub struct DeviceMonitor {
+    /// Wakes the device workers when a till has a new job.
     pub work: watch::Sender<()>,
+    /// The faults that each till's worker last observed.
     pub troubles: Mutex<BTreeMap<TillId, DeviceFaults>>,
     /// Each worker's last [`TillWorker::printed_below`].
     pub printed_below: Mutex<BTreeMap<TillId, u64>>,
@@ -30,10 +32,14 @@ pub enum DeviceFault {
     SignerSilent,
 }
 
+/// The current faults of one till's devices. The default is no fault.
 #[derive(Clone, Copy, Default)]
 pub struct DeviceFaults {
+    /// `None` if the printer works.
     pub printer: Option<PrinterFault>,
+    /// Whether the cash drawer failed to open.
     pub is_drawer_stuck: bool,
+    /// Whether the signing device does not respond.
     pub is_signer_silent: bool,
 }
 
@@ -43,6 +49,7 @@ impl DeviceMonitor {
         self.work.send_replace(());
     }
 
+    /// Lists a till's current faults. A till whose worker has not reported yet has none.
     pub fn faults(&self, till: TillId) -> Vec<DeviceFault> {
         let known = self.troubles.lock().get(&till).copied().unwrap_or_default();
         let printer = known.printer.map(|fault| match fault {

@@ -19,6 +19,7 @@ impl App {
         context.assignments().offline_node(&context.views.current(), office).map(|node| node.to_string())
     }
 
+    /// Returns whether this node is a box office that reaches no node except other box offices.
     pub fn is_disconnected_box_office(&self) -> bool {
         let view = self.replica.context().views.current();
         self.is_box_office()

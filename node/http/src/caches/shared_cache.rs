@@ -26,6 +26,7 @@ pub(crate) const SHORT_CACHE_CONTROL: HeaderValue =
     HeaderValue::from_static("public, max-age=5, stale-while-revalidate=30");
 
 const PRIVATE_CACHE_CONTROL: HeaderValue = HeaderValue::from_static("private, no-store");
+/// The headers of a JSON response that no cache may store.
 pub const PRIVATE_JSON_HEADERS: [(HeaderName, HeaderValue); 2] = [
     (header::CONTENT_TYPE, HeaderValue::from_static("application/json")),
     (header::CACHE_CONTROL, PRIVATE_CACHE_CONTROL),
@@ -54,6 +55,7 @@ pub fn unversioned_response<T: Serialize>(has: &IfNoneMatch, body: &T) -> Result
 pub struct ListCache(Cache<(String, u64, u64), Arc<CachedBody>>);
 
 impl ListCache {
+    /// Creates an empty cache, which is bounded by the total size of its lists.
     pub fn new() -> Self {
         let weigh = |key: &(String, u64, u64), list: &Arc<CachedBody>| {
             u32::try_from(key.0.len() + 256).unwrap_or(u32::MAX).saturating_add(list.cache_weight())
@@ -125,6 +127,7 @@ pub fn private_response<T: Serialize>(body: &T) -> Result<Response, Problem> {
     Ok((PRIVATE_JSON_HEADERS, encode_json(body)?).into_response())
 }
 
+/// Serializes a response body. A failure becomes an internal error.
 pub fn encode_json<T: Serialize>(body: &T) -> Result<Bytes, Problem> {
     serde_json::to_vec(body).map(Bytes::from).map_err(|error| Problem::internal(&error))
 }

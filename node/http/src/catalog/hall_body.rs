@@ -37,6 +37,7 @@ pub struct HallBody {
 }
 
 impl HallBody {
+    /// Describes a hall with the latest version of its seat map.
     pub fn new(hall: &Hall) -> Self {
         let map = hall.map_summary(hall.latest_map_version());
         let categories = map.into_iter().flat_map(|map| &map.categories).map(|category| CategoryForm {
@@ -58,6 +59,10 @@ impl HallBody {
         }
     }
 
+    /// Describes a hall from this node's catalog copy.
+    ///
+    /// # Errors
+    /// `unknown-hall` if the catalog has no such hall.
     pub fn load(app: &App, id: HallId) -> Result<Self, Problem> {
         let index = app.replica.catalog_cache().read();
         index.hall(id).map(|hall| Self::new(hall)).ok_or_else(|| Problem::new(kinds::UNKNOWN_HALL))

@@ -38,6 +38,7 @@ pub enum LayoutFormat {
 
 /// A newly serialized hall.
 pub struct SerializedLayout {
+    /// The uncompressed response body.
     pub json: Vec<u8>,
     /// An additional response header.
     pub said: Option<(HeaderName, HeaderValue)>,

@@ -18,6 +18,7 @@ use crate::{App, routing};
 pub struct DraftAccess(pub bool);
 
 impl DraftAccess {
+    /// The `Cache-Control` header of a response that contains a draft.
     pub const CACHE_CONTROL: &str = "private, no-store";
 
     /// Prevents caching of a response that contains a draft.

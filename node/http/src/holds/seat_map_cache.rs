@@ -38,11 +38,13 @@ pub struct SeatMapCache {
     turns: Cache<PerformanceId, Arc<tokio::sync::Mutex<()>>>,
     /// Geometry documents by version. Performances with the same seat map and prices share one.
     geometries: Cache<String, Arc<CachedBody>>,
+    /// The status documents, which clients combine with a geometry document.
     pub statuses: StatusCache,
 }
 
 /// An encoded snapshot of a seat map.
 pub struct EncodedSeatMap {
+    /// The JSON document, with its entity tag and compressed copies.
     pub written: CachedBody,
     seq: u64,
     version: TermsVersion,

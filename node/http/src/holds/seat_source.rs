@@ -8,6 +8,7 @@ use marquee_state::partition::Partition;
 
 use crate::App;
 
+/// The source from which this node reads a performance's seat statuses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SeatSource {
     /// The local replica of the venue's group.
@@ -17,6 +18,7 @@ pub enum SeatSource {
 }
 
 impl SeatSource {
+    /// Chooses the local replica if it is current and has the performance, and otherwise the mirror.
     pub fn of(app: &App, id: PerformanceId) -> Result<Self, Problem> {
         let here = app.replica.id();
         let is_ours = app.replica.context().owning_group(Partition::Venue(id.partition()), here) == here;
@@ -36,6 +38,10 @@ impl SeatSource {
         }
     }
 
+    /// Returns the sequence number of the performance's latest seat change.
+    ///
+    /// # Errors
+    /// If the performance is unknown, or the source cannot be read.
     pub async fn current_seq(self, app: &App, id: PerformanceId) -> Result<u64, Problem> {
         let seq = match self {
             Self::Replica => app.selling.ledger_performance(id)?.map(|sold| sold.seq),
@@ -44,6 +50,10 @@ impl SeatSource {
         seq.ok_or_else(|| Problem::not_found("performance"))
     }
 
+    /// Returns the current status of every seat and area.
+    ///
+    /// # Errors
+    /// If the performance is unknown, or the source cannot be read.
     pub async fn availability(self, app: &App, id: PerformanceId) -> Result<Availability, Problem> {
         let now = match self {
             Self::Replica => app.selling.seat_statuses(id).await?,

@@ -60,7 +60,9 @@ pub struct StatusCache {
     turns: Cache<PerformanceId, Arc<tokio::sync::Mutex<()>>>,
 }
 
+/// An encoded snapshot of a performance's seat statuses.
 pub struct EncodedStatus {
+    /// The JSON document, with its entity tag and compressed copies.
     pub json: CachedBody,
     seq: u64,
     geometry_version: String,
@@ -80,6 +82,10 @@ impl Default for StatusCache {
 }
 
 impl StatusCache {
+    /// Returns the status document for the geometry `version`, and encodes it unless the cached one is fresh.
+    ///
+    /// # Errors
+    /// If the performance is unknown, or its seats cannot be read.
     pub async fn get(
         &self,
         app: &App,
@@ -103,6 +109,8 @@ impl StatusCache {
         Ok(status)
     }
 
+    /// Returns the cached document if it has the geometry `version`, includes the change `seq` and has not expired.
+    /// A large hall's document is also reused briefly if it is behind, or if `seq` is `None`.
     pub fn get_if_fresh(
         &self,
         id: PerformanceId,
@@ -118,6 +126,7 @@ impl StatusCache {
 }
 
 impl EncodedStatus {
+    /// Encodes the statuses as packed bits, or for a large hall as runs if those are shorter.
     pub fn new(now: Availability, geometry_version: String) -> Result<Self, Problem> {
         let packed = pack_statuses(&now.statuses);
         let is_large = now.statuses.len() >= LARGE_HALL_SEATS_MIN;

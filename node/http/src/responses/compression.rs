@@ -41,10 +41,14 @@ pub(crate) struct AcceptedEncodings {
     zstd: bool,
 }
 
+/// Selects one of the compressors that each thread reuses.
 #[derive(Clone, Copy)]
 pub enum Encoder {
+    /// Gzip at a fast level, for JSON.
     JsonGzip,
+    /// Gzip at a medium level, for pages.
     PageGzip,
+    /// Zstandard, for pages.
     PageZstd,
 }
 

@@ -46,6 +46,7 @@ impl CachedBody {
         Self { level: Compression::default(), ..self }
     }
 
+    /// Replaces the default content type, `application/json`.
     pub fn with_content_type(self, content_type: &'static str) -> Self {
         Self { content_type, ..self }
     }

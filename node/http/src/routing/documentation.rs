@@ -18,6 +18,7 @@ pub struct ApiHandler {
 }
 
 impl ApiHandler {
+    /// Pairs a handler with `describe`, which runs only when the OpenAPI document is needed.
     pub const fn new(call: &'static HandlerFn, describe: Describe) -> Self {
         Self { call: ErasedHandler(call), describe, id_suffix: "" }
     }

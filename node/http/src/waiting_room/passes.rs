@@ -60,6 +60,7 @@ pub fn room_state(status: &RoomStatus, now_ms: u64) -> &'static str {
     }
 }
 
+/// Builds the uncacheable JSON response with a visitor's position, or with the pass once the visitor is admitted.
 pub fn place_response(answer: QueueAnswer) -> Response {
     let body = QueuePlaceBody {
         token: answer.token,

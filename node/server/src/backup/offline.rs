@@ -71,6 +71,7 @@ impl<'r> OfflineCluster<'r> {
         ))
     }
 
+    /// Closes the replicas, and then their store.
     pub async fn close(self) -> Result<(), StoreError> {
         for replica in self.context.replicas() {
             replica.close().await;

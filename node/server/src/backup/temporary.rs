@@ -22,6 +22,7 @@ pub struct TemporaryDir(PathBuf);
 /// A restored data directory, whose personal data is encrypted with a key that is never stored.
 pub struct TemporaryRestore {
     pub(crate) store: StoreOptions,
+    /// The node and the groups that were restored.
     pub summary: RestoreSummary,
     pub(crate) decisions: DecisionReport,
     _directory: TemporaryDir,
@@ -36,6 +37,7 @@ impl TemporaryDir {
         Ok(Self(path.into()))
     }
 
+    /// Returns the directory's path, which exists until this value is dropped.
     pub fn path(&self) -> &Path {
         &self.0
     }

@@ -400,6 +400,7 @@ impl Node {
     }
 }
 
+/// Returns the machine's clock in Unix milliseconds, without any correction from peers.
 pub fn system_clock() -> Clock {
     Arc::new(|| {
         let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();

@@ -212,6 +212,10 @@ pub fn build_gateways(payments: &Payments) -> Result<Option<(Gateways, Arc<Guard
     Ok(Some((Gateways::from([(name.to_owned(), registered)]), guarded)))
 }
 
+/// Builds the Stripe client, without the guard that limits its concurrent calls.
+///
+/// # Errors
+/// If a secret cannot be read, or the client rejects the settings.
 pub fn build_stripe(payments: &Payments) -> Result<Stripe, OpenError> {
     // Configuration validation guarantees that both secrets are set, unless a full node makes the calls.
     let api_key = gateway_secret(payments.api_key.as_ref(), "")?;

@@ -11,6 +11,7 @@ use super::survivor::SurvivorReport;
 /// The effects of a recovery. Groups that it does not list keep their quorum.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct RecoveryPlan {
+    /// The nodes that the operator has declared lost.
     pub lost: BTreeSet<NodeId>,
     /// In the order of the groups, so the directory comes first.
     pub repairs: Vec<GroupRepair>,

@@ -74,6 +74,7 @@ pub(crate) fn shift_to_local_ms(at_ms: u64, utc_offset_s: i32) -> u64 {
     at_ms.saturating_add_signed(i64::from(utc_offset_s) * 1_000)
 }
 
+/// Renders a document as a PDF response that the browser shows inline and does not cache.
 pub async fn document_response(
     document: &Document,
     details: Option<&DocumentDetails>,

@@ -142,6 +142,7 @@ pub fn document_path(document: &Document) -> String {
     format!("/bookings/{}/documents/{}/document.pdf", document.order, document.number)
 }
 
+/// Converts a document to its JSON form, with each tax total split into its components.
 pub fn render_document(document: &Document, details: &DocumentDetails) -> BillingDocumentBody {
     let money = |amount| MoneyBody::new(amount, document.currency);
     let taxes = document.tax_totals().into_iter().map(|total| {

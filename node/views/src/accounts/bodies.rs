@@ -27,6 +27,7 @@ pub struct FollowBody {
 }
 
 impl FollowBody {
+    /// Describes a followed item, with its current name from the catalog.
     pub fn new(index: &CatalogIndex, follow: Follow) -> Self {
         let since = format_timestamp(follow.since_ms);
         let (kind, id, name) = match follow.what {
@@ -56,6 +57,7 @@ pub struct EventListBody {
 }
 
 impl EventListBody {
+    /// Describes a list. Its owner, `account`, is part of the path of a shared list.
     pub fn new(account: AccountId, list: EventList) -> Self {
         let events = list.events.iter().map(ToString::to_string).collect();
         Self { shared_path: shared_path(account, &list), name: list.name, events }
@@ -104,6 +106,7 @@ pub enum RoleName {
     Operator,
 }
 
+/// Converts an account to its JSON form, which includes personal data.
 pub fn account_body(account: &Account) -> AccountBody {
     AccountBody {
         id: account.id.to_string(),
@@ -169,6 +172,7 @@ pub struct SessionInfoBody {
 }
 
 impl SessionInfoBody {
+    /// Describes a session, and marks it as current if the caller's token `by` belongs to it.
     pub fn new(session: &Session, by: &Claims) -> Self {
         Self {
             id: session.id.to_string(),

@@ -51,6 +51,7 @@ pub struct RoomTickets {
 }
 
 impl AvailabilityBody {
+    /// Describes a performance's availability. The capacity and the free seats are 0 while the totals are unknown.
     pub fn new(availability: &PublicAvailability, currency: Currency) -> Self {
         let totals = availability.totals();
         Self {

@@ -25,6 +25,7 @@ pub struct RatingBody {
 }
 
 impl RatingBody {
+    /// Summarizes an event's reviews. The mean and the score are rounded to two decimals.
     pub fn for_event(index: &CatalogIndex, event: EventId) -> Self {
         let rating = index.rating(event);
         let hundredths = |mean: f64| (mean * 100.0).round() / 100.0;

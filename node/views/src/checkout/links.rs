@@ -12,6 +12,7 @@ pub fn selection_path(details: &PerformanceDetails) -> String {
     }
 }
 
+/// Returns the path of the page on which a venue sells gift cards.
 pub fn card_shop_path(venue: VenueId) -> String {
     format!("/venues/{venue}/gift-cards")
 }

@@ -71,6 +71,7 @@ pub struct MarketingConsentBody {
 }
 
 impl MarketingConsentBody {
+    /// Describes a choice. The order's time, `placed_at_ms`, is used if the choice has no time of its own.
     pub fn new(choice: MarketingChoice, placed_at_ms: u64) -> Self {
         Self {
             granted: choice.is_granted,

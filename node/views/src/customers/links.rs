@@ -2,6 +2,7 @@
 
 use marquee_services::customers::actions::EmailToken;
 
+/// Returns the path of the page on which a customer confirms a new e-mail address.
 pub fn confirmation_path(token: EmailToken) -> String {
     format!("/confirm-email/{token}")
 }

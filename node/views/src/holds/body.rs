@@ -90,6 +90,10 @@ struct HeldAreaBody<'a> {
 }
 
 impl SeatResolver {
+    /// Converts one concession key for each of a hold's `seats` to the ledger's indexes.
+    ///
+    /// # Errors
+    /// If the number of keys differs from `seats`, or a key is unknown.
     pub fn resolve_seat_concessions(&self, keys: &[String], seats: usize) -> Result<Vec<u8>, Problem> {
         if keys.len() != seats {
             // The cast is safe: a hold has at most 200 seats.
@@ -99,6 +103,7 @@ impl SeatResolver {
         keys.map(|(at, key)| self.resolve_concession(Some(key), || format!("/concessions/{at}"))).collect()
     }
 
+    /// Describes a hold that was just placed. The body includes `secret` as the hold's token.
     pub fn render_new_hold(&self, held: &PlacedHold, secret: Secret) -> HoldBody<'_> {
         let (seats, areas) = self.render_held_seats(&held.places, held.total.currency);
         let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
@@ -124,6 +129,7 @@ impl SeatResolver {
         }
     }
 
+    /// Describes a stored hold, with its token and its order, if it has one.
     pub fn render_hold(&self, id: HoldId, hold: Hold) -> HoldBody<'_> {
         let total = Money { amount: hold.total(), currency: self.performance.sale.currency };
         let Hold { places, expires_at_ms, pricing, exchange, .. } = hold;

@@ -94,7 +94,9 @@ pub struct AreaTicketsRequest {
 
 /// A performance with its seat map, for converting between seat ids and ledger indexes.
 pub struct SeatResolver {
+    /// The performance, whose terms define the concessions.
     pub performance: Arc<Performance>,
+    /// The version of the hall's seat map that the performance uses.
     pub map: Arc<HallMap>,
     selling: SalesService,
 }

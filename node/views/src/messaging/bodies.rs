@@ -72,6 +72,7 @@ pub struct NotificationBody {
 }
 
 impl NotificationBody {
+    /// Renders a notification from current data, in the language of `texts`.
     pub fn new(app: &App, texts: Texts, notification: &Notification) -> Self {
         let RenderedNotification { kind, title, lines, .. } =
             render_notification(app, texts, &notification.noted);
@@ -128,6 +129,7 @@ pub struct ScheduledMessageBody {
 }
 
 impl ScheduledMessageBody {
+    /// Describes a scheduled message, with the next time after `now_ms` at which it is sent.
     pub fn new(catalog: &CatalogIndex, message: &ScheduledMessage, now_ms: u64) -> Self {
         let ScheduledMessageSpec { text, reply_to, days, minute, readers, categories, performance, .. } =
             &message.timed;

@@ -74,6 +74,10 @@ impl From<&Preferences> for PreferencesBody {
 }
 
 impl PreferencesBody {
+    /// Converts the request to stored preferences, with `locale` as the language of the messages.
+    ///
+    /// # Errors
+    /// If a notification kind or a reminder time is unknown.
     pub fn to_preferences(&self, locale: Locale) -> Result<Preferences, Problem> {
         let mut preferences = Preferences { language: locale.tag().to_owned(), ..Preferences::default() };
         for (channel, words) in [(Channel::Sms, &self.sms), (Channel::Push, &self.push)] {
@@ -139,6 +143,7 @@ struct SmsOrPushBody {
 }
 
 impl PhoneBody {
+    /// Describes an account's phone, with the delivery status of the SMS and push messages in `written`.
     pub fn new(app: &App, PhoneProfile { phone, .. }: &PhoneProfile, written: &[PhoneMessage]) -> Self {
         let messages = written.iter().map(|message| SmsOrPushBody {
             at: format_timestamp(message.written_ms),

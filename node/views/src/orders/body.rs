@@ -185,6 +185,7 @@ pub struct BankTransferBody {
 }
 
 impl BankTransferBody {
+    /// Returns the payment instructions, or `None` if no bank transfer is due.
     pub fn for_order(selling: &SalesService, order: &Order) -> Option<Self> {
         let due = order.transfer_due()?;
         let bank = selling.bank_details(order.performance);
@@ -347,6 +348,10 @@ pub struct OrderRenderer<'a> {
 }
 
 impl<'a> OrderRenderer<'a> {
+    /// Prepares to render the orders of one performance, which may be unpublished.
+    ///
+    /// # Errors
+    /// If this node's catalog copy lacks the performance, or its seat map cannot be read.
     pub fn for_performance(app: &'a App, performance: PerformanceId) -> Result<Self, Problem> {
         // A performance that has orders is never removed from the catalog.
         let details = app

@@ -6,6 +6,7 @@ use marquee_ledger::money::{Item, PurchaseView};
 use marquee_ledger::pricing::{LineKind, OrderLine};
 use marquee_texts::Texts;
 
+/// Returns the order's donation as it was placed, before any refund.
 pub fn donation_line(order: &Order) -> Option<&OrderLine> {
     order.lines().iter().find(|line| line.kind == LineKind::Donation)
 }

@@ -96,6 +96,7 @@ impl HistoryEntryBody {
         Self { at: format_timestamp(at_ms), what, actor, ..Self::default() }
     }
 
+    /// Converts a recorded action to a history entry. Its amounts are in the order's currency.
     pub fn from_remark(order: &Order, at_ms: u64, remark: &AuditRemark) -> Self {
         let actor = ActorBody::from_stored(remark.actor.as_ref(), remark.by);
         let mut entry = Self::new(at_ms, action_name(remark.action), actor);

@@ -10,13 +10,17 @@ use marquee_texts::Texts;
 pub struct OrderSummary {
     /// Amounts that add up to the total. Empty if the total is only the sum of the tickets.
     pub rows: Vec<SummaryRow>,
+    /// The total, formatted with its currency.
     pub total: String,
     /// Amounts that the total includes: per-ticket fees by name, and tax by rate.
     pub included: Vec<SummaryRow>,
 }
 
+/// One labeled amount of an [`OrderSummary`].
 pub struct SummaryRow {
+    /// The label, in the reader's language.
     pub label: String,
+    /// The amount, formatted with its currency.
     pub amount: String,
 }
 

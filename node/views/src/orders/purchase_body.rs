@@ -167,6 +167,7 @@ impl PurchaseBody {
 }
 
 impl ChargebackBalanceBody {
+    /// Returns `None` unless a chargeback has left the order with a balance.
     pub fn for_account(account: Option<&OrderAccount>, currency: Currency) -> Option<Self> {
         account.filter(|account| account.has_chargeback_balance()).map(|account| Self {
             unpaid: MoneyBody::new(account.charged_back, currency),

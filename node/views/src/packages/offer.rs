@@ -17,9 +17,11 @@ use crate::pricing::price_text::order_fee_notice;
 
 /// A public package with its catalog data.
 pub struct ShopPackage {
+    /// The stored package with its current prices.
     pub offer: PackageOffer,
     /// The remaining performances, earliest first. Never empty.
     pub dates: Vec<PerformanceDetails>,
+    /// Whether none of the performances has numbered seats. Such a package is called a pass instead of a season ticket.
     pub is_pass: bool,
 }
 
@@ -32,10 +34,12 @@ impl ShopPackage {
         (!dates.is_empty()).then_some(Self { offer, dates, is_pass })
     }
 
+    /// Returns the name that the seller gave the package.
     pub fn name(&self) -> String {
         self.offer.package.definition.name.clone()
     }
 
+    /// Returns the path of the package's page in the shop.
     pub fn path(&self) -> String {
         format!("/packages/{}", self.offer.package.id)
     }
@@ -70,28 +74,36 @@ pub fn highest_order_fees<'d>(
     (!shown.is_empty()).then(|| shown.join("; "))
 }
 
+/// One of a subscriber's seats in a renewal.
 pub struct ReservedSeat {
+    /// The seat or area as the subscriber sees it.
     pub label: String,
     /// None is chosen if the seat could not be kept.
     pub types: Vec<TypeOption>,
 }
 
+/// A ticket type with which a subscriber can renew a seat.
 pub struct TypeOption {
+    /// The ticket type's key, which the form submits.
     pub key: String,
     /// The ticket type with its price for the season.
     pub label: String,
     /// That price in minor units.
     pub(crate) amount: i64,
+    /// Whether the form preselects this type.
     pub is_chosen: bool,
 }
 
 /// A renewal with its package.
 pub struct RenewalOffer {
+    /// The package of the next season.
     pub package: ShopPackage,
+    /// The subscriber's reserved seats and their status.
     pub renewal: Renewal,
 }
 
 impl RenewalOffer {
+    /// Returns whether the renewal is undecided, and its package still accepts renewals.
     pub fn is_open(&self, app: &App) -> bool {
         self.renewal.status == RenewalStatus::Open
             && self.package.offer.package.accepts_renewals(app.now_ms())
@@ -107,6 +119,10 @@ impl RenewalOffer {
         )
     }
 
+    /// Lists the renewal's seats, each with the ticket types of its price category.
+    ///
+    /// # Errors
+    /// If the seat map cannot be read.
     pub fn seats(&self, app: &App, texts: Texts) -> Result<Vec<ReservedSeat>, Problem> {
         let offer = &self.package.offer;
         let hall = app.selling.seat_map(&self.package.dates[0].performance)?;

@@ -378,6 +378,7 @@ impl SearchHitBody {
 }
 
 impl MatchingPerformance {
+    /// Describes a performance, with the availability that this node currently knows.
     pub fn new(app: &App, catalog: &CatalogIndex, shown: &Performance) -> Self {
         let availability = app.replica.context().spread.public_availability(shown, app.now_ms());
         let starts_at_ms = shown.schedule.starts_at_ms;
@@ -475,6 +476,7 @@ impl From<Facets> for FacetsBody {
 }
 
 impl SuggestionListBody {
+    /// Adds the path of its page in `shop` to each suggestion, and keeps their order.
     pub fn new(catalog: &CatalogIndex, shop: &Shop, found: Vec<Suggestion>) -> Self {
         Self {
             items: found

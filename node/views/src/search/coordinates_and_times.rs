@@ -8,6 +8,10 @@ use marquee_services::problem::Problem;
 use marquee_services::reports::params::{invalid_param, non_empty_param};
 use marquee_state::catalog::query::TimeBound;
 
+/// Parses a date, or a timestamp with an offset. An absent or empty parameter is `None`.
+///
+/// # Errors
+/// `invalid-query`, naming `parameter`, if the text is malformed or ambiguous.
 pub fn parse_time_param(parameter: &str, text: &Option<String>) -> Result<Option<TimeBound>, Problem> {
     let Some(text) = non_empty_param(text) else { return Ok(None) };
     let wrong = || {

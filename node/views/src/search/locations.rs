@@ -27,6 +27,7 @@ pub struct LocationParams {
 
 /// The location that a request names.
 pub enum RequestedLocation<'a> {
+    /// The coordinates of the `near` parameter.
     Point(Point),
     /// The area around a postal code or a city.
     Around(ResolvedPlace),
@@ -35,14 +36,17 @@ pub enum RequestedLocation<'a> {
 }
 
 impl LocationParams {
+    /// Returns the postal code from `zip`, or else from `zipcode`. An empty parameter counts as absent.
     pub fn zip(&self) -> Option<&str> {
         non_empty_param(&self.zip).or(non_empty_param(&self.zipcode))
     }
 
+    /// Returns the `city` parameter, unless it is empty.
     pub fn city(&self) -> Option<&str> {
         non_empty_param(&self.city)
     }
 
+    /// Returns the `place` parameter, unless it is empty.
     pub fn place(&self) -> Option<&str> {
         non_empty_param(&self.place)
     }
@@ -83,6 +87,7 @@ pub fn location_parser(texts: Texts) -> PlaceResolver {
     PlaceResolver { country: texts.country().and_then(Country::new), near: None }
 }
 
+/// Returns the `unknown-zip` problem. For a zip code, its `near` member lists known codes to try instead.
 pub fn unknown_location_problem(unknown: &UnknownPlace) -> Problem {
     let near: Vec<String> = match unknown {
         UnknownPlace::Zip(zip) => zip.near.iter().map(ToString::to_string).collect(),

@@ -126,6 +126,7 @@ impl From<InferredLocation> for CallerLocation {
 /// A parsed and validated search request.
 #[derive(Debug)]
 pub struct SearchRequest {
+    /// The text and filters for the search index.
     pub query: Query,
     /// The location that `place` or `zip` resolved to.
     pub(crate) place: Option<ExtractedPlace>,

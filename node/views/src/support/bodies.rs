@@ -76,6 +76,7 @@ pub struct MessageBody {
 }
 
 impl ConversationBody {
+    /// Describes a conversation without its messages. Only agents (`is_for_helpers`) get its requester and assignee.
     pub fn new(known: &Conversation, is_for_helpers: bool) -> Self {
         let requester = is_for_helpers.then(|| RequesterBody {
             account_id: known.requester.account.map(|account| account.to_string()),
@@ -136,6 +137,7 @@ impl ConversationBody {
 pub struct ExportedConversation(ConversationBody);
 
 impl ExportedConversation {
+    /// Describes a conversation with its messages, as its requester sees them.
     pub fn new(conversation: Conversation, lines: Vec<SupportMessage>) -> Self {
         Self(ConversationBody::with_messages(&ConversationThread { conversation, lines }, false))
     }

@@ -43,6 +43,7 @@ async fn pass_images(app: &App, brand: &Branding) -> Option<Vec<(&'static str, V
     Some(images)
 }
 
+/// Signs a wallet pass with the seller's logo, and returns it as a `.pkpass` download that is not cached.
 pub async fn pkpass_response(
     app: &App,
     apple: &AppleWalletClient,
@@ -73,6 +74,7 @@ pub async fn pkpass_response(
     Ok((headers, bytes.map_err(|error| Problem::internal(&error))?).into_response())
 }
 
+/// Returns the problem for a wallet provider that the operator has not configured.
 pub fn wallet_not_offered() -> Problem {
     Problem::new(kinds::WALLET_NOT_OFFERED)
 }

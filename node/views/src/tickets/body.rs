@@ -57,6 +57,10 @@ pub fn render_received_tickets(
         .collect()
 }
 
+/// Describes the order's ticket at `index` with its performance. `credentials` decide whether its code is included.
+///
+/// # Errors
+/// If the ticket or its performance is unknown, or reading the state fails.
 pub fn render_ticket(
     app: &App,
     order: &Order,

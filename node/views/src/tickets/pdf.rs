@@ -110,10 +110,12 @@ pub async fn orders_pdf_response(
     Ok(pdf_response(&Branding::for_performance(&app.selling, order.performance), bytes))
 }
 
+/// Returns a PDF of tickets as a response whose file name has the seller's brand.
 pub fn pdf_response(brand: &Branding, bytes: Vec<u8>) -> Response {
     named_pdf_response(&brand.file_name("tickets.pdf"), bytes)
 }
 
+/// Returns a PDF that the browser shows inline and does not cache. `name` is not escaped, so it must have no quotes.
 pub fn named_pdf_response(name: &str, bytes: Vec<u8>) -> Response {
     let disposition = format!("inline; filename=\"{name}\"");
     let headers = [
@@ -209,6 +211,7 @@ pub async fn run_render_job(
     bytes.map_err(|error| Problem::internal(&error))
 }
 
+/// Collects the texts and codes to print for the tickets that `asker` may use, or for the one at index `only`.
 pub fn build_ticket_sheet(
     app: &App,
     order: &Order,

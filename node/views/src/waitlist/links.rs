@@ -37,6 +37,7 @@ pub fn decode_confirmation_token(text: &str) -> Option<ConfirmationToken> {
     Some(ConfirmationToken { shard, message: MessageId(message), secret })
 }
 
+/// Encodes the token of an [`entry_path`], which grants access to the waitlist entry.
 pub fn encode_token(token: EntryToken) -> String {
     encode_pair(token.key.0, token.secret)
 }

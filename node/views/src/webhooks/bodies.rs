@@ -55,6 +55,7 @@ impl From<AttributedEndpoint> for EndpointBody {
 }
 
 impl EndpointBody {
+    /// Describes an endpoint including its signing secret, which the other conversions omit.
     pub fn with_secret((endpoint, created_by): AttributedEndpoint) -> Self {
         let secret = Some(format_secret(&endpoint.secret.0));
         Self { secret, created_by, ..endpoint.into() }

@@ -33,20 +33,30 @@ const PERFORMANCES_MAX: usize = 100_000;
 /// The validated contents of an import.
 #[derive(Debug, Default)]
 pub struct CheckedImport {
+    /// The venues that the file defines or refers to.
     pub venues: Vec<CheckedVenue>,
+    /// The halls that the file defines or refers to.
     pub halls: Vec<CheckedHall>,
+    /// The events that the file defines or refers to.
     pub events: Vec<CheckedEvent>,
+    /// The images to download for the events and venues.
     pub images: ImageUrls,
+    /// One entry for each start time, with recurrences expanded.
     pub performances: Vec<CheckedPerformance>,
+    /// Remarks that do not prevent the import, such as entries that were skipped.
     pub notes: Vec<Diagnostic>,
     /// Existing performances that were matched to a new date by proximity, not by an identifier.
     pub inferred_moves: BTreeSet<PerformanceId>,
 }
 
+/// A validated venue of an import.
 #[derive(Debug)]
 pub struct CheckedVenue {
+    /// The owner's key, which matches the venue with a stored one.
     pub key: String,
+    /// The details of a new venue. A stored one gets only the [stated fields](Self::patch).
     pub facts: VenueDetails,
+    /// The time zone in which the file's local times are interpreted.
     pub zone: TimeZone,
     /// Id of the venue if it already exists in the catalog. It takes precedence over `key`.
     pub known: Option<VenueId>,
@@ -54,20 +64,29 @@ pub struct CheckedVenue {
     pub(super) stated: Option<BTreeSet<String>>,
 }
 
+/// A validated hall of an import.
 #[derive(Debug)]
 pub struct CheckedHall {
     /// Index into the venues.
     pub venue: usize,
+    /// The owner's key, which matches the hall with a stored one.
     pub key: String,
+    /// The name that buyers see.
     pub name: String,
+    /// The seat map, whose price categories the performances' prices refer to.
     pub map: Arc<SeatMap>,
+    /// Id of the hall if it already exists in the catalog. It takes precedence over `key`.
     pub known: Option<HallId>,
 }
 
+/// A validated event of an import.
 #[derive(Debug)]
 pub struct CheckedEvent {
+    /// The owner's key, which matches the event with a stored one.
     pub key: String,
+    /// The details of a new event. A stored one gets only the [stated fields](Self::patch).
     pub facts: EventDetails,
+    /// Id of the event if it already exists in the catalog. It takes precedence over `key`.
     pub known: Option<EventId>,
     /// Whether `facts` came from the file rather than from the catalog.
     pub(super) is_from_file: bool,
@@ -75,18 +94,26 @@ pub struct CheckedEvent {
     pub(super) stated: Option<BTreeSet<String>>,
 }
 
+/// A validated performance of an import.
 #[derive(Debug)]
 pub struct CheckedPerformance {
+    /// The owner's key. It defaults to a combination of event, hall and start.
     pub key: String,
     /// Index into the events.
     pub event: usize,
     /// Index into the halls.
     pub hall: usize,
+    /// The terms that the file states. All others are kept or inherited.
     pub terms: Arc<TermsPatch>,
+    /// The start, which is fixed or relative to the day of the import.
     pub start: StartTime,
+    /// Minutes before the start at which the doors open.
     pub doors_minutes: Option<u32>,
+    /// Days before the start at which the sale begins.
     pub on_sale_days: Option<u32>,
+    /// The start of the sale, in Unix milliseconds. It overrides `on_sale_days`.
     pub on_sale_from_ms: Option<u64>,
+    /// Id of the performance if it already exists in the catalog. It takes precedence over `key`.
     pub known: Option<PerformanceId>,
 }
 

@@ -29,6 +29,7 @@ use crate::forms::warnings::{WarningContext, terms_warnings};
 /// The terms that a file states for one performance.
 #[derive(Debug, Clone, Default)]
 pub struct TermsPatch {
+    /// The stated prices and rules. An unset value is kept or inherited.
     pub terms: PartialTerms,
     pub(crate) price_scope: PriceScope,
     pub(crate) price_list: Option<ListChoice>,
@@ -53,8 +54,11 @@ pub(crate) enum PriceScope {
 
 /// The performance that a patch applies to.
 pub struct PatchTarget<'c> {
+    /// The catalog, which has the price lists and the terms to inherit.
     pub catalog: &'c CatalogIndex,
+    /// The cluster's defaults, which are the lowest layer of terms.
     pub selling: &'c SalesDefaults,
+    /// `None` if the import creates the performance.
     pub stored: Option<&'c Performance>,
     /// Describes the stored performance, or else the new one.
     pub request: TermsRequest,
@@ -62,6 +66,7 @@ pub struct PatchTarget<'c> {
 
 /// A performance after a patch.
 pub struct PatchedPerformance {
+    /// The offer for the command that creates or updates the performance.
     pub offer: PerformanceOffer,
     /// Its complete terms.
     pub terms: PartialTerms,

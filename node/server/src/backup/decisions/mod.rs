@@ -49,9 +49,13 @@ pub struct DecisionList {
 
 /// Backup files, with functions that read an archive's decisions and open its log.
 pub struct WithDecisions<'s> {
+    /// The backup from which the groups are loaded.
     pub source: &'s dyn RestoreSource,
+    /// Reads the decisions that followed the restored positions.
     pub read: &'s dyn Fn(&RestoredPositions) -> Result<DecisionList, ArchiveError>,
+    /// Opens the archive, whose log has the changes that the restore discards.
     pub open_archive: &'s dyn Fn() -> Result<ArchiveStore, ArchiveError>,
+    /// Runs the archive's asynchronous requests.
     pub runtime: &'s Arc<Runtime>,
 }
 

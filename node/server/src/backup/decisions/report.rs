@@ -21,6 +21,7 @@ const AUDIT_MARGIN_MS: u64 = 5_000;
 /// The decisions that a restore found, oldest first.
 #[derive(Serialize)]
 pub struct DecisionReport {
+    /// The erasures and revocations, each with its effect on the restored state.
     pub decisions: Vec<ListedDecision>,
     /// The organizations that keep members, although the accounts of all their owners were erased.
     pub ownerless_organizations: Vec<OrganizationId>,

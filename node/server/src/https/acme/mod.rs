@@ -42,15 +42,19 @@ const CONCURRENT_ORDERS_MAX: usize = 8;
 /// One of a node's certificates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Slot {
+    /// For the node's names other than the shop's hosts.
     Own,
+    /// For the shop's hosts, which several nodes serve.
     Shared,
     /// For this host name of a storefront.
     Seller(String),
 }
 
 impl Slot {
+    /// The slots that belong to no seller.
     pub const PLATFORM: [Self; 2] = [Self::Own, Self::Shared];
 
+    /// Returns the path of the PEM file that stores the slot's certificate.
     pub fn file(&self, data_dir: &Path, settings: &Acme) -> PathBuf {
         let own_file = tls::acme_certificate_file(data_dir, settings);
         match self {

@@ -34,6 +34,7 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 const SURVEY_INTERVAL: Duration = Duration::from_secs(15);
 /// Buyers give up if their charges wait this long for the gateway.
 const GATEWAY_BACKLOG_MS_MAX: u64 = 30_000;
+/// If continuous backup is further behind than this, the status and `marquee doctor` report a problem.
 pub const ARCHIVE_LAG_MAX: Duration = Duration::from_secs(30);
 /// The time after the start within which gossip brings the backups that were taken on other nodes.
 const PEER_BACKUPS_DELAY: Duration = Duration::from_secs(10);
