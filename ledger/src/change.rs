@@ -124,7 +124,8 @@ pub enum OrderNotice {
     #[stored(since = 6)]
     Declined,
     /// The order awaits a bank transfer. It is sent again as a reminder, after a rescheduling, and after every
-    /// [recorded payment](crate::payments::bank_transfer::PaymentEvent). The buyer gets it only while a transfer is awaited.
+    /// [recorded payment](crate::payments::bank_transfer::PaymentEvent). The buyer gets it only while a transfer is
+    /// awaited.
     #[stored(since = 12)]
     PaymentDue,
     /// The order no longer awaits a bank transfer, and its seats were released.
@@ -341,7 +342,8 @@ pub enum OutboxTask {
         /// The kind of notification.
         notice: OrderNotice,
         /// Log index of the entry that caused the notification. It distinguishes two notifications of the
-        /// same kind. In this and the other tasks, the venue's [rollback](crate::recovery::rollback) epoch is added to it.
+        /// same kind. In this and the other tasks, the venue's [rollback](crate::recovery::rollback) epoch is added to
+        /// it.
         index: u64,
     },
     /// Notifies all holders of valid tickets that a performance was rescheduled. Completed by

@@ -339,8 +339,8 @@ pub enum Command {
         #[serde(default)]
         account: Option<AccountId>,
         /// Selects one person, or states which invoices may be erased. From feature level 10 on, an order with an
-        /// [obstacle](crate::privacy::erasure::ErasureObstacle) is deferred and not counted, unless this and `account` are
-        /// both `None`.
+        /// [obstacle](crate::privacy::erasure::ErasureObstacle) is deferred and not counted, unless this and `account`
+        /// are both `None`.
         #[stored(since = 10)]
         #[serde(default)]
         erasure: Option<Erasure>,
@@ -404,8 +404,8 @@ pub enum Command {
     #[stored(since = 1)]
     Restore(Box<OrderImport>),
     /// Adds the next batch of a performance's existing orders to its sales totals
-    /// ([`SalesTotals`](crate::reports::sales_totals::SalesTotals)), creating the totals if necessary. Repeated until none
-    /// remain. Counting restarts if `clock` differs from the stored one. Requires feature level 5.
+    /// ([`SalesTotals`](crate::reports::sales_totals::SalesTotals)), creating the totals if necessary. Repeated until
+    /// none remain. Counting restarts if `clock` differs from the stored one. Requires feature level 5.
     ///
     /// Also continues an [unfinished count](crate::pricing::stock::Stock::is_counting) of the stock.
     #[stored(since = 5, fields = 3)]
@@ -569,8 +569,8 @@ pub enum Command {
         #[serde(default)]
         team_version: u64,
     },
-    /// Records a [rollback](crate::recovery::rollback) of a venue whose sales only a diverged replica has. Repeating the command
-    /// changes nothing, even after sales have reopened.
+    /// Records a [rollback](crate::recovery::rollback) of a venue whose sales only a diverged replica has. Repeating
+    /// the command changes nothing, even after sales have reopened.
     #[stored(since = 14, fields = 2, prefixed)]
     PauseSales {
         /// The venue's number.
@@ -603,8 +603,8 @@ pub enum Command {
     /// Places an online order.
     #[stored(since = 20, prefixed)]
     Order(Box<NewOrder>),
-    /// Makes holds a [basket](crate::checkout::basket), which counts as one open hold. They move to the latest of their expiry
-    /// times, within [`MAX_HOLD_MS`](crate::checkout::basket::MAX_HOLD_MS). No hold loses time.
+    /// Makes holds a [basket](crate::checkout::basket), which counts as one open hold. They move to the latest of their
+    /// expiry times, within [`MAX_HOLD_MS`](crate::checkout::basket::MAX_HOLD_MS). No hold loses time.
     #[stored(since = 20, fields = 2, prefixed)]
     JoinHolds {
         /// All holds of the basket, with their secrets.
@@ -692,7 +692,8 @@ pub enum Command {
         /// The limits. Those of tiers and add-ons that the terms lack are ignored.
         limits: QuantityLimits,
     },
-    /// Sets a performance's own [capacity and withheld tickets](crate::catalog::capacity). Freed tickets go to its waitlist first.
+    /// Sets a performance's own [capacity and withheld tickets](crate::catalog::capacity). Freed tickets go to its
+    /// waitlist first.
     #[stored(since = 22, prefixed)]
     SetCapacity(Box<CapacityChange>),
     /// Cancels tickets with a chosen refund, or refunds chosen tickets.
@@ -792,8 +793,8 @@ pub enum Command {
     /// Replaces a customer's contact details, and counts the changed records.
     #[stored(since = 21, prefixed)]
     CorrectContact(Box<ContactCorrection>),
-    /// Like [`WithContact`](Self::WithContact), for a customer that the clerk picked. They provide an empty name and e-mail
-    /// address.
+    /// Like [`WithContact`](Self::WithContact), for a customer that the clerk picked. They provide an empty name and
+    /// e-mail address.
     #[stored(since = 22, fields = 3, prefixed)]
     WithCustomer {
         /// The command that reserves or sells.

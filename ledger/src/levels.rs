@@ -38,11 +38,12 @@ pub const ORDER_LINES: Level = Level(12);
 
 /// From this feature level on, credentials record their creators.
 pub const EXTENSIONS: Level = Level(13);
-/// From this feature level on, limits count [people](crate::holds::person), waiting parties can ask for a wheelchair space,
-/// and an erasure covers a whole purchase and retains single fields.
+/// From this feature level on, limits count [people](crate::holds::person), waiting parties can ask for a wheelchair
+/// space, and an erasure covers a whole purchase and retains single fields.
 pub const PEOPLE: Level = Level(13);
 
-/// From this feature level on, every [rollback](crate::recovery::rollback) pauses online sales, and venues can reopen one by one.
+/// From this feature level on, every [rollback](crate::recovery::rollback) pauses online sales, and venues can reopen
+/// one by one.
 pub const ROLLBACK_PAUSES: Level = Level(14);
 
 /// After a rollback, a branch does not sell from an earlier allotment that it had not yet accepted.
@@ -118,7 +119,7 @@ pub const CAMPAIGNS: Level = Level(18);
 /// From this feature level on, an import counts its e-mail addresses, and does not restore an erased buyer.
 pub(crate) const IMPORT_GUARDS: Level = Level(20);
 
-/// From this feature level on, an order can have an extension record, and a reservation can have a payment link.
+/// From this feature level on, an order can have a supplement, and a reservation can have a payment link.
 pub const ORDER_SUPPLEMENTS: Level = Level(20);
 
 /// From this feature level on, several holds can be ordered with one payment.
@@ -128,8 +129,8 @@ pub const BASKETS: Level = Level(20);
 /// venues count toward its limit.
 pub const BOUNDED_CLEANUP: Level = Level(19);
 
-/// From this feature level on, the returns and scans of a yielded venue are [merged](crate::operations::migration::MergeStep), and a
-/// lost event gets a placeholder.
+/// From this feature level on, the returns and scans of a yielded venue are
+/// [merged](crate::operations::migration::MergeStep), and a lost event gets a placeholder.
 pub const TAKEOVER_MERGE: Level = Level(20);
 
 /// From this feature level on, the cash of an adopted purchase is not counted again when a till closes.
@@ -219,10 +220,12 @@ pub const PACKAGE_INVOICES: Level = Level(22);
 /// count a fee or donation that outlives its order's tickets with the tickets that remain.
 pub const DONATIONS: Level = Level(22);
 
-/// From this feature level on, a performance can have its own [capacity and withheld tickets](crate::catalog::capacity).
+/// From this feature level on, a performance can have its own
+/// [capacity and withheld tickets](crate::catalog::capacity).
 pub const OWN_CAPACITY: Level = Level(22);
 
-/// From this feature level on, tickets can have [attendees](crate::tickets::attendees), and an event can forbid transfers.
+/// From this feature level on, tickets can have [attendees](crate::tickets::attendees), and an event can forbid
+/// transfers.
 pub const NAMED_TICKETS: Level = Level(22);
 
 /// From this feature level on, a new free order can be canceled until its performance starts.

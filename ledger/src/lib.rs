@@ -20,31 +20,34 @@
 //! Side effects, such as charging a card or issuing a refund, are written to the outbox in the same commit.
 //! Their results come back as further commands.
 //!
-//! A venue can migrate to another Raft group's ledger while sales continue: see [`migration`](operations::migration). Tills, door
-//! scanning and seats allotted to resellers are in [`box_office`]. [`rollback`](recovery::rollback) keeps identifiers unique after a restore.
-//! A [`waiting_room`] restricts holds to the visitors that it has admitted. A [`waitlist`] gets freed seats first.
+//! A venue can [migrate](operations::migration) to another Raft group's ledger while sales continue. Tills and seats
+//! allotted to resellers are in [`box_office`], and scanning is in [`door`]. A [rollback](recovery::rollback) keeps
+//! identifiers unique after a restore. A [`waiting_room`] restricts holds to the visitors that it has admitted. A
+//! [`waitlist`] gets freed seats first.
 //!
 //! # Usage
 //!
 //! Open a [`Ledger`] over the tables and apply log entries in order. For each entry, call
 //! [`begin`](Ledger::begin), then [`apply`](LedgerEntry::apply) for each command, then
 //! [`finish`](LedgerEntry::finish), all in one write transaction that the caller owns. `finish` reports the
-//! [`Change`]s that live views and background workers consume. A [`read::Reader`](store::read::Reader) runs queries against a
+//! [`Change`]s that live views and background workers consume. A [`Reader`](store::read::Reader) runs queries against a
 //! snapshot.
 //!
 //! # Reading order
 //!
-//! 1. Basic types: [`ids`], [`currency`](money::currency), [`layout`](catalog::layout), [`terms`](catalog::terms), [`pricing`].
-//! 2. The public interface: [`command`], [`refusal`], [`hold`](holds::hold), [`order`](orders::order), [`change`], [`limits`],
-//!    [`sales_totals`](reports::sales_totals), [`gateway_calls`](payments::gateway_calls).
-//!    After the sale: [`eligibility`](orders::eligibility), [`quote`](money::quote), [`debts`](payments::debts), [`history`](orders::history), [`documents`](accounting::documents), [`exchanges`], [`purchase`](orders::purchase), [`accounting`].
-//! 3. Storage: `tables`, the [`record`](store::record) encoding, the [`codec`](store::codec) of commands and the [`command_log`](store::command_log).
-//! 4. Seat selection: `compiled_layout`, `inventory` (a performance's seats in memory) and `best_available`.
-//! 5. The business rules in `apply`, and the [`audit`], which verifies their results independently.
+//! Each feature has one folder with its types, its reads, and a module `rules` that applies its commands.
+//!
+//! 1. Shared types: [`ids`], [`command`], [`refusal`], [`change`] and [`limits`].
+//! 2. A sale: [`catalog`], [`pricing`], [`holds`], [`checkout`], [`orders`] and [`payments`].
+//! 3. Its money: [`money`] plans and commits every change, and [`accounting`] stores the journal and the documents.
+//! 4. After the sale: [`refunds`], [`exchanges`] and [`transfers`].
+//! 5. The machinery: `apply` dispatches commands, [`store`] has the tables and encodings, and `legacy` replays the
+//!    logs of lower feature levels. The [`audit`] verifies the results independently.
 //!
 //! # Invariants
 //!
-//! The [`audit`] checks these on any copy of the tables, except the fourth, which the [`command_log`](store::command_log) enforces:
+//! The [`audit`] checks these on any copy of the tables, except the fourth, which the
+//! [`command_log`](store::command_log) enforces:
 //!
 //! 1. A seat of a performance has at most one owner, and at most one ledger sells a given venue.
 //! 2. free + held + booked + killed = capacity, for each performance and each area. An area's withheld
@@ -52,7 +55,7 @@
 //! 3. Every order's postings sum to zero. The captured amount minus refunds is fully accounted for by its
 //!    valid tickets, retained fees and pending refunds.
 //! 4. The same idempotency key always gets the same response.
-//! 5. The journal's hash chain is unbroken.
+//! 5. The command log's hash chain is unbroken.
 
 pub mod accounting;
 mod apply;

@@ -373,7 +373,8 @@ pub enum Refusal {
     #[error(transparent)]
     #[stored(since = 22, prefixed)]
     Naming(NamingRefusal),
-    /// The orders that [`CheckOrders`](crate::operations::migration::MergeStep::CheckOrders) found unadoptable, usually because their seats are taken.
+    /// The orders that [`CheckOrders`](crate::operations::migration::MergeStep::CheckOrders) found unadoptable, usually
+    /// because their seats are taken.
     #[error("some orders of the purchase cannot be adopted")]
     #[stored(since = 21, prefixed)]
     OrdersClash(Vec<OrderId>),

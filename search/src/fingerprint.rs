@@ -16,7 +16,7 @@ impl Document {
         self.fingerprint_with(&DocumentSupplement::default())
     }
 
-    /// Like [`fingerprint`](Self::fingerprint), for a document that is indexed with an extension.
+    /// Like [`fingerprint`](Self::fingerprint), for a document that is indexed with a supplement.
     #[must_use]
     pub fn fingerprint_with(&self, supplement: &DocumentSupplement) -> u64 {
         let mut hasher = DefaultHasher::new();

@@ -27,7 +27,7 @@
 //! | `fields = N` | every struct and enum variant, except unit and newtype ones | The number of original fields. They are always written. This number never changes. |
 //! | `since = N` | every field after the original ones | The feature level that a value needs unless the field has its default. The field also needs `#[serde(default)]`, `Default` and `PartialEq`. |
 //! | `level = function` | any field | A `fn(&Field) -> Level` for a field in which only some values need a higher feature level. |
-//! | `prefixed` | some variants of commands, outcomes and refusals | Feature levels 13 to 22 introduced the variant behind a prefix byte; see `marquee_ledger::codec`. New variants have none. |
+//! | `prefixed` | some variants of commands, outcomes and refusals | Feature levels 13 to 22 introduced the variant behind a prefix byte; see `marquee_ledger::store::codec`. New variants have none. |
 //!
 //! A missing `since` is a compile error, and so is a field whose type is not `Stored`. The derive supports the serde
 //! attributes `default`, `rename`, `alias`, `transparent`, `try_from`, `into` and `deserialize_with`, and rejects all others.

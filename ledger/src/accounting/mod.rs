@@ -1,8 +1,8 @@
 //! Each venue's append-only accounting journal, and its closed periods. Requires feature level 12.
 //!
 //! From feature level 15 on, commands append [transactions](crate::money::Transaction). Below it, the change in
-//! [`Order::position`](crate::Order::position) becomes one [`JournalEntry`] whenever an order is saved. A [`JournalRow`]
-//! is either, and reports only sum its lines.
+//! [`Order::position`](crate::Order::position) becomes one [`JournalEntry`] whenever an order is saved. A
+//! [`JournalRow`] is either, and reports only sum its lines.
 //!
 //! Entries are numbered consecutively from 1. After a [rollback](crate::recovery::rollback), the numbers continue from
 //! [`sequence_start`], so no number names two entries. Entries hold no personal data, and nothing changes or deletes them.

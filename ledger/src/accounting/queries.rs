@@ -66,7 +66,8 @@ impl Reader<'_> {
         Ok(latest_cut(keys.into_iter().map(|key| (key as u64, (key >> 64) as u64)).collect(), last_entry))
     }
 
-    /// Like [`scan_journal_rows`](Self::scan_journal_rows), for the rows that [convert](JournalRow::into_entry) to entries.
+    /// Like [`scan_journal_rows`](Self::scan_journal_rows), for the rows that [convert](JournalRow::into_entry) to
+    /// entries.
     pub fn scan_journal(
         &self,
         venue: u32,

@@ -1,4 +1,5 @@
-//! The business rules: applying commands to seats, orders and money.
+//! The entry point for commands: opens the ledger, and passes each command to its feature's rules in `FEATURE/rules`.
+//! `state_updates` has the updates that several features share.
 //!
 //! A [`Ledger`] is opened once. Each log entry is applied through a [`LedgerEntry`]:
 //! [`begin`](Ledger::begin), one [`apply`](LedgerEntry::apply) per command, then
@@ -7,26 +8,6 @@
 //! Every command handler validates first and writes afterwards. The comment "All checks passed" marks the
 //! boundary. A rejected command therefore leaves no partial changes and needs no rollback. The one earlier write
 //! is `count_by_mailbox`, which upgrades a performance's ticket counts and is valid whatever the command's result.
-//!
-//! | module | responsibility |
-//! |---|---|
-//! | `performances` | layouts, performances, terms, kills, stock, sellers and waiting rooms |
-//! | `holds` | choosing, pricing and holding seats; promo codes, ticket limits and waitlists |
-//! | `checkout` | orders, baskets and comps, and booking the sale |
-//! | `payments` | gateway results, bank transfers, disputes and debts |
-//! | `after_sales` | refunds, exchanges, ticket transfers, corrections and an order's history |
-//! | `gift_cards` | gift cards, credit and passes |
-//! | `packages` | season tickets and renewals |
-//! | `office` | tills, doors and allotments |
-//! | `books` | the accounting journal, documents and sales totals |
-//! | `privacy` | erasing personal data and withdrawing consent |
-//! | `imports` | orders from another system or history; removing sandbox sales |
-//! | `recovery` | orders and money that a restore or a diverged replica lost |
-//! | `migration` | moving venues between groups |
-//! | `legacy` | the frozen money rules of lower feature levels |
-//! | `customers` | the record of each customer, and its links |
-//! | `commit` | writing the money of a purchase |
-//! | `state_updates` | state updates shared by several commands |
 //!
 //! **Invariant**: the in-memory state matches the tables after `finish`. If any call returns [`FatalError`],
 //! memory may be ahead of the tables. The caller must then abort the transaction and reopen the ledger before

@@ -3,7 +3,7 @@
 //! The audit reads every table except the gateway call log and the limits. It recomputes the derived data and
 //! compares it with the stored values:
 //!
-//! - `hash_chain`: the journal's hash chain, from its rows.
+//! - `hash_chain`: the command log's hash chain, from its rows.
 //! - `seat_ownership`: seat owners and seat counts, from holds, orders and kills.
 //! - `sales_totals`: the sales totals of each performance, from its orders.
 //! - `money`: each order's balances, from its tickets and refunds.
@@ -11,7 +11,7 @@
 //! - `stock`: the counters of tiers and add-ons, from the claims of holds and orders.
 //! - `purchases`: the links, credit and disputes between the orders of a purchase.
 //! - `accounting`: the accounting journal, from the orders' lines and payments.
-//! - `cards`: the balances of gift cards and passes, from their histories and the journal.
+//! - `gift_cards`: the balances of gift cards and passes, from their histories and the journal.
 //! - `migrations`: the rows that may exist for migrating or migrated venues.
 //! - `offices`: till receipts, attendance counts and allotments.
 //! - `imported_orders`: the indexes of references and old barcodes.

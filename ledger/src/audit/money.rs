@@ -9,7 +9,7 @@ use crate::orders::order::{
 };
 use crate::store::rows::OfficeRows;
 
-/// Describes each inconsistency in an order's balances and statuses. `rows` is the office table.
+/// Describes each inconsistency in an order's balances and statuses. `rows` is the record table.
 pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> Vec<String> {
     let stored = match rows.map(|rows| read_purchase(rows, order)).transpose().map(Option::flatten) {
         Ok(purchase) => purchase,

@@ -52,7 +52,7 @@ impl CodeAudit {
                 continue;
             }
             let expected = self.0.remove(&(scope & !0xff, item)).unwrap_or_default();
-            // The audit of the office table reports corrupt rows.
+            // The audit of the record table reports corrupt rows.
             let Ok(stored) = record::decode::<CodeUsage>(bytes.value()) else { continue };
             findings.check(stored == expected, || {
                 format!("promo code {item:x} of venue {venue} counts {stored:?}, but its holds and orders have {expected:?}")

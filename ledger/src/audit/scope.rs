@@ -38,7 +38,7 @@ impl Scope<'_> {
                 if arriving.is_none_or(|venue| venue == venue_from_key(&key)) {
                     return Ok(Some(row));
                 }
-                // Skip the other rows of this id. In the office table, its last byte is the kind of the record.
+                // Skip the other rows of this id. In the record table, its last byte is the kind of the record.
                 let id = key.first_chunk().map_or(u128::MAX, |id| u128::from_be_bytes(*id));
                 let Some(next_id) = (id | 0xff).checked_add(1) else { break };
                 key.fill(0);

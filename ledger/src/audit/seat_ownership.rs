@@ -40,7 +40,7 @@ struct SeatAuditor<'s> {
     seats: ReadOnlyTable<&'static SeatsKey, &'static [u8]>,
     holds: RecordTable,
     orders: RecordTable,
-    /// `None` if the database predates the office table.
+    /// `None` if the database predates the record table.
     offices: Option<ReadOnlyTable<&'static PairKey, &'static [u8]>>,
     standings: BTreeMap<u32, MigrationState>,
     tallies: BTreeMap<PerformanceId, SeatTally>,

@@ -1,11 +1,11 @@
-//! Box offices: staff, tills, door scanning, and seats allotted to branches.
+//! Box offices: staff, tills, phone orders, and seats allotted to branches. Scanning is in [`door`](crate::door).
 //!
 //! Every venue has its *own* office, which is stored in the ledger that sells the venue and migrates with it.
 //! A *branch* is an additional office, such as a reseller or a counter with an unreliable connection. It can
 //! be stored in any group's ledger, usually on another node. A branch sells its allotted seats without
 //! contacting the venue and reports its sales when it is online.
 //!
-//! Reading order: [`member`], [`door`](crate::door), [`till`], [`counter_pricing`], [`payments`], [`allotment`], then `rows` for the storage layout.
+//! Reading order: [`member`], [`till`], [`counter_pricing`], [`payments`], [`allotment`], then `rules`.
 //!
 //! **Invariants**, checked by the [audit](crate::audit):
 //!

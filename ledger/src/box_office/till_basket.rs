@@ -1,8 +1,8 @@
 //! A till's trades that have several orders, a [package](crate::packages) or [cards](crate::gift_cards).
 //!
-//! The orders form a [basket](crate::checkout::basket), whose first order has the payment. Each order gets a receipt with its
-//! share of that payment. The last receipt has the cash rounding, the change, the terminal's amount and the print job.
-//! A receipt's amount leaves out gift cards and passes, which its [`ReceiptSupplement`] lists.
+//! The orders form a [basket](crate::checkout::basket), whose first order has the payment. Each order gets a receipt
+//! with its share of that payment. The last receipt has the cash rounding, the change, the terminal's amount and the
+//! print job. A receipt's amount leaves out gift cards and passes, which its [`ReceiptSupplement`] lists.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -68,8 +68,8 @@ pub enum BasketTransaction {
     /// Exchanges tickets for dearer ones. The gift cards pay the difference, as far as their balances go.
     #[stored(since = 20, fields = 3)]
     Exchange(Box<Sale>, Return, Vec<CardCredential>),
-    /// Reserves tickets or one season ticket as a [phone order](super::phone_orders), and issues no receipt. Returns the
-    /// first reservation.
+    /// Reserves tickets or one season ticket as a [phone order](super::phone_orders), and issues no receipt. Returns
+    /// the first reservation.
     #[stored(since = 21, fields = 3)]
     PaymentLink {
         /// The items, and the link's recipient.

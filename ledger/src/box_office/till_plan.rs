@@ -1,4 +1,5 @@
-//! Reads a till's amounts, tenders and tax from the [plans](fn@crate::money::plan) that its return or exchange will commit.
+//! Reads a till's amounts, tenders and tax from the [plans](fn@crate::money::plan) that its return or exchange will
+//! commit.
 
 use super::payments::SPLIT_METHOD;
 use super::till::{INVOICE_METHOD, ReceiptLines};

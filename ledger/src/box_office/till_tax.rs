@@ -108,7 +108,8 @@ impl Reader<'_> {
         Ok(self.receipts_takings(till, first, last)?.0)
     }
 
-    /// Returns [`receipts_tax`](Self::receipts_tax), and the price of the gift cards and passes sold minus those returned.
+    /// Returns [`receipts_tax`](Self::receipts_tax), and the price of the gift cards and passes sold minus those
+    /// returned.
     pub fn receipts_takings(
         &self,
         till: TillId,

@@ -67,8 +67,8 @@ pub struct BasketHold {
     pub secret: Secret,
     /// Keys of questions with their answers. They take precedence over those of the basket.
     pub answers: Vec<(String, String)>,
-    /// The [attendees](crate::tickets::attendees) in the order of the tickets. Without any, a hold of a package takes those of
-    /// another hold in its set.
+    /// The [attendees](crate::tickets::attendees) in the order of the tickets. Without any, a hold of a package takes
+    /// those of another hold in its set.
     #[stored(since = 22)]
     #[serde(default)]
     pub names: Vec<String>,

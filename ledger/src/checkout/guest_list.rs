@@ -1,4 +1,5 @@
-//! The guest list of a performance: its [comps](crate::checkout::comps) that still have a valid ticket, one order per guest.
+//! The guest list of a performance: its [comps](crate::checkout::comps) that still have a valid ticket, one order per
+//! guest.
 
 use marquee_schema::Stored;
 use serde::Deserialize;

@@ -1,4 +1,5 @@
-//! The orders and renewals that store one customer's [contact details](crate::customers::contact), and their correction.
+//! The orders and renewals that store one customer's [contact details](crate::customers::contact), and their
+//! correction.
 
 use std::collections::BTreeSet;
 

@@ -8,8 +8,8 @@
 //! link deletes it. A plain online purchase reads and writes none of these rows. [`Reader::customer_of`] decides whom a
 //! record belongs to.
 //!
-//! Records from below feature level 22 have *copies* of their [details](crate::customers::contact). Linking such a record moves its
-//! copy to the customer. An event whose seller is not recorded yet still gets copies.
+//! Records from below feature level 22 have *copies* of their [details](crate::customers::contact). Linking such a
+//! record moves its copy to the customer. An event whose seller is not recorded yet still gets copies.
 //!
 //! [`Reader::customer_of`]: crate::store::read::Reader::customer_of
 

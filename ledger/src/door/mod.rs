@@ -1,7 +1,7 @@
 //! Admission control: entry rules, ticket scans and attendance, shared across all gates.
 //!
 //! An organizer's [`AdmissionRules`] are compiled, for one gate and performance, into [`DenyCondition`]s: value ranges that deny
-//! entry. The ledger and offline scanners evaluate the same bars, so scanners need no rule logic of their
+//! entry. The ledger and offline scanners evaluate the same conditions, so scanners need no rule logic of their
 //! own.
 //!
 //! The ledger cannot deny an entry that an offline scanner has granted. It records the entry together with the

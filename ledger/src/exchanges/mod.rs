@@ -1,9 +1,9 @@
 //! Exchanges: replacing tickets with the same number of other tickets of one venue, seller and currency.
 //!
 //! [`Command::Exchange`](crate::Command::Exchange) places a hold that carries a [`Replacement`]. Ordering that hold
-//! creates a new order in the same [purchase](crate::orders::purchase). The command that books the new order also cancels the
-//! replaced tickets, so either the old or the new tickets are valid. If a replaced ticket has changed by the time the
-//! difference is captured, that payment is refunded instead.
+//! creates a new order in the same [purchase](crate::orders::purchase). The command that books the new order also
+//! cancels the replaced tickets, so either the old or the new tickets are valid. If a replaced ticket has changed by
+//! the time the difference is captured, that payment is refunded instead.
 //!
 //! | order | Gateway | Exchange | Sales | Fees | Goodwill | Owed |
 //! |---|---|---|---|---|---|---|

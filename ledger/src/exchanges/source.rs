@@ -56,7 +56,7 @@ pub(crate) struct ExchangeTerms<'t> {
 }
 
 impl ExchangeSource {
-    /// `tickets` must be valid tickets of `order`, and `terms` those of its performance. `rows` is the office table,
+    /// `tickets` must be valid tickets of `order`, and `terms` those of its performance. `rows` is the record table,
     /// and `load` reads the other orders of the purchase.
     pub(crate) fn read(
         level: Level,

@@ -53,8 +53,8 @@ pub enum CardAction {
     /// Sets a later expiry time in Unix milliseconds.
     #[stored(since = 21, fields = 2)]
     Extend(CardId, u64),
-    /// Gives [unused](super::CardDifference::can_update) imported cards the values of a corrected file, and skips all other
-    /// rows. A row with the amount 0 only empties its card.
+    /// Gives [unused](super::CardDifference::can_update) imported cards the values of a corrected file, and skips all
+    /// other rows. A row with the amount 0 only empties its card.
     #[stored(since = 21)]
     Reimport(Vec<ImportedCard>),
     /// Writes off those of the cards that [await it](super::CardState::awaits_write_off).

@@ -4,8 +4,8 @@
 //! value. A balance changes only together with a [transaction](crate::money::Transaction), so a seller's balances
 //! always equal its [liability account](crate::accounting::Account::StoredValue).
 //!
-//! A card's [status](CardStatus) and reserved amount are derived from orders when it is read. A decline, an expired hold
-//! or a dispute therefore needs no write to the card.
+//! A card's [status](CardStatus) and reserved amount are derived from orders when it is read. A decline, an expired
+//! hold or a dispute therefore needs no write to the card.
 
 mod account;
 mod code;

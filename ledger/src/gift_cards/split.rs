@@ -181,7 +181,8 @@ impl Reader<'_> {
         self.quote_cards_at_level(entered, holds, minimum_charge, now_ms, levels::CARDS)
     }
 
-    /// Divides [priced](Self::price_basket_at_level) holds among cards, as ordering them does. Passes change the holds' prices.
+    /// Divides [priced](Self::price_basket_at_level) holds among cards, as ordering them does. Passes change the holds'
+    /// prices.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record, or if a hold's performance does not exist.

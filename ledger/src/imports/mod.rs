@@ -1,12 +1,12 @@
 //! Orders that another ticketing system sold. Requires feature level 18.
 //!
 //! An imported order is an ordinary order that was [paid elsewhere](crate::money::Tender::Elsewhere). It records no
-//! tax and gets no receipt or invoice, and its refunds become [debts](crate::payments::debts). An exchange reverses the tax that
-//! the other system declared.
+//! tax and gets no receipt or invoice, and its refunds become [debts](crate::payments::debts). An exchange reverses the
+//! tax that the other system declared.
 //!
 //! A row is identified by its performance, its order's reference and its barcode. Without a barcode, its seat or area
-//! and its ticket type take that role. Neither the file nor the [`ImportId`](crate::ids::ImportId) matters, so any export of the same data
-//! can be imported again.
+//! and its ticket type take that role. Neither the file nor the [`ImportId`](crate::ids::ImportId) matters, so any
+//! export of the same data can be imported again.
 //!
 //! An old barcode is unique within a performance. It stands for its ticket's [first code](OLD_BARCODE_SERIAL), so both
 //! share one admission and stop working together.
@@ -182,7 +182,8 @@ pub struct ImportRecord {
     pub tickets: u64,
     /// Number of tickets of earlier imports that this one canceled. An undo does not restore them.
     pub canceled_tickets: u64,
-    /// Number of orders that the undo left in place, because they were [touched](crate::store::read::Reader::touched_orders).
+    /// Number of orders that the undo left in place, because they were
+    /// [touched](crate::store::read::Reader::touched_orders).
     pub kept_orders: u64,
     /// Number of orders created with an e-mail address, from feature level 20 on.
     #[stored(since = 20)]

@@ -1,4 +1,4 @@
-//! The office rows that link imported orders to their imports, references and barcodes.
+//! The rows of the record table that link imported orders to their imports, references and barcodes.
 
 use marquee_schema::Stored;
 use serde::Deserialize;

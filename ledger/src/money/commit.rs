@@ -1,4 +1,5 @@
-//! Loading a purchase, and committing a [plan](fn@crate::money::plan) for it. This is the only writer of a purchase's money.
+//! Loading a purchase, and committing a [plan](fn@crate::money::plan) for it. This is the only writer of a purchase's
+//! money.
 //!
 //! A commit saves the other orders of the purchase, so callers must not keep a second one in memory.
 
@@ -71,7 +72,8 @@ impl LedgerEntry<'_> {
         Ok(purchase.map_or(0, |purchase| purchase.retained_by_chargebacks(order.id)))
     }
 
-    /// Returns the [markers](crate::recovery::lost_payments::extra_marker) that a refund sends for the purchase of `orders`.
+    /// Returns the [markers](crate::recovery::lost_payments::extra_marker) that a refund sends for the purchase of
+    /// `orders`.
     pub(crate) fn ended_extras(&self, orders: &[Order]) -> Result<Vec<u8>, FatalError> {
         let purchase = money::read_purchase(&*self.tables.offices, &orders[0])?;
         let is_final = |account: &OrderAccount| {

@@ -27,7 +27,8 @@ impl Order {
         invoiced.map(|order| order.payment_of(order.total)).collect()
     }
 
-    /// Like [`basket_payments`](Self::basket_payments), for a basket with a package. Returns `None` unless it is invoiced.
+    /// Like [`basket_payments`](Self::basket_payments), for a basket with a package. Returns `None` unless it is
+    /// invoiced.
     pub(crate) fn package_payments(&self, due: i64) -> Option<Vec<Payment>> {
         (self.payment == PaymentStatus::Invoiced).then(|| vec![self.payment_of(due)])
     }

@@ -4,10 +4,10 @@
 //! An interrupted removal is planned again from the remaining rows.
 //!
 //! The id counter and the hash chain continue, so no order id, booking number or ticket code is issued twice. The
-//! `kinds!` list in `office/rows.rs` and `apply/imports/sandbox.rs` decide which rows stay.
+//! `kinds!` list in `store/rows.rs` and `operations/rules/sandbox.rs` decide which rows stay.
 //!
 //! [Imported orders](crate::imports) are real. They keep their ids and the state of their tickets, so no barcode
-//! or ticket code starts or stops working. Only their money is booked again, in `apply/imports/kept_imports.rs`.
+//! or ticket code starts or stops working. Only their money is booked again, in `imports/rules/after_going_live.rs`.
 //! Imported cards are real too. They keep their codes and blocks, and return to their imported or last
 //! corrected balances.
 
@@ -42,7 +42,7 @@ pub enum RemovalStep {
     /// orders keep their numbered seats and their codes.
     #[stored(since = 17)]
     Performance(PerformanceId),
-    /// Deletes the rows of the office table that have these keys.
+    /// Deletes the rows of the record table that have these keys.
     #[stored(since = 17)]
     OfficeRows(Vec<(u128, u128)>),
     /// Deletes up to this many rows from each table that has only sales.
@@ -51,10 +51,11 @@ pub enum RemovalStep {
     /// Deletes these orders, or books them again if they are imported. Must follow all other steps.
     #[stored(since = 18)]
     Orders(Vec<OrderId>),
-    /// Books these imported cards again. Must follow the deletion of the office rows.
+    /// Books these imported cards again. Must follow the deletion of the record table's rows.
     #[stored(since = 20)]
     Cards(Vec<CardId>),
-    /// Deletes those of these customers that no import has a record of. Must follow the deletion of the office rows.
+    /// Deletes those of these customers that no import has a record of. Must follow the deletion of the record table's
+    /// rows.
     #[stored(since = 22)]
     Customers(Vec<CustomerId>),
 }
@@ -139,7 +140,8 @@ impl Reader<'_> {
         let state = self.state;
         let names = &self.names;
         let mut steps = Vec::new();
-        // These come first, because only the office rows tell allotments and held-back seats from other kills.
+        // These come first, because only the rows of the record table tell allotments and held-back seats from other
+        // kills.
         for row in state.open_table(names.performances_table())?.iter()? {
             steps.push(RemovalStep::Performance(PerformanceId(u128::from_be_bytes(*row?.0.value()))));
         }

@@ -5,8 +5,8 @@
 //! before they offer one. No match in this file has a wildcard, so a new action or state does not compile until
 //! every combination is decided.
 //!
-//! Deadlines and amounts are in [`quote`](crate::money::quote). Below [`AFTER_SALES`](crate::levels::AFTER_SALES), commands
-//! follow the narrower checks of earlier releases, so that old logs replay unchanged.
+//! Deadlines and amounts are in [`quote`](crate::money::quote). Below [`AFTER_SALES`](crate::levels::AFTER_SALES),
+//! commands follow the narrower checks of earlier releases, so that old logs replay unchanged.
 
 use marquee_schema::Stored;
 use serde::Deserialize;

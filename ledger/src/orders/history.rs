@@ -1,8 +1,8 @@
 //! An order's history: who did what to it.
 //!
-//! The history consists of the order's [refunds](crate::orders::order::Refund) and [remarks](AuditRemark). From feature level 9
-//! on, each names its [`Actor`]. Scans are stored with the door's records instead, because a scan does not change
-//! the order.
+//! The history consists of the order's [refunds](crate::orders::order::Refund) and [remarks](AuditRemark). From feature
+//! level 9 on, each names its [`Actor`]. Scans are stored with the door's records instead, because a scan does not
+//! change the order.
 
 use marquee_schema::Stored;
 use serde::Deserialize;

@@ -219,7 +219,8 @@ pub struct Ticket {
     #[stored(since = 9)]
     #[serde(default)]
     pub cancelled_with_performance: bool,
-    /// Number of serials that were skipped after [rollbacks](crate::recovery::rollback), because lost codes may have them.
+    /// Number of serials that were skipped after [rollbacks](crate::recovery::rollback), because lost codes may have
+    /// them.
     #[stored(since = 9)]
     #[serde(default)]
     pub skipped_serials: u32,
@@ -309,8 +310,8 @@ pub struct Refund {
     #[stored(since = 9)]
     #[serde(default)]
     pub actor: Option<Actor>,
-    /// Epoch of the venue's latest [rollback](crate::recovery::rollback) when the entry was added, or 0 if it had none. A lost
-    /// refund can have had the same [`RefundId`], but not the same epoch.
+    /// Epoch of the venue's latest [rollback](crate::recovery::rollback) when the entry was added, or 0 if it had none.
+    /// A lost refund can have had the same [`RefundId`], but not the same epoch.
     #[stored(since = 9)]
     #[serde(default)]
     pub epoch: u64,
@@ -325,7 +326,8 @@ pub enum RefundStatus {
     /// The buyer has been refunded.
     #[stored(since = 0)]
     Settled,
-    /// The gateway rejected the refund below feature level 9, which did not keep it as owed. See [`Unpaid`](Self::Unpaid).
+    /// The gateway rejected the refund below feature level 9, which did not keep it as owed. See
+    /// [`Unpaid`](Self::Unpaid).
     #[stored(since = 0, fields = 1)]
     Failed {
         /// The gateway's error message.
@@ -545,8 +547,8 @@ impl Order {
         if now_ms < self.whole_until_ms { 10_000 } else { self.refund_policy.share_basis_points }
     }
 
-    /// Returns the part of `price` that the refund policy grants at `now_ms`. [`PurchaseView`](crate::money::PurchaseView)
-    /// returns the amount that is paid.
+    /// Returns the part of `price` that the refund policy grants at `now_ms`.
+    /// [`PurchaseView`](crate::money::PurchaseView) returns the amount that is paid.
     #[must_use]
     pub fn refund_for_price(&self, price: i64, now_ms: u64) -> i64 {
         RefundPolicy { share_basis_points: self.refund_share_at(now_ms), ..self.refund_policy }

@@ -27,8 +27,8 @@ pub struct PurchasePart {
     /// The purchase's first order, which identifies the purchase.
     pub first_order: OrderId,
     /// The money that tills took or paid out for this order, oldest first. The amounts sum to the order's
-    /// [`Gateway`](crate::money::currency::PostingAccount::Gateway) balance. Empty if all of it moved by the order's payment
-    /// method and without rounding.
+    /// [`Gateway`](crate::money::currency::PostingAccount::Gateway) balance. Empty if all of it moved by the order's
+    /// payment method and without rounding.
     pub till_payments: Vec<TillPayment>,
     /// The exchange that the order was placed for. The order joins the purchase only when it is booked.
     pub replaces: Option<Replacement>,
@@ -224,7 +224,8 @@ impl PurchaseRecord {
         Self::with_cards(id, orders, None)
     }
 
-    /// Like [`from_orders`](Self::from_orders), but tells gift cards from bank transfers, which needs the stored purchase.
+    /// Like [`from_orders`](Self::from_orders), but tells gift cards from bank transfers, which needs the stored
+    /// purchase.
     #[must_use]
     pub fn with_cards(id: OrderId, mut orders: Vec<Order>, stored: Option<&Purchase>) -> Self {
         orders.sort_by_key(|order| order.id);

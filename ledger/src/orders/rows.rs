@@ -60,11 +60,11 @@ pub struct OrderRows {
     #[stored(since = 20)]
     #[serde(default)]
     pub(crate) cards: Vec<Card>,
-    /// Apart from `extension`, because the adopting history may have erased or replaced the buyer.
+    /// Apart from `supplement`, because the adopting history may have erased or replaced the buyer.
     #[stored(since = 21)]
     #[serde(default)]
     pub(crate) contact: ContactDetails,
-    /// Apart from `extension` for the same reason.
+    /// Apart from `supplement` for the same reason.
     #[stored(since = 22)]
     #[serde(default)]
     pub(crate) attendees: Attendees,

@@ -223,7 +223,8 @@ impl Order {
 
     /// Returns the time and amount of everything that reduced the order's revenue: paid and owed refunds,
     /// chargebacks, and cancellations or write-offs that reduced its invoice. A refund counts for the order that granted
-    /// it, whichever payment of the purchase it draws on. The [exchanged amount](Self::exchanged_amount) does not count.
+    /// it, whichever payment of the purchase it draws on. The [exchanged amount](Self::exchanged_amount) does not
+    /// count.
     ///
     /// This is the frozen rule of sales totals below feature level 15. Prefer [`refunded_total`](Self::refunded_total).
     pub fn returned_amounts(&self) -> impl Iterator<Item = (u64, i64)> {

@@ -1,4 +1,5 @@
-//! The order fees of a [basket](crate::checkout::basket). Each performance has its own percentage, and one has the fixed part.
+//! The order fees of a [basket](crate::checkout::basket). Each performance has its own percentage, and one has the
+//! fixed part.
 
 use super::{CodeDiscount, FeeScope, LineKind, OrderLine, Pricing, SaleKind};
 use crate::catalog::terms::Terms;

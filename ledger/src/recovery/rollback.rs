@@ -20,7 +20,7 @@
 //! The entry that records a rollback also [pauses](SalesPause) the venue's online sales, so no lost seat is sold first.
 //! Below feature level 14, only a restore does.
 //!
-//! A venue's rollbacks are rows of the office table, so they move with the venue. The branches that a group hosts
+//! A venue's rollbacks are rows of the record table, so they move with the venue. The branches that a group hosts
 //! share one list, under the owner field of their ids.
 
 use std::collections::BTreeSet;

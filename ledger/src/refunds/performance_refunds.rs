@@ -1,7 +1,7 @@
 //! Previews the refunds of canceling whole performances.
 //!
-//! The [sales totals](crate::reports::sales_totals::MoneyTotals::at_stake) cannot give these amounts: a purchase's fee and
-//! donation are refunded with its last ticket, so they depend on which other performances are canceled.
+//! The [sales totals](crate::reports::sales_totals::MoneyTotals::at_stake) cannot give these amounts: a purchase's fee
+//! and donation are refunded with its last ticket, so they depend on which other performances are canceled.
 
 use std::collections::BTreeMap;
 

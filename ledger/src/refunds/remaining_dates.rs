@@ -1,4 +1,5 @@
-//! Canceling all remaining dates of a purchase with [`RefundCommand::Remaining`](super::command::RefundCommand::Remaining).
+//! Canceling all remaining dates of a purchase with
+//! [`RefundCommand::Remaining`](super::command::RefundCommand::Remaining).
 
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;

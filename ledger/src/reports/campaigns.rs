@@ -1,7 +1,7 @@
 //! The marketing campaign that led to an order.
 //!
-//! An order with a campaign has a row that repeats its part of the [sales totals](crate::reports::sales_totals), so that an index
-//! can sum campaigns from that row alone. Other orders have no row.
+//! An order with a campaign has a row that repeats its part of the [sales totals](crate::reports::sales_totals), so
+//! that an index can sum campaigns from that row alone. Other orders have no row.
 
 use std::collections::BTreeMap;
 use std::ops::AddAssign;

@@ -1,7 +1,8 @@
 //! Read-only queries against a snapshot of the ledger.
 //!
 //! A [`Reader`] opens only the tables that its queries need, and keeps the most used ones open. The readers of a
-//! [`LedgerSnapshot`](crate::LedgerSnapshot) share them. Results reflect the state after the last entry in the snapshot.
+//! [`LedgerSnapshot`](crate::LedgerSnapshot) share them. Results reflect the state after the last entry in the
+//! snapshot.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -92,7 +93,8 @@ pub struct SeatCounts {
     pub killed: u32,
 }
 
-/// Counts of an area's admissions by status. With the [withheld tickets](Reader::area_counts), they sum to the capacity.
+/// Counts of an area's admissions by status. With the [withheld tickets](Reader::area_counts), they sum to the
+/// capacity.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct AreaCounts {
     /// For sale.

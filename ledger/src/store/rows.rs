@@ -1,6 +1,6 @@
-//! Storage layout of the office table. Despite its name, it stores every ledger record that has no table of its
-//! own, such as order extensions, gift cards and documents, as well as those of box offices. They share one
-//! table, so a log entry opens, and a migration copies, only one.
+//! The record table, which stores every ledger record that has no table of its own, such as order supplements, gift
+//! cards, documents and tills. They share one table, so a log entry opens, and a migration copies, only one. Its
+//! stored name is `ledger_offices`.
 //!
 //! A key has two big-endian parts: the id of a *scope*, with its ordinal byte replaced by the record kind,
 //! and an *item* number. The comments in the `kinds!` list below give the scope and item of each kind.
@@ -63,7 +63,7 @@ use crate::waiting_room::on_sales::OnSaleRecord;
 use crate::waiting_room::{PassHolds, RoomLink, WaitingRoom};
 use crate::waitlist::{OpenOffer, PartyEntry, PartyOfPerson, QueueCursor, QueuedParty, Waitlist};
 
-/// A record type stored in the office table.
+/// A record type stored in the record table.
 pub(crate) trait OfficeRecord: Serialize + DeserializeOwned {
     const KIND: u8;
 }
@@ -309,7 +309,7 @@ fn record_key<T: OfficeRecord>(scope: u128, item: u128) -> PairKey {
     pair_key(scope & !0xff | u128::from(T::KIND), item)
 }
 
-/// Typed reads of the office table, in a read or write transaction.
+/// Typed reads of the record table, in a read or write transaction.
 pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
     fn one<T: OfficeRecord>(&self, scope: u128, item: u128) -> Result<Option<T>, FatalError> {
         self.get(&record_key::<T>(scope, item))?.map(|bytes| record::decode(bytes.value())).transpose()
@@ -444,7 +444,7 @@ impl TrackedTable<'_, 32> {
     }
 
     /// Removes a row. If the row does not exist, no change is recorded for a migration, because the
-    /// destination group's feature level may not include the office table.
+    /// destination group's feature level may not include the record table.
     pub(crate) fn delete_record<T: OfficeRecord>(
         &mut self,
         scope: u128,

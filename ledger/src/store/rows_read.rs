@@ -33,7 +33,7 @@ thread_local! {
 /// The rows that one worker, or one kind of command or catalog change, has read. It lasts as long as the process.
 #[derive(Debug)]
 pub struct RowCounter {
-    /// [`WORKER_SCOPE`], [`CATALOG_CACHE_SCOPE`], or the part of the state that applies the command.
+    /// [`WORKER_SCOPE`], [`CATALOG_CACHE_SCOPE`], or the component of the state that applies the command.
     pub scope: &'static str,
     /// The name of the worker or command, or the kind of catalog change.
     pub name: &'static str,

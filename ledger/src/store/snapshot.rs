@@ -48,7 +48,7 @@ pub(crate) struct ReadCache {
     performance_records: RecordCache<PerformanceId, Option<Arc<PerformanceRecord>>>,
     inventory_counts: RecordCache<PerformanceId, Option<Arc<InventoryCounts>>>,
     chain_links: RecordCache<u64, Option<ChainLink>>,
-    /// Whether the office table has records, by scope and kind.
+    /// Whether the record table has records, by scope and kind.
     office_scopes: RecordCache<(u128, u8), bool>,
 }
 
@@ -128,7 +128,7 @@ impl<'t> Reader<'t> {
         Ok(table.as_ref())
     }
 
-    /// Returns the office table, or `None` if the database predates that table.
+    /// Returns the record table, or `None` if the database predates that table.
     pub(crate) fn open_office_table(&self) -> Result<Option<&OfficeTable>, FatalError> {
         Ok(get_or_open(&self.cache.offices, || self.open_if_exists(self.names.offices()))?.as_ref())
     }

@@ -35,7 +35,7 @@ const PERFORMANCES: u8 = 0;
 const OFFICES: u8 = 1;
 const SALES_TOTALS: u8 = 2;
 const ORDERS: u8 = 3;
-/// The position of the record kind in a key of the office table.
+/// The position of the record kind in a key of the record table.
 const KIND_POSITION: usize = 15;
 
 type Bytes = &'static [u8];
@@ -252,7 +252,7 @@ fn is_source(table: u8, key: &[u8]) -> bool {
         )
 }
 
-/// Splits a key of the office table whose scope is a performance.
+/// Splits a key of the record table whose scope is a performance.
 fn performance_and_item(key: &[u8]) -> Result<(PerformanceId, u128), FatalError> {
     let (scope, item) = split_pair(sized(key)?);
     // The record kind replaces the id's last byte, which is zero.

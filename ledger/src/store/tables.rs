@@ -95,7 +95,8 @@ table_names! {
     outbox: "ledger_outbox", u64 => Bytes;
     /// Order → its log of [`GatewayCall`](crate::payments::gateway_calls::GatewayCall)s.
     gateway_calls: "ledger_calls", &'static IdKey => Bytes;
-    /// Scope and kind, item → box offices, and all records without a table of their own; see `office/rows.rs`.
+    /// Scope and kind, item → all records without a table of their own. This is the *record table*; see
+    /// `store/rows.rs`.
     offices: "ledger_offices", &'static PairKey => Bytes;
     /// Venue → [`MigrationState`], followed by the decision about its move or the cursors of its deletion.
     migration_states: "ledger_standings", u32 => Bytes;

@@ -4,7 +4,7 @@
 //! the room has one threshold: places below it are admitted. A performance with a room accepts a hold only with a
 //! [`RoomPass`] for an admitted place. Tills and resellers use other commands and need no pass.
 //!
-//! The rows are in the office table, so they move with their venue.
+//! The rows are in the record table, so they move with their venue.
 
 pub mod on_sales;
 pub(crate) mod rules;

@@ -1,7 +1,7 @@
 //! The signals and outcomes of past on-sales, from which the demand forecast learns. They affect no sale.
 //!
 //! An *on-sale* is the set of performances of one event at one venue whose sales open at the same time. The rows are
-//! in the office table, so they move with their venue.
+//! in the record table, so they move with their venue.
 
 use marquee_schema::Stored;
 use serde::Deserialize;

@@ -6,12 +6,10 @@
 //! - [`properties`] compares the ledger with a reference model, the [`reference_model`], on random command sequences.
 //! - [`mixed_features`] mixes all sales channels, scans, refunds and disputes, and compares the books with a model of
 //!   the outside world.
-//! - [`idempotency`](store::idempotency), [`limits`](store::limits), [`hall_overlaps`](catalog::hall_overlaps) and [`occupancy_rules`](catalog::occupancy_rules) cover retries, replicated limits, hall overlaps
-//!   and the rules tied to hall occupancy.
-//! - [`order_lines`](pricing::order_lines) has worked examples of the price calculation, and follows the lines through an order's life.
-//! - [`venue_migration`](operations::venue_migration) migrates a venue between ledgers using a test coordinator, the [`migration_coordinator`](operations::migration_coordinator).
 //! - [`models`] checks the migration and allotment protocols exhaustively.
-//! - [`tampering`](store::tampering) verifies that the audit detects corruption.
+//! - [`store`] covers retries, replicated limits and the audit's detection of corruption.
+//!
+//! Every other module tests the feature that it is named after.
 
 #![allow(clippy::unwrap_used, reason = "tests may panic")]
 

@@ -1,5 +1,5 @@
-//! Property tests that run random commands and compare the ledger with the [`reference_model`](crate::reference_model) after
-//! every step.
+//! Property tests that run random commands and compare the ledger with the [`reference_model`](crate::reference_model)
+//! after every step.
 
 use std::collections::{BTreeMap, BTreeSet};
 

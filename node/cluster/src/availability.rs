@@ -20,13 +20,13 @@ use crate::public_cache::SeatAvailability;
 /// A performance is nearly sold out once at most one in this many seats is left.
 const NEARLY_SOLD_OUT_ONE_IN: u32 = 10;
 
-/// A performance's free seats, regardless of prices. In the feed, older versions read it as a [`SeatAvailability`].
+/// A performance's free seats, regardless of prices. The feed distributes it to all nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeatReport {
     free: u32,
     capacity: u32,
     is_scheduled: bool,
-    /// `None` in the report of an older version.
+    /// `None` if the reporting node has no counts by price category.
     #[serde(default)]
     by_category: Option<ReportedCounts>,
 }
@@ -89,7 +89,8 @@ impl From<&read::Performance> for SeatAvailability {
 }
 
 impl SeatAvailability {
-    /// Adds the withheld tickets to the capacity, because a [`read::Performance`](marquee_ledger::store::read::Performance) lacks them.
+    /// Adds the withheld tickets to the capacity, because a
+    /// [`read::Performance`](marquee_ledger::store::read::Performance) lacks them.
     #[must_use]
     pub fn with_withheld(self, areas: &[AreaCount]) -> Self {
         Self {

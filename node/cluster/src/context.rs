@@ -761,7 +761,7 @@ impl NodeContext {
                 if let Ok(found) = self.query_owner(here, venue, query).await {
                     return Some(found);
                 }
-                // A leader of an older version lacks the query.
+                // The query failed, so derive its result from the whole orders.
                 let mut orders = self.orders(here, &ids).await.ok()?;
                 orders.retain(|(order, _link)| order.status.has_seats());
                 Some(orders.iter().map(|(order, _link)| (order.event, order.performance)).collect::<Vec<_>>())

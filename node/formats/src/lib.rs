@@ -1,22 +1,23 @@
-//! Input forms, seat map drawings, and import and export formats for the catalog.
+//! Parsers and writers: input forms, seat map drawings, tables, and the catalog's import and export formats.
 //!
 //! | format | import | export |
 //! |---|---|---|
 //! | pretix seating plans ([`pretix`]) | halls | halls |
 //! | schema.org JSON-LD ([`jsonld`]) | events and performances | events with their performances |
 //! | CSV ([`csv_table`]) | performances | performances |
-//! | `.xlsx` workbooks, read as CSV ([`import::ImportInput`]) | performances | |
-//! | other ticket shops' CSV and `.xlsx` (`order_file`) | sold tickets | |
-//! | CSV and `.xlsx` (`card_file`) | gift cards and passes | |
+//! | `.xlsx` workbooks, read as CSV ([`workbook`]) | performances | |
 //! | iCalendar ([`calendar`]) | performances of one event | performances |
-//! | accounting programs (`daily_summary`) | | the journal's daily sums |
 //!
-//! Each parser returns either validated catalog data or all errors with their positions. Parsers never write
-//! to the catalog: the command line applies whole documents through [`import`], and the HTTP API applies
-//! single objects. Both use the [`forms`] for events, venues and sale terms, and [`drawing`]s for halls.
+//! Each parser returns either validated catalog data or all errors with their positions. Whole documents
+//! ([`import`]) and the API's single objects both use the [`forms`] for events, venues and sale terms, and
+//! [`drawing`]s for halls.
 //!
 //! Files, web pages and the API share the parsers for typed input: [`datetime`] for dates and times,
-//! [`forms::amount`] for money and [`numbers`] for integers.
+//! [`forms::amount`] for money and [`numbers`] for integers. Other features read their CSV files with [`table`] and
+//! write them with [`csv_writer`].
+//!
+//! **Architecture invariant**: this crate calls no service and submits no command. The importers, including those for
+//! orders and gift cards, are in `marquee_services::imports`.
 
 pub mod amount;
 pub mod calendar;

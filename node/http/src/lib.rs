@@ -5,7 +5,7 @@
 //! sets a deadline, and turns a handler's panic into an error response. [`routing`] looks the request up in the
 //! [`routes`] table, and `pipeline::dispatch` forwards it to the leader of the responsible group, on this node or another.
 //! There the route's role check runs before the handler, which is in `marquee-api` or `marquee-pages`. Every failure is a
-//! [`Problem`], with advice for the client.
+//! [`Problem`](marquee_services::problem::Problem), with advice for the client.
 //!
 //! **Architecture invariant**: decisions about seats and money belong to the ledger, never to this crate. The route
 //! table only rejects early: the services and the state machine check permissions and ownership.

@@ -1,23 +1,26 @@
 //! The web pages: server-rendered HTML, with small ES modules for the interactive parts.
 //!
+//! Each feature has one folder with its pages for buyers and for staff. `site` has the code that all pages share, and
+//! `back_office` the frame of the organizer pages.
+//!
 //! A page consists of a handler that calls the services, a *view model* (a plain struct of display strings,
-//! without domain types), and a template in `templates/` that is compiled into the binary. Assets (`assets/`)
+//! without domain types), and a template in `templates/FEATURE/` that is compiled into the binary. Assets (`assets/`)
 //! are embedded and served from URLs that contain their hash. Guests get public pages from
-//! `marquee_http::web::page_cache`; personal pages are not cached. There is no build step: the browser runs the files in the folder,
-//! with their comments stripped.
+//! `marquee_http::caches::page_cache`; personal pages are not cached. There is no build step: the browser runs the
+//! files in the folder, with their comments stripped.
 //!
 //! The purchase flow works without JavaScript, because every step is a form. With JavaScript, the seat map
 //! replaces the best-available form, the checkout shows a countdown, and a booking with a pending payment
 //! updates automatically.
 //!
 //! **Security.** All resources come from this node and nothing is inline (the content security policy is in
-//! `marquee_http::web::request_pipeline`). Forms send a CSRF token in the `csrf` field. Scripts read it from
+//! `marquee_http::pipeline::request_pipeline`). Forms send a CSRF token in the `csrf` field. Scripts read it from
 //! `<meta name="csrf-token">` and send it in the `X-CSRF-Token` header. Cached public pages have no
-//! token, and their requests are checked by origin (`marquee_http::web::csrf`). A form that changes state also sends
-//! a random `request` value, which makes it idempotent. A handler whose own checks would reject the second
-//! submission first asks `SalesService::recorded_outcome`. A guest is identified by the visitor cookie, which
-//! owns the guest's holds. Access to a guest's booking comes from a cookie scoped to the booking's path,
-//! which is set when the order is placed or when its `?key=` link is opened.
+//! token, and their requests are checked by origin (`marquee_http::credentials::csrf`). A form that changes state also
+//! sends a random `request` value, which makes it idempotent. A handler whose own checks would reject the second
+//! submission first asks `SalesService::recorded_outcome`. A guest is identified by the visitor cookie, which owns the
+//! guest's holds. Access to a guest's booking comes from a cookie scoped to the booking's path, which is set when the
+//! order is placed or when its `?key=` link is opened.
 //!
 //! **Languages.** A page uses the language selected in its footer, or else the first supported language that
 //! the browser accepts (see `marquee_texts`). Templates contain no text; they call `frame.t("key")`.

@@ -132,7 +132,8 @@ impl GatewayError {
         matches!(self, Self::Refused { code, .. } if code == CHARGES_DISABLED || code == "testmode_charges_only")
     }
 
-    /// Returns whether a charge or [probe](crate::PaymentGateway::probe_charge) was rejected because of the platform fee.
+    /// Returns whether a charge or [probe](crate::PaymentGateway::probe_charge) was rejected because of the platform
+    /// fee.
     pub fn is_fee_unsupported(&self) -> bool {
         matches!(self, Self::Refused { code, .. } if code == FEE_UNSUPPORTED)
     }

@@ -32,8 +32,8 @@
 //! | [`GuardedGateway`] | a concurrency limit, rate limits per endpoint and a circuit breaker around any gateway |
 //!
 //! **Invariants.** Every gateway call has a deadline. No lock is held across a call. Card data never passes
-//! through Marquee: `method` is a token issued by the gateway. Secrets are kept in [`Secret`](marquee_outbound::Secret), which cannot
-//! be printed.
+//! through Marquee: `method` is a token issued by the gateway. Secrets are kept in
+//! [`Secret`](marquee_outbound::Secret), which cannot be printed.
 
 mod accounts;
 mod balance;

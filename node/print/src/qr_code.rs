@@ -109,7 +109,8 @@ impl QrMatrix {
         encode_png(&scanlines, 8 * side)
     }
 
-    /// Like [`to_png`](Self::to_png), with one pixel per module. In a compressed page, it takes half the bytes of an SVG.
+    /// Like [`to_png`](Self::to_png), with one pixel per module. In a compressed page, it takes half the bytes of an
+    /// SVG.
     ///
     /// # Errors
     /// Fails if the image cannot be compressed.

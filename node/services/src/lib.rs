@@ -1,17 +1,15 @@
-//! The application services below HTTP. Each service authorizes the caller and proposes commands to the group
-//! that owns the data. Background jobs run here too.
+//! The use cases below HTTP. Each authorizes the caller, and then reads or proposes commands in the group that owns
+//! the data.
 //!
-//! | area | modules |
+//! Each feature has one folder with its use cases, its `queries` to other groups' leaders and its background workers.
+//! `docs/architecture.md` lists the features. Four modules serve all of them:
+//!
+//! | module | contents |
 //! |---|---|
-//! | Use cases | [`RequestContext`] (the caller and the node), [`Problem`] (the error), [`access`](context::access), [`quotas`](context::quotas) |
-//! | Sales | [`sales`] (seats, holds, orders, tickets), [`box_office`] (tills, door scanning, branches), [`tickets::wallets`](tickets::wallets) (Apple and Google passes) |
-//! | Side effects | [`outbox`] (charges, refunds and other tasks after a commit), [`webhooks`] (organizers' endpoints) |
-//! | Catalog | [`catalog`] (validated writes), [`catalog::publishing`] (scheduled drafts), [`catalog::images`], [`catalog::reviews`], [`search`] (search and recommendations) |
-//! | Accounts | [`accounts`], [`accounts::email_change`] (e-mail verification), [`accounts::recovery`] (password resets and lost bookings), [`accounts::signed_links`] (signed account links), [`accounts::new_device_alerts`], [`support`] (support conversations) |
-//! | Organizations | [`organizations`] (profiles, teams, API keys, suspension), [`branding`](organizations::branding) (names, logos and colors) |
-//! | Notifications | [`messaging::reminders`], [`messaging::follower_notifications`] (follower updates), [`messaging::announcements`] and [`messaging::scheduled`] (organizers' immediate and scheduled messages), [`waitlist::notifications`](waitlist::notifications), [`messaging::email_preferences`] |
-//! | Delivery | [`messaging::queueing`] (queues messages in recipients' shards), [`messaging::email_delivery`] (e-mail), [`messaging::sms_and_push`] (SMS and push), [`messaging::bounces`] (bounces and complaints) |
-//! | Statistics and checks | [`reports::sales_totals`](reports::sales_totals), [`reports::view_counts`](reports::view_counts) (seat map views), [`forecast`](operations::forecast) (demand at on-sales), [`operations::consistency_check`](operations::consistency_check), [`operations`] (status and health) |
+//! | [`context`] | [`RequestContext`], which has the caller and the node; access checks and quotas |
+//! | [`problem`] | [`Problem`], the error of every use case, and its codes |
+//! | [`sales`] | the service through which the features reach a group's ledger |
+//! | [`outbox`] | the runner of the ledger's tasks, such as charges and refunds, after their commit |
 
 pub mod accounting;
 pub mod accounts;

@@ -1,14 +1,14 @@
-//! The early return from a part's command.
+//! The early return from a component's command.
 
 use marquee_ledger::FatalError;
 
-/// The reason why a command was aborted. `?` converts both the part's refusal `R` and a [`FatalError`] into it.
+/// The reason why a command was aborted. `?` converts both the component's refusal `R` and a [`FatalError`] into it.
 pub(crate) enum ApplyError<R> {
     Refused(R),
     Fatal(FatalError),
 }
 
-/// Marks a part's refusal, so that its conversion does not overlap with that of a [`FatalError`].
+/// Marks a component's refusal, so that its conversion does not overlap with that of a [`FatalError`].
 pub(crate) trait PartRefusal {}
 
 impl<R: PartRefusal> From<R> for ApplyError<R> {

@@ -1,11 +1,11 @@
-//! The interface that each part of a group's state implements.
+//! The interface that each component of a group's state implements.
 //!
-//! A part is a subject area outside the ledger, such as accounts. It is a module with its own commands,
-//! results and tables, and the rules by which commands change them. It is registered in `machine/parts.rs`
-//! and constructed in `Machine::new`. The machine handles everything that parts share: idempotency keys, the
+//! A component is a subject area outside the ledger, such as accounts. It is a module with its own commands,
+//! results and tables, and the rules by which commands change them. It is registered in `machine/components.rs`
+//! and constructed in `Machine::new`. The machine handles everything that components share: idempotency keys, the
 //! journal, ownership checks and publishing changes to every node.
 //!
-//! **Architecture invariant**: parts cannot access each other. A part that needs another's data gets it
+//! **Architecture invariant**: components cannot access each other. A component that needs another's data gets it
 //! through [`EntryContext`], within the same log entry.
 
 use marquee_ledger::operations::migration::StoredAnswer;
@@ -35,9 +35,9 @@ pub struct EntryContext<'e> {
     pub residents: &'e dyn ShardOccupancy,
 }
 
-/// A part of a group's state.
+/// A component of a group's state.
 pub trait Component: Sized {
-    /// The commands that the part accepts.
+    /// The commands that the component accepts.
     type Command;
     /// The result of a successful command.
     type Outcome;
@@ -75,7 +75,7 @@ pub trait Component: Sized {
     /// Processes a change, and returns its public form if it is shared with every node.
     fn publish(&mut self, change: Self::Change, now_ms: u64) -> Option<PublicChange>;
 
-    /// Returns all of this part's public data as of one commit.
+    /// Returns all of this component's public data as of one commit.
     ///
     /// # Errors
     /// Fails on a storage error.
@@ -101,7 +101,7 @@ pub trait Component: Sized {
     }
 }
 
-/// A stand-in for the ledger and the other parts, for testing one part in isolation.
+/// A stand-in for the ledger and the other components, for testing one component in isolation.
 #[cfg(test)]
 pub(crate) struct NoDependencies;
 

@@ -2,10 +2,10 @@
 //!
 //! The state [`machine`] combines the seat ledger (a separate crate) with [`catalog`], [`accounts`], [`audit`],
 //! [`directory`], [`reviews`], [`messages`], [`organizations`], [`shards`], [`support`], [`wallets`] and [`webhooks`]. Each of
-//! these is a [`part`]: it has its own commands, tables and refusals, and follows the rules of the group's [feature
-//! level](levels). [`partition`] determines which group handles a command, [`keys`] manages the secrets in a
-//! data directory, and [`sanitize`] strips invisible characters from text before it enters the log. [`backup`]
-//! defines the format in which the state is backed up.
+//! these is a [`component`]: it has its own commands, tables and refusals, and follows the rules of the group's
+//! [feature level](levels). [`partition`] determines which group handles a command, [`keys`] manages the secrets in a
+//! data directory, and [`sanitize`] strips invisible characters from text before it enters the log. [`backup`] defines
+//! the format in which the state is backed up.
 //!
 //! **Architecture invariant**: a command's result and its effect on the state depend only on the log, never
 //! on the settings, clock, random numbers or software version of the node that applies it.

@@ -38,7 +38,7 @@ enum Rule {
     Ledger,
 }
 
-/// Every replicated table, by the prefix of its part. A test fails if one is missing.
+/// Every replicated table, by the prefix of its component. A test fails if one is missing.
 const TABLES: &[(Rule, &str, &str)] = &[
     (
         Keep,
@@ -77,7 +77,7 @@ pub struct SandboxData {
     pub connected_accounts: u64,
 }
 
-/// Deletes or replaces rows of one table, without the rules of its part.
+/// Deletes or replaces rows of one table, without the rules of its component.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 2)]
 pub struct SandboxRows {
@@ -174,7 +174,7 @@ fn table_rules() -> impl Iterator<Item = (Rule, String)> {
         .flat_map(|&(rule, part, names)| names.split(' ').map(move |name| (rule, format!("{part}_{name}"))))
 }
 
-/// Returns untyped access to the tables that change. Visiting all parts would compile it for every key type.
+/// Returns untyped access to the tables that change. Visiting all components would compile it for every key type.
 fn changed_tables(namespace: &str) -> ShardTables {
     let mut tables = ShardTables::new(namespace);
     let Ok(()) = Wallets::new(namespace).visit_tables(&mut tables);

@@ -1,4 +1,4 @@
-//! Declares and opens the tables of the state machine's parts.
+//! Declares and opens the tables of the state machine's components.
 
 use std::marker::PhantomData;
 

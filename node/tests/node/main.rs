@@ -1,4 +1,6 @@
 //! Integration tests of the node, over real sockets and with a real store in a temporary directory.
+//!
+//! Most modules test the feature that they are named after. `fixtures` has the nodes and mocks that they share.
 
 // The compiler needs this depth to lay out the futures of tests that open a node.
 #![recursion_limit = "256"]

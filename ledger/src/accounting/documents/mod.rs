@@ -5,8 +5,8 @@
 //! same commit. A document gets its [number](DocumentNumber) in the commit that stores it. Its content never changes,
 //! except that an [erasure](crate::privacy::erasure) removes the recipient after the legal period.
 //!
-//! **Invariants**, which the [audit](crate::audit) checks: each series is consecutive, and an order's documents sum to
-//! its [charges](crate::money::OrderAccount) at each tax rate, or below feature level 15 to its
+//! **Invariants**, which the [audit](crate::audit) checks: each number sequence is consecutive, and an order's
+//! documents sum to its [charges](crate::money::OrderAccount) at each tax rate, or below feature level 15 to its
 //! [billable amount](Order::billable_amount).
 
 pub(crate) mod amounts;
@@ -39,7 +39,8 @@ pub enum DocumentCommand {
     /// Issues an order's first document, or corrects its recipient. Otherwise it has no effect.
     #[stored(since = 12)]
     Issue(Box<DocumentRequest>),
-    /// Starts new series after the repair of a diverged replica, which is not a [rollback](crate::recovery::rollback). Idempotent.
+    /// Starts new series after the repair of a diverged replica, which is not a [rollback](crate::recovery::rollback).
+    /// Idempotent.
     #[stored(since = 12, fields = 2)]
     #[serde(rename = "RestartSeries")]
     RestartSequence {

@@ -40,7 +40,7 @@ impl DocumentNumber {
         Self { venue, seller, year, epoch: epoch.min(EPOCH_MAX), sequence: 0 }
     }
 
-    /// Returns the item key in the office table. Keys sort like numbers, and the sequence is the lowest 32 bits.
+    /// Returns the item key in the record table. Keys sort like numbers, and the sequence is the lowest 32 bits.
     pub(crate) fn key(self) -> u128 {
         (u128::from(self.seller) << 96)
             | (u128::from(self.year) << 80)

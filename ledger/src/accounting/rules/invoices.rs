@@ -1,4 +1,5 @@
-//! Issuing [documents](crate::accounting::documents) with the seller's settings: the content check, waiting invoices and reissues.
+//! Issuing [documents](crate::accounting::documents) with the seller's settings: the content check, waiting invoices
+//! and reissues.
 
 use super::documents::{DAY_MS, changes_recipient};
 use crate::accounting::documents::{

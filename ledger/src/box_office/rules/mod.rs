@@ -1,4 +1,4 @@
-//! Box office command handlers. See [`office`](crate::box_office) for the model.
+//! Applies the commands for [box offices](crate::box_office): members, tills, payments and allotments.
 
 mod allotments;
 mod branch_reports;

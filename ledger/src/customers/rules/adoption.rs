@@ -11,7 +11,8 @@ use crate::privacy::erasure::DeferredErasure;
 
 impl LedgerEntry<'_> {
     /// Takes the newer details of `other`, and links the order if it has no customer. `buyer` is the order's buyer in the
-    /// other history. Names, e-mail addresses and merges are only [listed](crate::recovery::unmerged). The order need not be stored yet.
+    /// other history. Names, e-mail addresses and merges are only [listed](crate::recovery::unmerged). The order need
+    /// not be stored yet.
     pub(crate) fn adopt_customer(
         &mut self,
         order: &Order,

@@ -1,7 +1,7 @@
 //! A new name or e-mail address for the same person.
 //!
-//! Unlike a [change of buyer](crate::Command::ChangeBuyer), it keeps links, ticket codes, consent and deferred erasures,
-//! and notifies nobody.
+//! Unlike a [change of buyer](crate::Command::ChangeBuyer), it keeps links, ticket codes, consent and deferred
+//! erasures, and notifies nobody.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! Entering, inheriting and correcting [contact details](crate::customers::contact). They go to a [customer](crate::customers) if the
-//! record can have one, and are otherwise copied to the record.
+//! Entering, inheriting and correcting [contact details](crate::customers::contact). They go to a
+//! [customer](crate::customers) if the record can have one, and are otherwise copied to the record.
 
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::box_office::phone_orders::PaymentLink;

@@ -174,8 +174,8 @@ impl LedgerEntry<'_> {
         Ok(offer.and_then(|offer| offer.terms.rules().tax).map(|tax| tax.rate))
     }
 
-    /// Packs the office rows of the latest `orders` orders. Rows that are appended in the middle of a table leave its
-    /// pages half empty, and the database caches every page that it writes.
+    /// Packs the record table's rows of the latest `orders` orders. Rows that are appended in the middle of a table
+    /// leave its pages half empty, and the database caches every page that it writes.
     fn pack_order_rows(&mut self, import: ImportKey, orders: usize) -> Result<(), FatalError> {
         let rows = &mut self.tables.offices;
         let office = OfficeId::for_venue(import.venue).0;

@@ -83,7 +83,8 @@ impl Draft<'_> {
         self.add_card_refund(payer, CardRefund { order, refund, card, amount, visits: 0, is_credit: true });
     }
 
-    /// Notifies the buyer of the refunds to cards, without [the one](super::Plan::refund_of) that the notice of `except` names.
+    /// Notifies the buyer of the refunds to cards, without [the one](super::Plan::refund_of) that the notice of
+    /// `except` names.
     pub(super) fn announce_card_refunds(&mut self, except: Option<usize>) {
         for payer in 0..self.changes.len() {
             let id = self.order(payer).id;

@@ -4,9 +4,9 @@
 //! reminder, and is then extended through the grace period. If the order expires or is withdrawn, it is
 //! [declined](OrderStatus::Declined), the sale is reversed, and the money received is owed back.
 //!
-//! [`DebtAction::InvoicePaid`](crate::payments::debts::DebtAction) records a payment. The tickets are issued once the total has
-//! arrived or the rest is written off. From then on the order is a paid invoice, so its refunds are debts that the seller
-//! pays.
+//! [`DebtAction::InvoicePaid`](crate::payments::debts::DebtAction) records a payment. The tickets are issued once the
+//! total has arrived or the rest is written off. From then on the order is a paid invoice, so its refunds are debts
+//! that the seller pays.
 
 mod deadlines;
 mod payments;

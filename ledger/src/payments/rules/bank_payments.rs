@@ -1,4 +1,5 @@
-//! Recording the payments of invoices and [bank transfers](crate::payments::bank_transfer), and issuing a transfer's tickets.
+//! Recording the payments of invoices and [bank transfers](crate::payments::bank_transfer), and issuing a transfer's
+//! tickets.
 
 use super::debts::{INVOICE_MAX, invalid_payment};
 use super::payment_results::{CARD_REASON, CaptureTiming, SeatAvailability, ordered_seats, set_unfulfilled};

@@ -12,7 +12,7 @@ pub(crate) enum Erased {
     Buyer,
     /// The holder or recipient of a ticket, who is only in the order.
     TicketHolder,
-    /// A row of the office table, such as a reservation.
+    /// A row of the record table, such as a reservation.
     OfficeRow,
     /// A task of the outbox.
     Task,

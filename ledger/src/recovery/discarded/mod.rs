@@ -2,7 +2,8 @@
 //!
 //! The restore compares its ledger with the archive's final one, and stores the final version of each purchase and
 //! each cancellation of a performance that it lacks. The record stays with its venue until an operator adopts or dismisses
-//! it. Changed [cards and renewals](crate::recovery::unmerged) are only listed. A record's [differences](Difference) are computed from the current state, so a rebooking from the gateway explains them.
+//! it. Changed [cards and renewals](crate::recovery::unmerged) are only listed. A record's [differences](Difference)
+//! are computed from the current state, so a rebooking from the gateway explains them.
 
 mod comparison;
 mod queries;
@@ -89,7 +90,8 @@ pub enum DiscardedCommand {
     /// other. They are explained afterward.
     #[stored(since = 15, fields = 2)]
     AdoptWith(ChangeId, Vec<ChangeId>),
-    /// Like [`Adopt`](Self::Adopt), but cancels and refunds each booked order whose seats are taken, unless it is an exchange.
+    /// Like [`Adopt`](Self::Adopt), but cancels and refunds each booked order whose seats are taken, unless it is an
+    /// exchange.
     #[stored(since = 21)]
     AdoptAvailable(ChangeId),
 }

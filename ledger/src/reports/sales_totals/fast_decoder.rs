@@ -1,8 +1,8 @@
 //! A fast decoder for records of sales totals. An analytics query reads thousands of them, each with about a
 //! hundred days.
 //!
-//! It returns the same value as [`record::decode`](crate::store::record::decode) but is faster, because it hard-codes the field layout.
-//! Records with an unexpected encoding fall back to the generic decoder.
+//! It returns the same value as [`record::decode`](crate::store::record::decode) but is faster, because it hard-codes
+//! the field layout. Records with an unexpected encoding fall back to the generic decoder.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;

@@ -1,8 +1,8 @@
 //! Sales and refund totals of a performance, by day and by price category and concession.
 //!
 //! Apart from the view and hold counters, a [`SalesTotals`] is the sum of each order's
-//! [contribution](crate::store::read::Reader::add_to_sales_totals). Changing an order subtracts its old contribution and adds
-//! the new one. Counting can therefore start at any time and proceed in batches while sales continue, and the
+//! [contribution](crate::store::read::Reader::add_to_sales_totals). Changing an order subtracts its old contribution
+//! and adds the new one. Counting can therefore start at any time and proceed in batches while sales continue, and the
 //! [audit](crate::audit) can recompute the totals. From feature level 15 on, a change affects only its own day.
 //!
 //! The totals have one entry per day with a sale or refund, and one per price type. A year of sales takes a
@@ -106,7 +106,8 @@ pub struct MoneyTotals {
     /// Paid and owed refunds, chargebacks, and reductions of unpaid invoices.
     pub refunded: i64,
     /// The amount that would be refunded if the seller cancelled every valid ticket of the purchases, at all their
-    /// performances. For single performances, see [`preview_performance_refunds`](crate::store::read::Reader::preview_performance_refunds).
+    /// performances. For single performances, see
+    /// [`preview_performance_refunds`](crate::store::read::Reader::preview_performance_refunds).
     pub at_stake: i64,
 }
 

@@ -1,10 +1,10 @@
-//! The journal: a hash-chained record of command responses, used for idempotency and auditing.
+//! The command log, or [`Journal`]: a hash-chained record of command responses, used for idempotency and auditing.
 //!
 //! Each applied log entry that changed state or stored a response becomes one record in a single table. The
 //! record is keyed by log index and chunk number (large entries span several chunks). The table is therefore
 //! append-only, and a batch of a thousand commands costs only a few inserts. Each row holds the idempotency
 //! key, a hash of the request and the encoded response. The journal treats responses as opaque bytes, so any
-//! part of the state machine can have its own journal.
+//! component of the state machine can have its own journal.
 //!
 //! The last chunk of an entry ends with a *seal*: the entry's time, a memo in which the caller stores its
 //! counters, and a BLAKE3 hash over the previous seal's hash and the entry's contents. The chain can be
@@ -16,7 +16,8 @@
 //! once.
 //!
 //! For each entry, call [`begin`](Journal::begin). For each command, call [`find`](Journal::find) and, if the
-//! key is new, [`record`](Journal::record) or [`record_unkeyed`](Journal::record_unkeyed). Then call [`finish`](Journal::finish).
+//! key is new, [`record`](Journal::record) or [`record_unkeyed`](Journal::record_unkeyed). Then call
+//! [`finish`](Journal::finish).
 
 mod checkpoints;
 pub(crate) mod chunk;

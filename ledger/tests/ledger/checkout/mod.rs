@@ -1,4 +1,4 @@
-//! Tests of baskets, checkout and comps.
+//! Tests of baskets, comps, guest lists and phone orders.
 
 pub(crate) mod baskets;
 mod comps;

@@ -212,7 +212,7 @@ fn an_exchange_of_an_old_order_makes_no_further_copy() {
 
 #[test]
 fn the_audit_finds_each_missing_row() {
-    // An order's extension, the customer, its link and its e-mail entry.
+    // An order's supplement, the customer, its link and its e-mail entry.
     for kind in [211, 221, 222, 223] {
         let mut shop = new_shop();
         shop.sell_to(0, 0, ann(), note("Aisle"));

@@ -1,4 +1,4 @@
-//! Tests of holds and the choice of seats.
+//! Tests of previewing and resizing holds, and of the ticket limit per person.
 
 mod hold_previews;
 mod hold_resizing;

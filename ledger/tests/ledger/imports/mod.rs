@@ -1,3 +1,3 @@
-//! Tests of imports.
+//! Tests of orders that another system sold.
 
 pub(crate) mod imported_orders;

@@ -48,8 +48,8 @@
 //! - The lines of an exchange can round in the buyer's favor at a later cancellation. The exchange's fee must then cover
 //!   the unrounded difference.
 //! - If the operator gives up a lost exchange, the buyer keeps the old tickets and the
-//!   [refunds for that exchange](steps::abandoned_exchanges). The exchange is not rebooked afterward. The model computes
-//!   the recovery's exact loss, and attributes it to those refunds first. Any rest needs the seller's consent.
+//!   [refunds for that exchange](steps::abandoned_exchanges). The exchange is not rebooked afterward. The model
+//!   computes the recovery's exact loss, and attributes it to those refunds first. Any rest needs the seller's consent.
 //!
 //! The model computes the [opening balances](opening_books) at an upgrade from its own record of the money. It reads
 //! these results of the older rules from the ledger:

@@ -1,3 +1,3 @@
-//! Tests of organizations and their storefronts.
+//! Tests of the record of who created each member of a box office.
 
 mod member_creators;

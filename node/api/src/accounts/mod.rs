@@ -1,4 +1,4 @@
-//! Account routes: sign-up, profile, deletion and roles.
+//! Routes for accounts: sign-up, sessions, two-factor authentication, roles, follows, lists, export and deletion.
 
 pub mod export;
 pub mod follows;

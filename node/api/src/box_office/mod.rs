@@ -1,14 +1,13 @@
-//! Box office routes. Their [use cases](marquee_services::box_office) check permissions and read the ledger.
+//! Box office routes. Their [use cases](marquee_services::box_office) check permissions and read the ledger. The
+//! scanners' routes are in `door`.
 //!
 //! - Access: `staff` parses keys and ids, `members` manages people and devices, and `offices` provides the
 //!   data that a till or scanner loads first.
 //! - Counter: `tills`, `quotes`, `bookings`, `receipts`, and the `receipt_layout` that [`devices`] prints.
 //!   `baskets`, `products` and `vouchers` add packages, gift cards and passes.
 //! - Accounting: [`reports`] sums a venue's closings, voids and reseller sales.
-//! - Door: `checkins`, `door_rules` and `door_attendance`. Offline scanning needs the `door_manifest` and
-//!   `door_names`, which `door_sync` keeps up to date.
 //! - Allotments: `allotments` is the venue's side, and `branches` is the branch's.
-//! - Selling offline: `nodes` opens and closes a venue's box office node.
+//! - Selling offline: `assignments` assigns venues to box office nodes, and `nodes` opens and closes them.
 //!
 //! Amounts are in minor units of the accompanying currency. Seat labels use the language in
 //! `Accept-Language`.

@@ -1,4 +1,4 @@
-//! Holds: seats reserved for a limited time while a buyer checks out.
+//! Routes for holds, which reserve seats while a buyer checks out, for seat maps, and for taking seats off sale.
 
 pub(crate) mod kills;
 pub mod seats;

@@ -1,7 +1,7 @@
-//! Operator routes for cluster status and node management.
+//! Operator routes for the cluster: status, nodes, settings, keys, and moves of venues and account shards.
 //!
 //! A change can be previewed with `?plan=true`, which returns its steps as text and as data. An accepted
-//! change is recorded in the cluster directory, and a background task in each group (`rebalancer`) carries it
+//! change is recorded in the cluster directory, and each group's rebalancer carries it
 //! out.
 
 pub mod edge_credentials;

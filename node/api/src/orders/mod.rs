@@ -1,4 +1,4 @@
-//! Booking routes: orders, payment, cancellation and refunds.
+//! Routes that place, read, list, cancel, refund and correct orders. Their URLs call an order a booking.
 
 pub(crate) mod buyer_change;
 pub(crate) mod seller_list;

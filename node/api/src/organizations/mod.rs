@@ -1,4 +1,5 @@
-//! Organizations: profiles, policies, venue shares and the operator's decisions.
+//! Routes for organizations: profiles, teams, API keys, storefronts, payouts, venue shares, the audit log and the
+//! operator's decisions.
 
 mod api_keys;
 pub mod audit_log;

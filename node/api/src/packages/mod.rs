@@ -1,4 +1,4 @@
-//! Season tickets: packages, their holds and their renewals.
+//! Routes for packages, their holds and renewals, and for moving a subscriber to other seats.
 
 pub(crate) mod bodies;
 pub(crate) mod seat_move;

@@ -163,7 +163,8 @@ impl GeoRouter {
         *self.ready_nodes.write() = nodes;
     }
 
-    /// Like [`nearest`](Self::nearest), but omits the nodes that lack a valid certificate for their own URL, unless all do.
+    /// Like [`nearest`](Self::nearest), but omits the nodes that lack a valid certificate for their own URL, unless all
+    /// do.
     #[must_use]
     pub fn nearest_with_certificate(&self, origin: &ClientLocation) -> Vec<RankedNode> {
         let mut nodes = self.nearest(origin);

@@ -1,5 +1,6 @@
 //! Transfers master images between nodes: one request and one reply per stream of [`TrafficKind::Pictures`], which
-//! has lower priority than sales traffic. [Bundles of scripts](crate::membership::release_assets) use the same streams and limits.
+//! has lower priority than sales traffic. [Bundles of scripts](crate::membership::release_assets) use the same streams
+//! and limits.
 //!
 //! A confined box office can only fetch files that the catalog references, and cannot push any. The other
 //! replicas of its group fetch its files instead.

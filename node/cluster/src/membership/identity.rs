@@ -9,8 +9,8 @@
 //! With a storage key, [`SecretFiles`] encrypts the two PEM files.
 //!
 //! Every full node has the CA key, so it can renew its own certificate while disconnected. Full nodes are
-//! equally trusted, and each also holds the ticket signing keys. A [confined](crate::box_office::confinement) box office
-//! has no `authority.pem`, and stores the cluster's public keys in `cluster.json`.
+//! equally trusted, and each also holds the ticket signing keys. A [confined](crate::box_office::confinement) box
+//! office has no `authority.pem`, and stores the cluster's public keys in `cluster.json`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, DirBuilder};

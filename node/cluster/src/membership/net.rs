@@ -417,7 +417,7 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
                     let Some((start, secret)) = said.get(START_GOSSIP_KEY).zip(secret.as_ref()) else {
                         continue;
                     };
-                    // Older versions send no MAC, but their clusters have no confined box office either.
+                    // Without a confined box office, every peer is trusted and needs no MAC.
                     let view = views.current();
                     let is_among_equals = !view.nodes().is_empty() && view.offices().is_empty();
                     if is_among_equals

@@ -722,7 +722,7 @@ fn is_deletion(change: &PublicChange) -> bool {
     }
 }
 
-/// Encodes a record, followed by its extension. They form one feed object, so they arrive together. Older versions
+/// Encodes a record, followed by its supplement. They form one feed object, so they arrive together. Older versions
 /// decode the record and ignore the rest, but store and relay all of it.
 fn encode_with_supplements(change: &PublicChange, supplements: &PublicSupplements) -> Option<Bytes> {
     let record = encode_change(change)?;
@@ -739,7 +739,7 @@ fn encode_with_supplements(change: &PublicChange, supplements: &PublicSupplement
     Some(record)
 }
 
-/// Decodes a feed object, and adds its extension to `extensions`.
+/// Decodes a feed object, and adds its supplement to `supplements`.
 fn decode_with_supplements(object: &FeedObject, supplements: &mut PublicSupplements) -> Option<PublicChange> {
     let change = decode_change(&object.key, object.body.as_ref())?;
     if let PublicChange::Catalog(change) = &change

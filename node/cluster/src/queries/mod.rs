@@ -4,6 +4,9 @@
 //! [`NodeContext::query`] sends it to the leader. To add one, define the type and register it with
 //! [`remote_query!`](crate::remote_query).
 //!
+//! This folder has the transport, the registry and the queries that the cluster layer itself needs. A feature's
+//! queries are in its folder in `marquee-services`.
+//!
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
 pub mod accounts;

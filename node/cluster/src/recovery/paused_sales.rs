@@ -35,7 +35,7 @@ pub async fn restore_point_ms(replica: &Replica) -> Result<Option<u64>, Failure>
 /// # Errors
 /// If the group's leader does not respond.
 pub(crate) async fn reopen_group_sales(replica: &Replica, group: GroupId) -> Result<u32, Failure> {
-    // This fails quickly for a group without a leader, and spares an older group a command that it cannot read.
+    // This fails quickly for a group without a leader, and spares a group without paused venues a log entry.
     if replica.fetch_group_status(group).await?.paused_venues == 0 {
         return Ok(0);
     }

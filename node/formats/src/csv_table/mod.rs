@@ -23,13 +23,13 @@
 //! | `shares_hall` | `yes` to allow an overlap with other performances in the hall, which is otherwise rejected | |
 //! | `on_sale_from` | start of the sale, as local time at the venue, or `planned`; overrides `on_sale_days` | |
 //!
-//! Columns may be in any order. Their names are case-insensitive, and some have aliases ([`COLUMN_ALIASES`]).
+//! Columns may be in any order. Their names are case-insensitive, and some have aliases (`COLUMN_ALIASES`).
 //! Unknown columns are ignored with a note. The delimiter is a comma, semicolon, tab or pipe, whichever
 //! yields the most known columns. As in spreadsheet exports, title lines may precede the header and empty
 //! lines may appear anywhere.
 //!
-//! Times are parsed leniently ([`datetime`](crate::datetime)). The order of day and month in `2/6/2027` is inferred from other
-//! rows or else from the venue's country, and is reported in a note.
+//! Times are parsed leniently ([`datetime`](crate::datetime)). The order of day and month in `2/6/2027` is inferred
+//! from other rows or else from the venue's country, and is reported in a note.
 //!
 //! A row is a patch: values that it does not state are kept or inherited.
 

@@ -1,11 +1,11 @@
 //! Lenient date and time parsing, shared by imports, forms and the API.
 //!
 //! `06.02.2027 19.30 Uhr`, `Feb 6, 2027 at 7:30 PM` and `2027-02-06 7:30 pm` all parse as `2027-02-06T19:30`.
-//! Ambiguous input such as `7:30` or `2/6/2027` returns an [`ParseDateTimeError`] error with both interpretations,
+//! Ambiguous input such as `7:30` or `2/6/2027` returns a [`ParseDateTimeError`] with both interpretations,
 //! unless the author's [`DateTimeConventions`] are known.
 //!
-//! The `read_…` functions return such errors. [`normalize_date_time`], [`normalize_date`], [`normalize_dates`] and [`normalize_times`] normalize text to
-//! ISO 8601 and leave unparsable text unchanged for later validation to report.
+//! The `parse_…` functions return such errors. [`normalize_date_time`], [`normalize_date`], [`normalize_dates`] and
+//! [`normalize_times`] normalize text to ISO 8601 and leave unparsable text unchanged for later validation to report.
 
 mod dates;
 mod time_of_day;
@@ -179,7 +179,8 @@ impl ConventionDetector {
 /// start of that day.
 ///
 /// # Errors
-/// Returns a message if the text is [`ParseDateTimeError`] or [`validation::parse_instant`](marquee_state::catalog::validation::parse_instant) rejects it.
+/// Returns a message if the text is [`ParseDateTimeError`] or
+/// [`validation::parse_instant`](marquee_state::catalog::validation::parse_instant) rejects it.
 pub fn parse_instant_ms(text: &str, zone: &TimeZone) -> Result<u64, String> {
     validation::parse_instant(&normalize_for_validation(text, zone)?, zone)
 }

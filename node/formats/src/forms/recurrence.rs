@@ -73,8 +73,8 @@ impl RecurrenceForm {
         Some(starts)
     }
 
-    /// Like [`start_times`](Self::start_times), with the [`interval_times`] instead of the listed ones. Omits the starts that have
-    /// already passed today.
+    /// Like [`start_times`](Self::start_times), with the [`interval_times`] instead of the listed ones. Omits the
+    /// starts that have already passed today.
     pub fn start_times_every(
         &self,
         times: &[Time],

@@ -32,7 +32,8 @@
 //! 3. `Plan::new` compares the result with the catalog.
 //! 4. `Plan::execute` creates the missing objects.
 //!
-//! [`ImportInput`] performs the first two steps for any format, and `Importer` the last two.
+//! [`ImportInput`] performs the first two steps for any format, and the `Importer` in
+//! `marquee_services::imports::schedule` the last two.
 //!
 //! Objects are identified by their owner's keys, so imports are idempotent. An existing object that differs
 //! is left unchanged unless an update is requested, which changes only the fields that the file states.

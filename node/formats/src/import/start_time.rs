@@ -14,7 +14,8 @@ const DAYS_MAX: u32 = 3_660;
 /// A parsed start time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StartTime {
-    /// An absolute time, in a format that [`datetime::parse_start_time_ms`](crate::datetime::parse_start_time_ms) accepts.
+    /// An absolute time, in a format that [`datetime::parse_start_time_ms`](crate::datetime::parse_start_time_ms)
+    /// accepts.
     Fixed(String),
     /// A number of days after the import.
     Days(u32, Time),

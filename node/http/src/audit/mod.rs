@@ -1,7 +1,8 @@
 //! The audit log of privileged actions.
 //!
 //! The route table declares which requests are recorded, and under which name, so a new route needs no
-//! code of its own. `recording` wraps those routes, `delivery` stores the entries, and `search` reads them.
+//! code of its own. `recording` wraps those routes, and `delivery` stores the entries. `reports` carries an
+//! entry's facts back from a confined box office.
 
 mod delivery;
 mod recording;

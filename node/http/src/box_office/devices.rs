@@ -16,7 +16,7 @@ pub struct DeviceMonitor {
     pub work: watch::Sender<()>,
     /// The faults that each till's worker last observed.
     pub troubles: Mutex<BTreeMap<TillId, DeviceFaults>>,
-    /// Each worker's last [`TillWorker::printed_below`].
+    /// The `printed_below` that each till's worker last reported.
     pub printed_below: Mutex<BTreeMap<TillId, u64>>,
 }
 

@@ -149,8 +149,7 @@ fn is_from_own_page(app: &App, headers: &HeaderMap) -> Option<bool> {
 
 /// Returns the unmasked token, a secret shared by the caller and this node.
 pub fn unmasked_token(app: &App, caller: &PageCaller) -> [u8; SECRET_BYTES] {
-    // Prefer `request_secret`, the only key that older nodes accept. A confined box office has a different
-    // `request_secret`, so a cluster with one uses `form_secret`; such a cluster has no older nodes.
+    // A confined box office has a different `request_secret`, so a cluster with one uses `form_secret`.
     let secret = if has_confined_offices(app) { &app.form_secret } else { &app.request_secret };
     derive_token(secret, caller)
 }

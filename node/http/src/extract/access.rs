@@ -1,4 +1,5 @@
-//! Authorization of an organization's members, for the routes with [`AccessRule::Organizer`](crate::routing::AccessRule).
+//! Authorization of an organization's members, for the routes with
+//! [`AccessRule::Organizer`](crate::routing::AccessRule).
 
 use axum::extract::FromRequestParts;
 use axum::http::HeaderMap;

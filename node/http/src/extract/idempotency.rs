@@ -1,5 +1,5 @@
 //! The `Idempotency-Key` header: a retry with the same key gets the first response. Results are stored in the
-//! journal of the responsible group (`ledger/src/journal/`), for the last 0.9 million keys of a group's sales
+//! journal of the responsible group (`ledger/src/store/command_log/`), for the last 0.9 million keys of a group's sales
 //! and the last 65,536 keys of other commands.
 
 use std::sync::{Arc, OnceLock};
@@ -28,9 +28,10 @@ const UNGUESSABLE_KEY_LEN: usize = 21;
 /// identity and may choose the same short key, so a short key is scoped to the guest's network. A long key is
 /// valid from any network, because retries often follow a change of network.
 ///
-/// A second hash covers the method, URL and body. Both hashes are keyed with a [secret](crate::pipeline::request_secrets), because they are
-/// stored and a body may contain a password. The body is added to the hash by the extractor that reads it
-/// (such as [`Json`](super::Json)), which axum always runs after this one.
+/// A second hash covers the method, URL and body. Both hashes are keyed with a
+/// [secret](crate::pipeline::request_secrets), because they are stored and a body may contain a password. The body is
+/// added to the hash by the extractor that reads it (such as [`Json`](super::Json)), which axum always runs after this
+/// one.
 #[derive(Debug, Clone)]
 pub struct IdempotencyKey(Option<Arc<RequestFingerprint>>);
 

@@ -9,7 +9,8 @@ use crate::App;
 
 /// The visitor of a web page: an account authenticated by cookies, or a guest. A guest has a guest cookie, except
 /// while a public page is rendered for the [page cache](crate::caches::page_cache).
-/// Available only behind the [`page_session::session_middleware`](crate::credentials::page_session::session_middleware) middleware.
+/// Available only behind the [`page_session::session_middleware`](crate::credentials::page_session::session_middleware)
+/// middleware.
 #[derive(Debug, Clone, Copy)]
 pub struct PageCaller(Caller);
 

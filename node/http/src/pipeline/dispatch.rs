@@ -156,8 +156,8 @@ async fn dispatch_in_cluster(front: &GroupServer, servers: &Arc<GroupServers>, r
     }
 }
 
-/// Returns the partition whose leader handles a route with [`AllVenues`](crate::routing::RouteFlag::AllVenues), or `None` for
-/// this node.
+/// Returns the partition whose leader handles a route with [`AllVenues`](crate::routing::RouteFlag::AllVenues), or
+/// `None` for this node.
 fn avoid_box_office(app: &crate::App, owner: Partition) -> Option<Partition> {
     let context = app.replica.context();
     if !app.is_confined_box_office() {

@@ -1,5 +1,5 @@
-//! Chooses the secret that keys the hashes of a request: the [secret of its venue](marquee_cluster::box_office::venue_secrets), or
-//! else the node's request secret.
+//! Chooses the secret that keys the hashes of a request: the
+//! [secret of its venue](marquee_cluster::box_office::venue_secrets), or else the node's request secret.
 
 use axum::http::Extensions;
 use marquee_compile_once::compile_once;

@@ -5,7 +5,8 @@
 //!
 //! - serves only the routes with [`RouteFlag::SellerHost`], and only for the seller's own objects;
 //! - encrypts the cookies that it sets for that host, and drops all other cookies and the `Authorization` header;
-//! - replaces a [buyer-only session](marquee_services::accounts::buyer_sessions) with an access token that never reaches the browser;
+//! - replaces a [buyer-only session](marquee_services::accounts::buyer_sessions) with an access token that never
+//!   reaches the browser;
 //! - names the seller in a header, which reaches the handler on any node.
 
 use std::ops::ControlFlow;

@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 use crate::App;
 use crate::credentials::cookies;
 
-/// The start of the name of the cookie that carries a browser's pass. See [`pass_cookie_name`](marquee_http::waiting_room::passes::pass_cookie_name).
+/// The start of the name of the cookie that carries a browser's pass. See [`pass_cookie_name`].
 const PASS_COOKIE: &str = "marquee_pass";
 
 /// The request header that carries a pass.

@@ -1,4 +1,4 @@
-//! Pages and e-mails for signing in and managing an account.
+//! Pages for signing in, and for managing an account with its sessions, follows and lists.
 
 pub(crate) mod buyer_sessions;
 pub(crate) mod email_change;

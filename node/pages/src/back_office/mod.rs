@@ -1,29 +1,21 @@
-//! The organizer pages under `/organizer`: venues, events, performances, sales and orders.
+//! The frame of the organizer pages under `/organizer`: access, navigation, forms, downloads, the dashboard and help.
+//! The pages of a feature are in that feature's folder.
 //!
 //! Organizers see their own data, and operators see everything. Each step is a form that works without
 //! JavaScript; scripts only keep figures up to date. A [form](forms::form) is declared in Rust and rendered by one
 //! template. Errors appear at their fields and input is preserved ([`forms::form_state`]). Cancellations and refunds
 //! have a confirmation page that shows the people and amounts affected.
 //!
-//! | module | pages |
+//! | module | contents |
 //! |---|---|
 //! | [`overview`] | `/organizer`, the setup checklist and the search |
-//! | [`events`](crate::catalog::events) | event forms, imports, publishing and bulk edits |
-//! | [`performances`](crate::catalog::performances) | the planner, live sales, comps, rescheduling and cancellation |
-//! | [`venues`](crate::catalog::venues) | venues, halls and box offices |
-//! | [`pricing`](crate::pricing) | prices, price lists, sales rules and promo codes |
-//! | [`staff`](crate::packages::staff) | season tickets and their renewals |
-//! | [`staff`](crate::orders::staff) | orders, customers, refunds and exchanges; support has the order pages under `/support` |
-//! | [`gift_cards`](crate::gift_cards) | gift cards, credit and passes |
-//! | [`reports`](crate::reports) | sales reports, box office reports and exports |
-//! | [`accounting`](crate::accounting) | the journal, balances, statements and documents |
-//! | [`organizations`](crate::organizations) | the organization itself, its team and its integrations |
 //! | [`help`] | the sellers' manual, and the guide of each page |
 //! | [`forms`] | form rendering, parsing and validation |
+//! | [`spreadsheet`] | tables that download as CSV or `.xlsx` |
 //! | [`access`], [`sidebar`], [`navigation`] | authorization, the sidebar of all staff pages, and the organization switcher |
 //!
-//! **Architecture invariant**: like all pages, these contain no business logic. They call the same catalog
-//! writer, ledger and accounting services as the API.
+//! **Architecture invariant**: like all pages, these contain no business logic. They call the same use cases as
+//! the API.
 
 pub(crate) mod access;
 pub(crate) mod forms;

@@ -1,4 +1,4 @@
-//! Public pages and feeds for events, venues and performers.
+//! Events, performances, venues and performers: the public pages and feeds, and the organizer pages that edit them.
 
 pub(crate) mod billboard;
 pub(crate) mod capacity;

@@ -1,4 +1,4 @@
-//! Gift cards, credit and passes: the products on sale and the issued cards.
+//! Gift cards, credit and passes: their shop and balance page, and the organizer pages for products and issued cards.
 
 pub(crate) mod balance;
 pub(crate) mod card;

@@ -1,4 +1,5 @@
-//! The content of e-mails, SMS and push messages, and the pages for choosing which to receive.
+//! Notifications, message preferences and unsubscribing, and a seller's announcements and scheduled e-mails. The
+//! content of messages is in `marquee-views`.
 
 pub(crate) mod announcement_page;
 pub(crate) mod notifications;

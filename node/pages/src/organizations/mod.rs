@@ -1,4 +1,4 @@
-//! The organization itself: its profile, team, storefront, payouts and integrations.
+//! The organization itself: its application, profile, team, API keys, storefront, payouts and audit log.
 
 pub(crate) mod api_keys;
 pub(crate) mod approvals;

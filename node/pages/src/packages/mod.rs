@@ -1,4 +1,5 @@
-//! Season tickets for buyers. Every path ends with the holds of a complete set, which the ordinary checkout sells.
+//! Packages and renewals for buyers, with the organizer pages in `staff`. Every path of a buyer ends with the holds
+//! of a complete set, which the ordinary checkout sells.
 
 pub(crate) mod overview;
 pub(crate) mod renewal;

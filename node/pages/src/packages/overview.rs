@@ -35,7 +35,7 @@ use crate::site::page_context::{PageContext, PageLayout};
 /// A storefront shows the packages of this many venues. Each venue's timetable shows its own.
 pub(crate) const VENUES_MAX: usize = 20;
 
-/// The data of `packages/cards.html`.
+/// The data of `site/cards.html`.
 pub(crate) struct PackageCard {
     pub(crate) href: String,
     pub(crate) name: String,

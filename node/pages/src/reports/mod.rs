@@ -1,4 +1,4 @@
-//! Sales reports, box office reports and exports.
+//! Sales reports, order exports and the export of all of a seller's data.
 
 pub(crate) mod analytics;
 pub(crate) mod csv_exports;

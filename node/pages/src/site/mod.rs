@@ -1,4 +1,5 @@
-//! Parts that all pages share: the request context, assets, languages and error pages.
+//! The code that all pages share: the page context, layout, assets, branding, languages and error pages. The legal
+//! pages and the style guide, which belong to no feature, are here too.
 
 pub(crate) mod assets;
 mod brand_assets;

@@ -33,8 +33,8 @@
 //!
 //! **Idempotency keys.** Stripe keeps a key for at least 24 hours together with the first response, *even a
 //! 500*. A retry therefore returns the intent's original state; call [`intent`](PaymentGateway::intent) for
-//! the current one. A retry after a 500 remains [`FailureOutcome::Unknown`](super::FailureOutcome::Unknown) until a webhook or
-//! `find` reveals the outcome. After the key expires, a retry creates a second charge or refund, so a late
+//! the current one. A retry after a 500 remains [`FailureOutcome::Unknown`](super::FailureOutcome::Unknown) until a
+//! webhook or `find` reveals the outcome. After the key expires, a retry creates a second charge or refund, so a late
 //! retry must search first.
 //!
 //! **Amounts.** Stripe uses ISO 4217 minor units with some exceptions; see `amount`.

@@ -1,5 +1,5 @@
-//! Records the [changes that a restore discards](marquee_ledger::recovery::discarded), by comparing the restored groups with a
-//! temporary copy of the archive's final state.
+//! Records the [changes that a restore discards](marquee_ledger::recovery::discarded), by comparing the restored groups
+//! with a temporary copy of the archive's final state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

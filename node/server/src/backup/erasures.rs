@@ -1,8 +1,8 @@
 //! Erasures of personal data: finding them in the log, and repeating them on restored groups.
 //!
 //! An erasure names its subject only by id or by keyed hash. The ids of orders and accounts contain their creation
-//! time, and a [rollback](marquee_ledger::recovery::rollback) skips the lost order ids, so an id never refers to a later order or
-//! account.
+//! time, and a [rollback](marquee_ledger::recovery::rollback) skips the lost order ids, so an id never refers to a
+//! later order or account.
 //!
 //! Every restored group receives every command. A group that does not own the subject changes nothing, so it does
 //! not matter where a venue or an account shard was when the data was erased.
@@ -56,7 +56,8 @@ pub(crate) enum Erasure {
         #[serde(default)]
         at_ms: u64,
     },
-    /// The records of e-mails to one recipient were deleted; see [`messages::Command::ForgetRecipient`](marquee_state::messages::Command::ForgetRecipient).
+    /// The records of e-mails to one recipient were deleted; see
+    /// [`messages::Command::ForgetRecipient`](marquee_state::messages::Command::ForgetRecipient).
     Emails { at_ms: u64, recipient: KeyedHash, order: Option<u128> },
     /// A guest's support conversations were deleted.
     Conversations { at_ms: u64, guest: KeyedHash },

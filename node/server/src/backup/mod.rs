@@ -3,8 +3,8 @@
 //! The backup command reaches a running node through its [control socket](crate::control). For a stopped
 //! node, it opens the data directory itself. In both cases the node opens a snapshot of every group, its own or
 //! a peer's (`selection`, `group_copy`). Low-priority threads then read one group after the other, audit its
-//! ledger, and emit [`BackupRecord`](marquee_state::backup::BackupRecord)s. Sales continue meanwhile, and the database files grow by the pages that
-//! they change.
+//! ledger, and emit [`BackupRecord`](marquee_state::backup::BackupRecord)s. Sales continue meanwhile, and the database
+//! files grow by the pages that they change.
 //!
 //! ```text
 //! copy ──pieces──► encrypt ──► FOLDER/state.sealed, FOLDER/backup.json ──► read back and verified

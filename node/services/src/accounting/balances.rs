@@ -1,4 +1,5 @@
-//! Balances of the [books](crate::accounting::books) at one time: deferred revenue, and the money that sellers are owed.
+//! Balances of the [books](crate::accounting::books) at one time: deferred revenue, and the money that sellers are
+//! owed.
 
 use std::collections::BTreeMap;
 

@@ -5,8 +5,8 @@
 //! - Counter: [`tills`] with their receipts and devices, [`staff_search`], [`reservations`] and [`phone_orders`].
 //! - Branches: [`allotments`] has the requests of a venue and its branches, and [`branches`] synchronizes them.
 //!
-//! A function that takes a [`RequestContext`] authorizes the request. A [`TillClerk`](staff_access::TillClerk) is already
-//! authorized. The caller of any other function must authorize the request.
+//! A function that takes a [`RequestContext`] authorizes the request. A [`TillClerk`](staff_access::TillClerk) is
+//! already authorized. The caller of any other function must authorize the request.
 
 pub mod allotments;
 pub mod branches;

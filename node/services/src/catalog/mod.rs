@@ -1,4 +1,4 @@
-//! Validated writes to the catalog.
+//! Validated writes to the catalog: venues, halls, events and performances, with their images, reviews and publication.
 //!
 //! The catalog's state machine trusts its input. All input is sanitized and validated here, whether it comes
 //! from the API, a web page or an import.

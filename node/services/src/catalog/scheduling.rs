@@ -53,7 +53,7 @@ pub(super) struct SlotChecker<'c> {
 }
 
 impl NewPerformance {
-    /// Describes a performance with the resolved `offer` and `extension`.
+    /// Describes a performance with the resolved `offer` and `supplement`.
     #[must_use]
     pub const fn new(
         event: EventId,

@@ -40,7 +40,7 @@ pub struct StandingEvent {
 }
 
 impl StandingEvent {
-    /// Describes an event whose performance has the resolved `offer` and `extension`.
+    /// Describes an event whose performance has the resolved `offer` and `supplement`.
     #[must_use]
     pub const fn new(
         details: EventDetails,

@@ -1,4 +1,4 @@
-//! Placing, changing and expiring holds, their limits, and the live status of seats.
+//! Placing, changing and expiring holds, their limits, taking seats off sale, and the live status of seats.
 
 pub(crate) mod early_refusal;
 mod expiry;

@@ -80,7 +80,8 @@ impl ImportedSubscribersQuery {
 }
 
 impl EarlierOrdersQuery {
-    /// The performances must be sorted. `after` is the [cursor](EarlierOrder::cursor) of the previous page's last order.
+    /// The performances must be sorted. `after` is the [cursor](EarlierOrder::cursor) of the previous page's last
+    /// order.
     #[must_use]
     pub const fn new(performances: Vec<PerformanceId>, after: Option<(PerformanceId, u128)>) -> Self {
         Self { performances, after }

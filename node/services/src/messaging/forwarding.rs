@@ -1,9 +1,9 @@
 //! Forwards notifications from a venue's ledger to the shards of the recipients' e-mail addresses.
 //!
 //! There, each becomes a message whose id is derived from its cause, so forwarding it twice sends it once.
-//! Next, the seller's [webhooks](crate::webhooks::forwarding) are queued, including events that have no e-mail, and then
-//! the organizer's [refund alerts](crate::refunds::alerts). A sale's automatic invoice is issued last. Only then is the task
-//! removed. Notifications are batched, because an on-sale produces thousands and they must not delay sales.
+//! Next, the seller's [webhooks](crate::webhooks::forwarding) are queued, including events that have no e-mail, and
+//! then the organizer's [refund alerts](crate::refunds::alerts). A sale's automatic invoice is issued last. Only then
+//! is the task removed. Notifications are batched, because an on-sale produces thousands and they must not delay sales.
 //!
 //! A shard without a leader must not block other shards or payment tasks. Its notifications stay in the task
 //! table and are retried later. So do notifications that the recipient's group cannot store until it is upgraded.

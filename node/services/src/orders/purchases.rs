@@ -33,8 +33,8 @@ pub fn before_seat_moves<'o>(
 }
 
 impl SalesService {
-    /// Returns the order [before any seat moves](before_seat_moves) if that was sold on invoice or paid by bank transfer,
-    /// and otherwise `order`. Payments belong to the result.
+    /// Returns the order [before any seat moves](before_seat_moves) if that was sold on invoice or paid by bank
+    /// transfer, and otherwise `order`. Payments belong to the result.
     ///
     /// # Errors
     /// If storage fails.

@@ -12,31 +12,17 @@
 //! overflows, tasks are read from the task table instead, so none is lost and they need not all fit in
 //! memory. Task numbers increase, so each task is started once per run of the outbox.
 //!
-//! | module | responsibility |
+//! This module schedules the tasks. Their handlers are in the folders of their features:
+//!
+//! | work | module |
 //! |---|---|
-//! | `charges` | charges an order, polls the payment, and cancels it when the hold expires |
-//! | `hold_extension` | extends holds while the gateway is rate limiting |
-//! | `refunds`, `refund_slots` | pay refunds, and limit how many are in progress |
-//! | `refund_clearance` | delays a refund that may repeat one that a rollback lost |
-//! | `polling` | waits between polls of a payment or refund |
-//! | `gateway_webhooks` | handles the gateway's webhooks |
-//! | `missed_events` | polls for refunds and disputes whose webhooks did not arrive |
-//! | `external_reversals` | records the refunds and disputes that the gateway reports |
-//! | `merchants` | selects the gateway account of each call, and onboards connected accounts |
-//! | `relay` | makes gateway calls for confined box offices |
-//! | `call_log` | logs gateway responses for troubleshooting |
-//! | `disputes` | e-mails organizers about disputes |
-//! | `reconciliation`, `paid_order_check` | reconcile the gateway's events with the ledger, and paid orders with the gateway |
-//! | `settlement`, `comparison_tally` | compare the accounting journal with the gateway's totals |
-//! | `gateway_jobs`, `comparison_job`, `payout_import` | run large comparisons, and import fees and payouts |
-//! | `pending_erasures` | erases deleted accounts' guest orders at venues that were offline |
-//! | `lost_payments`, `gateway_metadata` | recover the payments and refunds that a rollback lost |
-//! | `legacy_faults` | lists and corrects the orders that earlier releases left wrong |
-//! | `expiry` | expires holds |
-//! | `notifications` | queues e-mails to customers |
-//! | `refund_alerts` | e-mails organizers about refunds that need a decision |
-//! | `organizer_webhooks` | queues webhooks to organizers' endpoints |
-//! | `account_orders` | indexes an account's orders and anonymizes those of deleted accounts |
+//! | Charging an order, and polling its payment | `payments::charges` |
+//! | Paying a refund | `refunds::gateway_refunds` |
+//! | E-mailing organizers about disputes and refunds | `payments::disputes`, `refunds::alerts` |
+//! | Queueing e-mails to customers | `messaging::forwarding` |
+//! | Queueing webhooks to organizers' endpoints | `webhooks::forwarding` |
+//! | Expiring holds | `holds::expiry` |
+//! | Indexing an account's orders, and anonymizing those of deleted accounts | `accounts::account_orders` |
 
 pub(crate) mod task_channel;
 #[cfg(test)]

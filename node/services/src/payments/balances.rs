@@ -44,8 +44,8 @@ pub async fn settle_balance(
     Ok(context.selling().settle_debt(key, DebtSettlement { order, action, reason, by }).await?)
 }
 
-/// Records that all [payable debts](Order::payable_debts) of an order's purchase were paid. `amount` is the sum that was
-/// paid, in minor units.
+/// Records that all [payable debts](Order::payable_debts) of an order's purchase were paid. `amount` is the sum that
+/// was paid, in minor units.
 ///
 /// # Errors
 /// If the caller is not authorized or the reason is invalid; `no-debt` if nothing is owed, or another amount.

@@ -200,8 +200,8 @@ impl Outbox {
         self.payout_accounts(gateway).iter().any(|(_id, payout)| payout.is_ready && payout.account == account)
     }
 
-    /// Lists the connected accounts that are not [linked](Self::is_account_linked), each with the organization that it was
-    /// created for. A rollback may have lost the link, or the organization may have replaced the account.
+    /// Lists the connected accounts that are not [linked](Self::is_account_linked), each with the organization that it
+    /// was created for. A rollback may have lost the link, or the organization may have replaced the account.
     pub(super) async fn unlinked_accounts(
         &self,
         gateway: &str,

@@ -1,8 +1,9 @@
 //! Gateway calls that a full node makes for a confined box office, which must not hold the operator's API key.
 //!
-//! The calls go to the leader of the directory's group. [Admission](marquee_cluster::box_office::admission) has checked that the
-//! order's venue is the box office's. The box office controls its own ledger, so the order's account is not trusted: a
-//! charge must be on the seller's current account, and any other call must concern a payment that names the order.
+//! The calls go to the leader of the directory's group. [Admission](marquee_cluster::box_office::admission) has checked
+//! that the order's venue is the box office's. The box office controls its own ledger, so the order's account is not
+//! trusted: a charge must be on the seller's current account, and any other call must concern a payment that names the
+//! order.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

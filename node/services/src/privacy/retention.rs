@@ -1,5 +1,5 @@
-//! The retention worker. A group's leader completes [deferred erasures](marquee_ledger::privacy::erasure) and, if a retention
-//! period is set, erases the orders of past performances and redacts till receipts after their legal period.
+//! The retention worker. A group's leader completes [deferred erasures](marquee_ledger::privacy::erasure) and, if a
+//! retention period is set, erases the orders of past performances and redacts till receipts after their legal period.
 //!
 //! A leader's first round builds a [`RetentionSchedule`]. Later rounds read only the records that are due or have changed.
 

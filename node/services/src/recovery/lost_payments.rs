@@ -274,7 +274,8 @@ impl Outbox {
 
     /// Records a dispute's current state after booking the order's lost refunds. A lost refund may have paid the rest
     /// of a partial chargeback, which the ledger would otherwise request again. If booking fails, the dispute is not
-    /// recorded. Returns whether the caller must report [`TicketsUnknown`](crate::payments::reconciliation::DiscrepancyKind::TicketsUnknown).
+    /// recorded. Returns whether the caller must report
+    /// [`TicketsUnknown`](crate::payments::reconciliation::DiscrepancyKind::TicketsUnknown).
     pub(crate) async fn replay_dispute(
         &self,
         merchant: Merchant<'_>,

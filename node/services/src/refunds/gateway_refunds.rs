@@ -8,7 +8,7 @@
 //! idempotency key, so the task first makes sure that the gateway has no refund under the old one.
 //!
 //! If the gateway rejects a refund because of a dispute that the ledger does not know, the task retries as rarely
-//! as it polls. The same applies to the other rejections that `refund_rejections` does not consider final.
+//! as it polls. The same applies to the other rejections that `rejections` does not consider final.
 
 use std::time::Duration;
 
@@ -83,8 +83,8 @@ impl Outbox {
         }
     }
 
-    /// Waits until the refund cannot [repeat a lost one](crate::recovery::refund_clearance). Returns `false` if the ledger has settled
-    /// or dropped it meanwhile.
+    /// Waits until the refund cannot [repeat a lost one](crate::recovery::refund_clearance). Returns `false` if the
+    /// ledger has settled or dropped it meanwhile.
     async fn await_clearance(&self, task: &RefundTask, calls: &mut CallAttempts) -> bool {
         let mut pause = RetryBackoff::new();
         let mut is_compared = false;

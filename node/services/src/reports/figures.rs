@@ -115,8 +115,8 @@ impl SalesService {
         Ok(all)
     }
 
-    /// Like [`seat_counts`](Self::seat_counts), but asks the leaders of venues without a local replica. Only if a leader
-    /// does not respond are its counts estimated from the number of available seats.
+    /// Like [`seat_counts`](Self::seat_counts), but asks the leaders of venues without a local replica. Only if a
+    /// leader does not respond are its counts estimated from the number of available seats.
     ///
     /// # Errors
     /// If storage fails.

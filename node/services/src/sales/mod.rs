@@ -1,16 +1,9 @@
-//! Ticket sales: seat availability, holds, orders and tickets.
+//! [`SalesService`], through which the features reach a group's ledger, and the lookups and validation that they share.
 //!
-//! The ledger makes all decisions about seats and money. This module authorizes requests to it, combines
-//! catalog and ledger data, and notifies waiting clients: browsers with an open seat map ([`live`](crate::holds::live)) and
-//! buyers whose payment is in progress ([`SalesService::await_payment`]).
+//! The ledger makes all decisions about seats and money. The service combines its data with the catalog's. Each
+//! feature adds its own methods in its own folder, such as [`holds`](crate::holds) and [`orders`](crate::orders).
 //!
-//! Reading order: [`hall`](crate::catalog::hall) (seat ids and labels), [`live`](crate::holds::live), [`permissions`](crate::orders::permissions), [`unpaid_limit`](crate::holds::unpaid_limit) (the
-//! unpaid-seat limit), then the services [`seat_holds`](crate::holds::seat_holds), [`lifecycle`](crate::orders::lifecycle) and [`offers`](crate::transfers::offers) with their [`codes`](crate::tickets::codes),
-//! `early_refusal` (rejections without a log entry), `debts` (open balances), [`order_status`](crate::door::order_status), `guest_linking` (linking guest orders), and the organizer's reports
-//! in `reports`.
-//!
-//! **Architecture invariant**: handlers enter through `use_cases`, and nothing here decides
-//! whether a seat is available.
+//! **Architecture invariant**: nothing here decides whether a seat is available.
 
 pub mod input;
 mod replay;

@@ -37,8 +37,8 @@ impl SalesService {
         }))
     }
 
-    /// Returns the [possible codes](crate::tickets::codes::TicketKeys::all_possible_codes) of a ticket, for the performance's start
-    /// and for the one before its latest rescheduling. It checks neither the ticket nor the caller.
+    /// Returns the [possible codes](crate::tickets::codes::TicketKeys::all_possible_codes) of a ticket, for the
+    /// performance's start and for the one before its latest rescheduling. It checks neither the ticket nor the caller.
     #[must_use]
     pub fn possible_ticket_codes(
         &self,

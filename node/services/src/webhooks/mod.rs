@@ -1,4 +1,4 @@
-//! Management of the webhook endpoints at which organizers receive notifications about their events.
+//! The webhook endpoints at which organizers receive notifications about their events, and the delivery to them.
 //!
 //! Webhook events originate in the [outbox](crate::outbox) of each venue's group. [`delivery`] sends them
 //! from the leader of the group that owns the organizer's account.

@@ -4,7 +4,8 @@
 //! An address is verified through a link sent to it. A new address replaces the current one, verified or not,
 //! once it is verified itself. An attacker with the user's session and password could do this too, so a link
 //! sent to the previous address can revert the change for [`REVERT_WINDOW_MS`]. During that time no other account
-//! can use the previous address. From feature level 13, an [unclaimed](Account::is_unclaimed) account releases it at once.
+//! can use the previous address. From feature level 13, an [unclaimed](Account::is_unclaimed) account releases it at
+//! once.
 
 use marquee_schema::Stored;
 use serde::Deserialize;

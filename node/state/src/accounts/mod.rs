@@ -6,16 +6,17 @@
 //! refresh token is treated as stolen and ends its session. [`Revocations`] tracks ended sessions whose
 //! access tokens have not expired yet.
 //!
-//! Accounts are a [part](Accounts) of the group's state machine. Times, ids and hashes arrive with the
+//! Accounts are a [component](Accounts) of the group's state machine. Times, ids and hashes arrive with the
 //! commands: the service layer generates them and checks permissions. [`passwords`] are hashed outside the
 //! state machine, because hashing is deliberately slow.
 //!
 //! Deleting an account takes two steps, because its orders are in the ledger. One commit removes the account,
-//! its sessions and its personal data, and records an unfinished [`PendingDeletion`]. That record remains until the
+//! its sessions and its personal data, and records an unfinished `PendingDeletion`. That record remains until the
 //! ledger has anonymized the orders, so a crash between the steps cannot leave a name behind for good.
 //!
 //! Reading order: [`email`], [`personal_data`], [`roles`], [`passwords`], [`second_factor`], [`tokens`], [`refresh_token`],
-//! [`user_agent`], [`email_state`], [`entity`], [`command`], `part` with its `tables`, [`follows`], [`event_lists`], [`revocations`].
+//! [`user_agent`], [`email_state`], [`entity`], [`command`], `component` with its `tables`, [`follows`],
+//! [`event_lists`], [`revocations`].
 //!
 //! **Architecture invariant**: this module does not deal with JSON or status codes, and no outcome, change or
 //! log line contains personal data.

@@ -1,4 +1,4 @@
-//! The tables of the accounts part.
+//! The tables of the accounts component.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The audit log part of the state machine.
+//! The audit log component of the state machine.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -58,7 +58,7 @@ pub struct Audit {
 }
 
 impl Audit {
-    /// Creates the part with its tables under `namespace`.
+    /// Creates the component with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: TableNames::new(namespace), has_expired_rows: false }

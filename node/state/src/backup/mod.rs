@@ -1,6 +1,6 @@
 //! The format of a backup: compressed records in the frames of an [encrypted file](encryption).
 //!
-//! The `marquee-node` crate writes and restores backups.
+//! The `marquee-server` crate writes and restores backups.
 
 pub mod encryption;
 

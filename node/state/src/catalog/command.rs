@@ -41,10 +41,10 @@ pub enum Command {
         /// The new terms.
         layer: Option<Arc<TermsLayer>>,
     },
-    /// Creates or updates a performance, and replaces its extension.
+    /// Creates or updates a performance, and replaces its supplement.
     #[stored(since = 17, fields = 2, prefixed)]
     WithTerms {
-        /// A `CreatePerformance` or `UpdatePerformance` with resolved terms. Other actions ignore the extension.
+        /// A `CreatePerformance` or `UpdatePerformance` with resolved terms. Other actions ignore the supplement.
         command: Box<ActionRequest>,
         /// The performance's inheritance and quantity limits.
         #[serde(rename = "extension")]
@@ -584,7 +584,8 @@ pub enum Change {
 }
 
 impl Change {
-    /// Returns the id and version of the stored record if it can have a [`RecordSupplement`](super::terms::RecordSupplement).
+    /// Returns the id and version of the stored record if it can have a
+    /// [`RecordSupplement`](super::terms::RecordSupplement).
     #[must_use]
     pub fn extensible_record(&self) -> Option<(u128, u64)> {
         if let Self::Event(event) = self {

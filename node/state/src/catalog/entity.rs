@@ -407,7 +407,8 @@ impl SeatMapSummary {
 }
 
 impl Performance {
-    /// Returns whether this stands for a [gift card or pass](marquee_ledger::gift_cards::products), without a date or seats.
+    /// Returns whether this stands for a [gift card or pass](marquee_ledger::gift_cards::products), without a date or
+    /// seats.
     #[must_use]
     pub const fn is_undated(&self) -> bool {
         self.event.is_card_product()

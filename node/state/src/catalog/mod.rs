@@ -1,8 +1,8 @@
 //! The catalog: venues with their halls and seat maps, events, and performances.
 //!
-//! The catalog describes what is for sale, and the ledger sells it. Both are parts of one state machine, and
+//! The catalog describes what is for sale, and the ledger sells it. Both are components of one state machine, and
 //! a performance exists in both: the catalog holds its public data (event, hall and times), and the ledger
-//! holds its terms and seats. A log entry updates both or neither. The [part](Catalog) validates the command,
+//! holds its terms and seats. A log entry updates both or neither. The [component](Catalog) validates the command,
 //! then calls the ledger, and only then writes its own tables. A ledger refusal (seats in use, existing
 //! orders) becomes the catalog's refusal. No crash or refusal can therefore leave a performance in only one
 //! of them.
@@ -14,8 +14,8 @@
 //!
 //! When a venue moves to another group, its entities move with it; see [`migration`].
 //!
-//! Reading order: [`entity`], [`seat_map`], [`command`], [`rules`], [`validation`], `part` with its `tables`, [`cache`]
-//! with [`query`] and [`prices`].
+//! Reading order: [`entity`], [`seat_map`], [`command`], [`rules`], [`validation`], `component` with its `tables`,
+//! [`cache`] with [`query`] and [`prices`].
 //!
 //! **Architecture invariant**: this module does not deal with JSON, status codes or seat availability.
 

@@ -75,7 +75,7 @@ tables! {
 }
 
 impl<'t> Tables<'t> {
-    /// Visits all performances and their extensions in id order. Equal extensions are decoded once, and shared.
+    /// Visits all performances and their supplements in id order. Equal supplements are decoded once, and shared.
     pub(super) fn for_each_performance(
         &self,
         mut visit: impl FnMut(Arc<Performance>, Option<Arc<RecordSupplement>>),
@@ -93,7 +93,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Adds the extensions of the records in `changes`.
+    /// Adds the supplements of the records in `changes`.
     pub(super) fn collect_supplements(
         &self,
         changes: &[Change],
@@ -317,7 +317,7 @@ impl EntityTable<'_> {
         self.0.get(id)?.map(|record| decode(record.value())).transpose()
     }
 
-    /// Stores an entity, and keeps its extension.
+    /// Stores an entity, and keeps its supplement.
     pub(super) fn put<T: Serialize>(&mut self, id: u128, entity: &T) -> Result<(), FatalError> {
         let before = self.get_raw(id)?;
         let (_entity, trailer) = before.as_deref().map(split_trailer).transpose()?.unwrap_or_default();
@@ -328,7 +328,7 @@ impl EntityTable<'_> {
         self.0.get(id)?.map_or(Ok(None), |record| read_supplement(record.value()))
     }
 
-    /// Replaces the extension of a stored entity.
+    /// Replaces the supplement of a stored entity.
     pub(super) fn put_supplement(
         &mut self,
         id: u128,
@@ -366,7 +366,7 @@ fn read_supplement(record: &[u8]) -> Result<Option<RecordSupplement>, FatalError
     (!trailer.is_empty()).then(|| decode_prefixed(trailer)).transpose()
 }
 
-/// Adds the stored extension of the event or performance in `change`.
+/// Adds the stored supplement of the event or performance in `change`.
 fn collect_supplement<T: ReadableTable<u128, RecordBytes>>(
     events: &T,
     performances: &T,
@@ -557,7 +557,7 @@ impl<'t> Snapshot<'t> {
         Ok(all)
     }
 
-    /// Adds the extensions of the events and performances in `changes`, which must be from this snapshot.
+    /// Adds the supplements of the events and performances in `changes`, which must be from this snapshot.
     ///
     /// # Errors
     /// Fails on a storage error.

@@ -292,7 +292,8 @@ pub enum Command {
         /// The key's number.
         number: u32,
     },
-    /// Replaces a [`NamedRecord`](super::NamedRecord) by compare-and-set. Repeating the latest write succeeds and changes nothing.
+    /// Replaces a [`NamedRecord`](super::NamedRecord) by compare-and-set. Repeating the latest write succeeds and
+    /// changes nothing.
     #[stored(since = 14, fields = 3, prefixed)]
     PutRecord {
         /// The record's name.

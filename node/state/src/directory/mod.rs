@@ -1,6 +1,6 @@
 //! The cluster directory: the nodes and groups, and which group owns each venue and account shard.
 //!
-//! Every group's state machine includes this part, but only group 1 populates it. The feed distributes its
+//! Every group's state machine includes this component, but only group 1 populates it. The feed distributes its
 //! records to all nodes, where an in-memory [`DirectoryView`] resolves ownership locally. An empty directory means a
 //! single node, on which everything belongs to group 1.
 //!

@@ -232,9 +232,9 @@ impl DirectoryView {
             .map(|(_distance, group)| group)
     }
 
-    /// Lists the groups that may take a new venue, best first: the choice of [`group_for_venue`](Self::group_for_venue),
-    /// then the other shared groups by distance. Groups whose founder is gone come last. If that choice has the `local`
-    /// placement rule, the list is limited to its region.
+    /// Lists the groups that may take a new venue, best first: the choice of
+    /// [`group_for_venue`](Self::group_for_venue), then the other shared groups by distance. Groups whose founder is
+    /// gone come last. If that choice has the `local` placement rule, the list is limited to its region.
     #[must_use]
     pub fn groups_for_venue(&self, here: GroupId, point: Option<entity::Point>) -> Vec<GroupId> {
         let first = self.group_for_venue(here, point);

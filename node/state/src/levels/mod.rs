@@ -35,13 +35,13 @@
 //! | 17 | 19 | Price lists and inherited terms. Tiers by quantity and add-on stock. Answers can be corrected. Promo codes in any script. Going live removes sandbox sales. |
 //! | 18 | 20 | Storefronts and their host names. Imported orders and their old barcodes, which going live keeps. Orders record their campaign. |
 //! | 19 | 21 | Deleting a moved venue reads a bounded number of rows per log entry. A till's closing does not count adopted cash again. |
-//! | 20 | 22 | Price lists can follow the program day. Orders have an extension record. Refunds name lines, and recorded payments can be reversed. A returning box office is merged. |
+//! | 20 | 22 | Price lists can follow the program day. Orders have a supplement. Refunds name lines, and recorded payments can be reversed. A returning box office is merged. |
 //! | 21 | 23 | All remaining dates of a purchase can be refunded at once. Each invoice has its own receivable, and a percentage fee stays with its performance. Events have a note for visitors. Takeovers and restores share one check of seats. |
 //! | 22 | 24 | A package's discount is measured against early-bird prices. A package on invoice has one debt, and a purchase's refunds can be marked as paid at once. A performance can have its own capacity and withheld tickets. Customers have one record. Tickets can have names, and events can forbid transfers. Free orders can be canceled until the start. A donation stays with its order, and has a note. Venues can be assigned to box offices, and have their own request secrets. A cutover drops the charges and refunds whose order did not arrive. |
 //!
 //! # Changing a stored type or a rule
 //!
-//! Every command, answer and record derives [`Stored`], which computes the level that a value requires.
+//! Every command, answer and record derives `Stored`, which computes the level that a value requires.
 //! [`marquee_schema`] documents the attributes.
 //!
 //! 1. **Add a level**, unless the latest one is still unreleased: record the current data format in `tests/recorded/`,
@@ -54,15 +54,15 @@
 //!    - If an existing field gains values that older nodes would misinterpret, such as a new bit, give it
 //!      `#[stored(level = function)]`.
 //!    - Never remove, reorder or retype a field. A renamed field or variant needs `#[serde(rename)]`.
-//! 3. **Check the level where the command is created.** The leader rejects a command that [needs](required_for_command) more than
+//! 3. **Check the level where the command is created.** The leader rejects a command that needs more than
 //!    its group's level. The caller then gets `update-unfinished`, which suits a new feature. If an existing feature sends the
 //!    command, leave the addition out on a group below `N`.
 //! 4. **Check the level where the command is applied.** If an existing command gets a different answer or writes
 //!    different records, including a newly set field, compare `N` with `LedgerEntry::level` in the ledger or with
-//!    [`EntryContext::level`](crate::component::EntryContext::level) in other parts. Keep the old behavior, because old logs are replayed.
-//!    A rule for money does not test the level itself: list it in the ledger's `apply/legacy/steps.rs`.
-//!    Do not infer the level from an unrelated field. Some rules do, such as those that test `Terms::occupancy`; they
-//!    must stay that way for replay.
+//!    [`EntryContext::level`](crate::component::EntryContext::level) in other components. Keep the old behavior,
+//!    because old logs are replayed. A rule for money does not test the level itself: list it in the ledger's
+//!    `legacy/steps.rs`. Do not infer the level from an unrelated field. Some rules do, such as those that test
+//!    `Terms::occupancy`; they must stay that way for replay.
 //! 5. **Run the crate's tests.** They print the lines to add to its `golden.txt`. No existing line may change, and all
 //!    recorded formats must replay to the same hashes.
 //!

@@ -1,6 +1,6 @@
-//! The list of non-ledger parts, and the logic they share.
+//! The list of non-ledger components, and the logic they share.
 //!
-//! Each part has one entry in the list below. The macro generates its command and answer variants, and the
+//! Each component has one entry in the list below. The macro generates its command and answer variants, and the
 //! code that visits its tables and applies its commands.
 
 use marquee_ledger::store::command_log::{KeyLookup, answer_at};
@@ -18,7 +18,7 @@ use crate::{
     webhooks,
 };
 
-/// A part and the changes that the current log entry has made to it.
+/// A component and the changes that the current log entry has made to it.
 pub(super) struct PartWithChanges<P: Component> {
     pub(super) part: P,
     pub(super) changes: Vec<P::Change>,
@@ -30,33 +30,33 @@ impl<P: Component> From<P> for PartWithChanges<P> {
     }
 }
 
-/// A part of the state machine, with conversions to and from the combined command and answer types.
+/// A component of the state machine, with conversions to and from the combined command and answer types.
 pub trait RegisteredComponent: Component {
-    /// Wraps one of this part's commands for the log.
+    /// Wraps one of this component's commands for the log.
     fn command(key: Option<RequestKey>, command: Self::Command) -> Command;
 
-    /// Returns the idempotency key and inner command, if the command belongs to this part.
+    /// Returns the idempotency key and inner command, if the command belongs to this component.
     fn asked(command: &Command) -> Option<(Option<RequestKey>, &Self::Command)>;
 
-    /// Extracts this part's result from an answer.
+    /// Extracts this component's result from an answer.
     ///
     /// # Errors
-    /// Returns the answer unchanged if it is not a result of this part.
+    /// Returns the answer unchanged if it is not a result of this component.
     fn decision(answer: Answer) -> Result<CommandResult<Self>, Box<Answer>>;
 }
 
-/// The command type of the ledger or of a part.
+/// The command type of the ledger or of a component.
 pub trait RegisteredCommand {
     /// The response to the command.
     type Answer;
 
-    /// Wraps the command for the log. `key` must be `None` for a part whose commands have no keys.
+    /// Wraps the command for the log. `key` must be `None` for a component whose commands have no keys.
     fn with_key(self, key: Option<RequestKey>) -> Command;
 
     /// Extracts the response.
     ///
     /// # Errors
-    /// Returns the answer unchanged if it is not from this command's part.
+    /// Returns the answer unchanged if it is not from this command's component.
     fn answer(answer: Answer) -> Result<Self::Answer, Box<Answer>>;
 }
 
@@ -72,7 +72,7 @@ impl RegisteredCommand for marquee_ledger::Command {
     }
 }
 
-/// Unwraps a part's command. Some parts' variants carry an optional idempotency key; the others have none.
+/// Unwraps a component's command. Some components' variants carry an optional idempotency key; the others have none.
 macro_rules! asked {
     ($component:ident {$($with_key:tt)*} $command:ident) => {
         if let Command::$component { key, command } = $command { Some((*key, command)) } else { None }
@@ -94,14 +94,14 @@ macro_rules! command {
 
 macro_rules! components {
     ($($(#[doc = $doc:literal])* #[stored(since = $since:literal $(, fields = $fields:literal)?)] $subject:ident::$component:ident $command:tt)*) => {
-        /// A command for any part.
+        /// A command for any component.
         #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
         pub enum Command {
             /// A ledger command.
             #[stored(since = 0)]
             Ledger(Request),
             $($(#[doc = $doc])* #[stored(since = $since $(, fields = $fields)?)] $component $command,)*
-            /// Removes [sandbox data](crate::sandbox) from a table of any part.
+            /// Removes [sandbox data](crate::sandbox) from a table of any component.
             #[stored(since = 17)]
             Sandbox(crate::sandbox::SandboxRows),
         }
@@ -117,7 +117,7 @@ macro_rules! components {
             /// changed.
             #[stored(since = 0)]
             Elsewhere,
-            /// From the parts' journal: the idempotency key was already used for a different request.
+            /// From the components' journal: the idempotency key was already used for a different request.
             #[stored(since = 0)]
             KeyReused,
             /// Below feature level 1: this version cannot decode the command. Nothing was changed.
@@ -125,7 +125,7 @@ macro_rules! components {
             Unreadable,
         }
 
-        /// The answers that the parts' journal can have. They serialize like an [`Answer`].
+        /// The answers that the components' journal can have. They serialize like an [`Answer`].
         #[derive(Stored, Deserialize)]
         pub(super) enum Kept {
             $(#[stored(since = $since)] $component(CommandResult<$subject::$component>),)*
@@ -233,8 +233,8 @@ macro_rules! components {
             Ok(news)
         }
 
-        /// Returns the answer with which entry `index` carried out a command, from the parts' journal named `journal`.
-        /// Returns `None` for a rejection, a retry or a ledger command.
+        /// Returns the answer with which entry `index` carried out a command, from the components' journal named
+        /// `journal`. Returns `None` for a rejection, a retry or a ledger command.
         ///
         /// # Errors
         /// Fails on a storage error or a corrupt record.
@@ -255,13 +255,13 @@ macro_rules! components {
             }
         }
 
-        /// All non-ledger parts.
+        /// All non-ledger components.
         pub(super) struct Components {
             $(pub(super) $subject: PartWithChanges<$subject::$component>,)*
         }
 
         impl Components {
-            /// Opens every part. Each part reports its existing records in its list of changes.
+            /// Opens every component. Each component reports its existing records in its list of changes.
             pub(super) fn open(&mut self, state: &WriteTransaction) -> Result<(), FatalError> {
                 $(
                     self.$subject.changes.clear();
@@ -283,7 +283,7 @@ macro_rules! components {
                 )*
             }
 
-            /// Applies a command to its part.
+            /// Applies a command to its component.
             pub(super) fn apply(
                 &mut self,
                 journal: &mut Journal,
@@ -302,7 +302,7 @@ macro_rules! components {
 }
 
 components! {
-    /// A command or answer of the catalog part.
+    /// A command or answer of the catalog component.
     #[stored(since = 0, fields = 2)]
     catalog::Catalog {
         /// The idempotency key, which makes retries safe.
@@ -310,7 +310,7 @@ components! {
         /// The command to apply.
         command: catalog::Command,
     }
-    /// A command or answer of the accounts part.
+    /// A command or answer of the accounts component.
     #[stored(since = 0, fields = 2)]
     accounts::Accounts {
         /// The idempotency key, which makes retries safe.
@@ -318,7 +318,7 @@ components! {
         /// The command to apply.
         command: accounts::Command,
     }
-    /// A command or answer of the directory part.
+    /// A command or answer of the directory component.
     #[stored(since = 0, fields = 2)]
     directory::Directory {
         /// The idempotency key, which makes retries safe.
@@ -326,13 +326,13 @@ components! {
         /// The command to apply.
         command: directory::Command,
     }
-    /// A command or answer of the reviews part. All its commands are idempotent.
+    /// A command or answer of the reviews component. All its commands are idempotent.
     #[stored(since = 0)]
     reviews::Reviews(reviews::Command)
-    /// A command or answer of the messages part. All its commands are idempotent.
+    /// A command or answer of the messages component. All its commands are idempotent.
     #[stored(since = 4)]
     messages::Messages(messages::Command)
-    /// A command or answer of the support part.
+    /// A command or answer of the support component.
     #[stored(since = 5, fields = 2)]
     support::Support {
         /// The idempotency key, which makes retries safe.
@@ -340,16 +340,16 @@ components! {
         /// The command to apply.
         command: support::Command,
     }
-    /// A command or answer of the webhooks part. All its commands are idempotent.
+    /// A command or answer of the webhooks component. All its commands are idempotent.
     #[stored(since = 6)]
     webhooks::Webhooks(webhooks::Command)
-    /// A command or answer of the wallets part. All its commands are idempotent.
+    /// A command or answer of the wallets component. All its commands are idempotent.
     #[stored(since = 7)]
     wallets::Wallets(wallets::Command)
-    /// A command or answer of the shards part. All its commands are idempotent.
+    /// A command or answer of the shards component. All its commands are idempotent.
     #[stored(since = 10)]
     shards::Shards(shards::Command)
-    /// A command or answer of the organizations part.
+    /// A command or answer of the organizations component.
     #[stored(since = 11, fields = 2)]
     organizations::Organizations {
         /// The idempotency key, which makes retries safe.

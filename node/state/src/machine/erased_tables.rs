@@ -2,7 +2,7 @@
 //! bytes. This affects no result. The ledger, organizations and reviews report their own erasures.
 //!
 //! Sessions, quotas and notifications come and go with every sale, and name nobody. Their tables are rewritten with
-//! the rest of their part when a person is erased.
+//! the rest of their component when a person is erased.
 
 use std::mem::take;
 
@@ -40,7 +40,7 @@ impl GroupStateMachine {
     }
 }
 
-/// Returns the tables from which a part's command with this answer can have erased data.
+/// Returns the tables from which a component's command with this answer can have erased data.
 pub(super) fn erased_by(command: &Command, answer: &Answer) -> Prefixes {
     let (has_erased, prefixes): (bool, Prefixes) = match command {
         Command::Ledger(_) | Command::Audit(_) | Command::Organizations { .. } | Command::Reviews(_) => {

@@ -1,7 +1,7 @@
-//! The state machine that each Raft group runs, composed of parts.
+//! The state machine that each Raft group runs, composed of components.
 //!
-//! A log entry holds commands for any part, in arrival order. Ledger commands go to the ledger, which tracks
-//! its own idempotency keys. All other parts share one journal: a command repeated with the same key gets its
+//! A log entry holds commands for any component, in arrival order. Ledger commands go to the ledger, which tracks
+//! its own idempotency keys. All other components share one journal: a command repeated with the same key gets its
 //! original answer, and every action of an organizer or operator becomes a link in a hash chain.
 //!
 //! Answers depend only on the log, never on a node's settings, clock, memory or version. The group's [feature
@@ -10,7 +10,7 @@
 //! [`CommitListener`]s are notified of an entry's changes after it is committed, never before. Changes that are
 //! shared with every node go to the [`ChangePublisher`].
 //!
-//! **Architecture invariant**: [parts](crate::component) cannot access each other, and the ledger cannot access
+//! **Architecture invariant**: [components](crate::component) cannot access each other, and the ledger cannot access
 //! them.
 
 mod codec;
@@ -64,7 +64,7 @@ use crate::wallets::Wallets;
 use crate::webhooks::Webhooks;
 use crate::{levels, rollback};
 
-/// The number of idempotency keys remembered for the non-ledger parts.
+/// The number of idempotency keys remembered for the non-ledger components.
 const IDEMPOTENCY_KEYS_MAX: usize = 1 << 17;
 
 /// The state machine of one group.
@@ -92,7 +92,7 @@ pub struct GroupStateMachine {
     ahead_ms: Arc<AtomicU64>,
     ledger_changes: Vec<marquee_ledger::Change>,
     public: Vec<(u64, PublicChange)>,
-    /// The name prefixes, without the namespace, of the tables from which the parts' commands have erased data.
+    /// The name prefixes, without the namespace, of the tables from which the components' commands have erased data.
     erased_tables: BTreeSet<&'static str>,
     /// Whether messages were queued since the last commit.
     is_written: bool,
@@ -196,7 +196,7 @@ impl GroupStateMachine {
         self.sales_index.open(state, &self.ledger)
     }
 
-    /// Loads the parts, and passes all their public records to the publisher.
+    /// Loads the components, and passes all their public records to the publisher.
     fn publish_opened_parts(&mut self, state: &WriteTransaction) -> Result<(), FatalError> {
         self.parts.open(state)?;
         self.placed.clear();
@@ -205,7 +205,7 @@ impl GroupStateMachine {
         self.parts.publish(0, |news| all.push(news));
         // The buffer held the whole catalog.
         self.parts.catalog.changes.shrink_to_fit();
-        // The journal has an entry for every change to the parts, so its last index dates the public data.
+        // The journal has an entry for every change to the components, so its last index dates the public data.
         let index = self.journal.head().index;
         let catalog = &self.parts.catalog.part;
         let stamp = index + catalog.change_stamp_offset();
@@ -262,7 +262,7 @@ impl GroupStateMachine {
                     rows.apply(state, &self.group.table_prefix())?;
                     self.journal.record_unkeyed(command_log::hash_command(&rows), &[]);
                     self.erased_tables.extend(erased_tables::SANDBOX_TABLES);
-                    // `Answer` has no variant for a command without a part.
+                    // `Answer` has no variant for a command without a component.
                     Answer::Shards(Ok(ShardState::default()))
                 }
                 Some(command) => {
@@ -342,7 +342,7 @@ impl marquee_replication::Machine for GroupStateMachine {
     }
 
     /// Returns a function that computes the state's digest at a log index, from the hash chains of the
-    /// ledger's journal and the parts' journal. Each chain has a permanent link for every entry that changed
+    /// ledger's journal and the components' journal. Each chain has a permanent link for every entry that changed
     /// its state or recorded an answer.
     fn digests(&self) -> DigestLookup {
         let namespace = self.group.table_prefix();
@@ -407,13 +407,13 @@ impl marquee_replication::Machine for GroupStateMachine {
     }
 }
 
-/// Returns the name of the journal shared by the non-ledger parts.
+/// Returns the name of the journal shared by the non-ledger components.
 #[must_use]
 pub fn parts_journal_name(namespace: &str) -> String {
     format!("{namespace}/parts_journal")
 }
 
-/// Adapts the replication layer's table visitor to the one that the parts use.
+/// Adapts the replication layer's table visitor to the one that the components use.
 struct TableVisitorAdapter<'v, V>(&'v mut V);
 
 impl<V: TableVisitor> marquee_ledger::TableVisitor for TableVisitorAdapter<'_, V> {
@@ -427,7 +427,7 @@ impl<V: TableVisitor> marquee_ledger::TableVisitor for TableVisitorAdapter<'_, V
     }
 }
 
-/// Lets the directory check which account shards contain data in the other parts.
+/// Lets the directory check which account shards contain data in the other components.
 struct ShardedParts<'a> {
     accounts: &'a Accounts,
     messages: &'a Messages,
@@ -449,7 +449,7 @@ impl ShardOccupancy for ShardedParts<'_> {
         let mut occupied = self.messages.shards(self.state)?;
         occupied.extend(self.conversations.shards(self.state)?);
         occupied.extend(self.endpoints.shards(self.state)?);
-        // The other parts take one lookup per shard, but the audit logs take one per organization.
+        // The other components take one lookup per shard, but the audit logs take one per organization.
         if !occupied.is_superset(shards) {
             occupied.extend(self.audit.shards(self.state)?);
         }

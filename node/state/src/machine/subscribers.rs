@@ -52,12 +52,12 @@ pub trait ChangePublisher: Send + Sync {
 pub struct PublicSupplements {
     /// By id and version, because a list can have several versions of an organization.
     organizations: BTreeMap<(OrganizationId, u64), Arc<OrganizationSupplement>>,
-    /// The extensions of events and performances, also by id and version.
+    /// The supplements of events and performances, also by id and version.
     records: BTreeMap<(u128, u64), Arc<RecordSupplement>>,
 }
 
 impl PublicSupplements {
-    /// Sets the extension of the event or performance that `change` stores.
+    /// Sets the supplement of the event or performance that `change` stores.
     pub fn set_record(&mut self, change: &catalog::Change, supplement: RecordSupplement) {
         let Some(key) = change.extensible_record() else { return };
         // A whole catalog passes through here at startup, and most neighbors are equal.
@@ -70,14 +70,14 @@ impl PublicSupplements {
         self.records.insert(key, equal.unwrap_or_else(|| Arc::new(supplement)));
     }
 
-    /// Like [`set_record`](Self::set_record), for a caller that shares equal extensions itself.
+    /// Like [`set_record`](Self::set_record), for a caller that shares equal supplements itself.
     pub(crate) fn set_shared_record(&mut self, change: &catalog::Change, supplement: Arc<RecordSupplement>) {
         if let Some(key) = change.extensible_record() {
             self.records.insert(key, supplement);
         }
     }
 
-    /// Returns the extension of the event or performance that `change` stores.
+    /// Returns the supplement of the event or performance that `change` stores.
     #[must_use]
     pub fn record(&self, change: &catalog::Change) -> Option<&Arc<RecordSupplement>> {
         self.records.get(&change.extensible_record()?)
@@ -87,12 +87,12 @@ impl PublicSupplements {
         Self { records: other.records, ..self }
     }
 
-    /// Sets the extension of this version of an organization.
+    /// Sets the supplement of this version of an organization.
     pub fn set_organization(&mut self, record: &Organization, supplement: OrganizationSupplement) {
         self.organizations.insert((record.id, record.version), Arc::new(supplement));
     }
 
-    /// Returns the extension of the organization that `change` stores, unless it is empty.
+    /// Returns the supplement of the organization that `change` stores, unless it is empty.
     #[must_use]
     pub fn organization(&self, change: &catalog::Change) -> Option<&Arc<OrganizationSupplement>> {
         let catalog::Change::Organization(record) = change else { return None };

@@ -1,4 +1,4 @@
-//! The messages part of the state machine. All writes to its tables happen here.
+//! The messages component of the state machine. All writes to its tables happen here.
 
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 
@@ -43,7 +43,7 @@ pub struct Messages {
 }
 
 impl Messages {
-    /// Creates the part with its tables under `namespace`.
+    /// Creates the component with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: TableNames::new(namespace), has_expired_rows: false }

@@ -1,7 +1,7 @@
 //! Outgoing messages and their delivery status.
 //!
 //! An event in a group adds a notice to that group's outbox in the same commit. The outbox then writes each
-//! message to this part, in the shard of the recipient's e-mail address, whether or not the recipient has an
+//! message to this component, in the shard of the recipient's e-mail address, whether or not the recipient has an
 //! account. The message id is derived from its cause, so writing it again has no effect. The shard's leader
 //! sends pending messages and records the results. A crash therefore never loses a message, and an
 //! interrupted delivery is retried with the same id.
@@ -22,7 +22,7 @@
 //! [`quotas`] bound the messages that visitors can cause.
 //!
 //! Reading order: [`entity`], [`opt_outs`], [`notifications`], [`announcements`], [`scheduled`],
-//! [`waitlist`], [`command`], `part` with its `tables`.
+//! [`waitlist`], [`command`], `component` with its `tables`.
 //!
 //! **Architecture invariant**: this module does not know how messages are delivered, or whether a node can
 //! deliver them at all.

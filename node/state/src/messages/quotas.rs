@@ -53,8 +53,9 @@ const fn category_code(category: RateLimitCategory) -> u8 {
     }
 }
 
-/// Returns whether the e-mail addresses of a [`person::mailbox`](marquee_ledger::holds::person::mailbox) share their group's counter. Access links and alerts
-/// do not, or a stranger's account under an alias could keep them from the owner.
+/// Returns whether the e-mail addresses of a [`person::mailbox`](marquee_ledger::holds::person::mailbox) share their
+/// group's counter. Access links and alerts do not, or a stranger's account under an alias could keep them from the
+/// owner.
 const fn is_counted_by_mailbox(category: RateLimitCategory) -> bool {
     match category {
         RateLimitCategory::Questions | RateLimitCategory::Returns | RateLimitCategory::Offers => true,

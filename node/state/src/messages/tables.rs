@@ -1,4 +1,4 @@
-//! The tables of the messages part.
+//! The tables of the messages component.
 //!
 //! Other tables are in [`notifications`], [`opt_outs`] and [`announcements`], from feature level 5, and in
 //! [`scheduled`] and [`waitlist`], from feature level 6. Those in [`quotas`](super::quotas) exist from
@@ -62,7 +62,7 @@ fn audience_sort_key(message: &StoredMessage) -> Option<u64> {
     Some(AUDIENCE_QUEUE_OFFSET_MS + due_ms.min(AUDIENCE_QUEUE_OFFSET_MS - 1))
 }
 
-/// The names of all the part's tables in one group.
+/// The names of all the component's tables in one group.
 pub(super) struct TableNames {
     pub(super) email: EmailTableNames,
     pub(super) notifications: notifications::NotificationTableNames,

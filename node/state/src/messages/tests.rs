@@ -1,4 +1,4 @@
-//! Tests that apply commands to the messages part in isolation.
+//! Tests that apply commands to the messages component in isolation.
 
 use marquee_ledger::change::{OrderNotice, TicketNotice, VenueChange};
 use marquee_ledger::orders::order::{Buyer, RefundId};

@@ -42,8 +42,9 @@ impl WaitlistMember {
         }
     }
 
-    /// Returns the hash that all aliases of a guest's [`person::mailbox`](marquee_ledger::holds::person::mailbox) share. The plain e-mail address has none:
-    /// joining needs no confirmation, so a stranger could keep it off the list with an undeliverable alias.
+    /// Returns the hash that all aliases of a guest's [`person::mailbox`](marquee_ledger::holds::person::mailbox)
+    /// share. The plain e-mail address has none: joining needs no confirmation, so a stranger could keep it off the
+    /// list with an undeliverable alias.
     fn alias_hash(&self) -> Option<u64> {
         let Self::Guest(email) = self else { return None };
         let mailbox = person::mailbox(&email.folded());

@@ -1,4 +1,4 @@
-//! Commands of the organizations part, their results and their limits.
+//! Commands of the organizations component, their results and their limits.
 
 use std::sync::Arc;
 
@@ -36,7 +36,7 @@ pub const INVITATION_LIFETIME_MS: u64 = 7 * 24 * 3_600_000;
 /// The minimum interval between two records of an API key's use.
 pub const KEY_USE_INTERVAL_MS: u64 = 3_600_000;
 
-/// A command of the organizations part.
+/// A command of the organizations component.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// Creates an organization with a new id, in its owner's account shard.

@@ -1,4 +1,4 @@
-//! The organizations part of the state machine.
+//! The organizations component of the state machine.
 //!
 //! A command edits a copy of the record, and stores it only after every check has passed.
 
@@ -30,7 +30,7 @@ pub struct Organizations {
     names: TableNames,
     /// Set when a command deletes or replaces personal data or a secret. The state machine resets it.
     pub(crate) has_erased: bool,
-    /// The extensions of the records that were reported as changes, until they are published.
+    /// The supplements of the records that were reported as changes, until they are published.
     supplements: PublicSupplements,
 }
 
@@ -38,7 +38,7 @@ impl Organizations {
     /// The partition that owns all organizations, as it owns all events.
     pub const PARTITION: Partition = Partition::Venue(0);
 
-    /// Creates the part with its tables under `namespace`.
+    /// Creates the component with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self {
@@ -418,7 +418,7 @@ impl ApplyContext<'_, '_> {
         Ok(ensure(count < ORGANIZATIONS_PER_ACCOUNT_MAX, Refusal::TooManyOrganizations)?)
     }
 
-    /// Stores a record with its extension and invitations, and publishes it if it has changed.
+    /// Stores a record with its supplement and invitations, and publishes it if it has changed.
     fn store(
         &mut self,
         mut record: Organization,

@@ -15,7 +15,7 @@ use super::supplement::OrganizationSupplement;
 #[derive(Debug, Default)]
 pub struct OrganizationIndex {
     by_id: BTreeMap<OrganizationId, Arc<Organization>>,
-    /// The extensions that are not empty.
+    /// The supplements that are not empty.
     supplements: BTreeMap<OrganizationId, Arc<OrganizationSupplement>>,
     /// The organizations of each member and API key.
     by_member: BTreeSet<(AccountId, OrganizationId)>,
@@ -38,7 +38,7 @@ impl OrganizationIndex {
         self.by_id.get(&id)
     }
 
-    /// Returns an organization's extension, which is empty if none is stored.
+    /// Returns an organization's supplement, which is empty if none is stored.
     #[must_use]
     pub fn supplement(&self, id: OrganizationId) -> &OrganizationSupplement {
         static EMPTY: LazyLock<OrganizationSupplement> = LazyLock::new(OrganizationSupplement::default);

@@ -1,8 +1,9 @@
 //! Organizations: the sellers that own venues, events and webhooks, with their members and API keys.
 //!
 //! Every node has all organizations in its catalog copy, so [`authorize`] needs no network request. The `owner` of
-//! a stored entity is an organization's id, in the form of an account id ([`OrganizationId::owner`](marquee_ledger::OrganizationId::owner)). An account with
-//! the organizer role owns an organization with the same id, whether or not a record of it is stored.
+//! a stored entity is an organization's id, in the form of an account id
+//! ([`OrganizationId::owner`](marquee_ledger::OrganizationId::owner)). An account with the organizer role owns an
+//! organization with the same id, whether or not a record of it is stored.
 
 mod access;
 mod account_mapping;

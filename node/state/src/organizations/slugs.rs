@@ -23,7 +23,7 @@ impl Organization {
 }
 
 impl OrganizationSupplement {
-    /// Makes a well-formed slug the current one, or returns the refusal. Storing the extension reserves it.
+    /// Makes a well-formed slug the current one, or returns the refusal. Storing the supplement reserves it.
     pub(super) fn set_slug(
         &mut self,
         tables: &Tables<'_>,

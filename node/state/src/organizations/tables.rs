@@ -1,4 +1,4 @@
-//! The tables of the organizations part.
+//! The tables of the organizations component.
 //!
 //! The tables are created with the first command. A group below feature level 11 therefore has none, so older nodes
 //! can still install its snapshots.
@@ -56,7 +56,7 @@ impl TableNames {
         decode_all(&self.records.open(state)?)
     }
 
-    /// Reads the extensions of `records` without creating a table.
+    /// Reads the supplements of `records` without creating a table.
     pub(super) fn load_supplements(
         &self,
         state: &WriteTransaction,
@@ -253,7 +253,7 @@ impl<'s> Snapshot<'s> {
         table.map_or(Ok(Vec::new()), |table| decode_all(&table))
     }
 
-    /// Returns the extensions of [`all`](Self::all) records.
+    /// Returns the supplements of [`all`](Self::all) records.
     pub fn supplements(&self) -> Result<PublicSupplements, FatalError> {
         match self.names.supplements.read(self.state)? {
             Some(table) => read_supplements(&table, &self.all()?),

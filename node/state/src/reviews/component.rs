@@ -1,4 +1,4 @@
-//! The reviews part of the state machine. All writes to its tables happen here.
+//! The reviews component of the state machine. All writes to its tables happen here.
 
 use marquee_ledger::{AccountId, EventId, FatalError, TableVisitor};
 use redb::{ReadTransaction, WriteTransaction};
@@ -19,7 +19,7 @@ pub struct Reviews {
 }
 
 impl Reviews {
-    /// Creates the part with its tables under `namespace`.
+    /// Creates the component with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: TableNames::new(namespace), has_erased: false }

@@ -1,4 +1,4 @@
-//! The tables of the reviews part.
+//! The tables of the reviews component.
 
 use marquee_ledger::store::record::{decode, encode};
 use marquee_ledger::{AccountId, EventId, FatalError};

@@ -1,4 +1,4 @@
-//! Tests that apply commands to the reviews part in isolation.
+//! Tests that apply commands to the reviews component in isolation.
 
 use marquee_ledger::{AccountId, EventId, LogPosition};
 use marquee_replication::Level;

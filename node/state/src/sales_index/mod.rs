@@ -1,8 +1,8 @@
 //! The sales index: what a node derives from a group's ledger so that searches and reports need no scan.
 //!
-//! Each [view](views) is a pure function from one [source row](marquee_ledger::store::sources) to *postings* and *sums*. When a
-//! log entry changes a row, the same transaction removes what its old version contributed and adds the new version's.
-//! The index therefore follows every sale, erasure and venue move without a rule of its own.
+//! Each [view](views) is a pure function from one [source row](marquee_ledger::store::sources) to *postings* and
+//! *sums*. When a log entry changes a row, the same transaction removes what its old version contributed and adds the
+//! new version's. The index therefore follows every sale, erasure and venue move without a rule of its own.
 //!
 //! **Architecture invariant**: the index is local. It is in no snapshot, backup or digest, and no command reads it. It
 //! needs no feature level, and may depend on the version, as Unicode folding does. An index that is missing, has another

@@ -144,7 +144,7 @@ pub enum Step {
 /// The reason why a command was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// The answer to any other part's write to a shard that is frozen or in another group. Retryable.
+    /// The answer to any other component's write to a shard that is frozen or in another group. Retryable.
     #[error("the account shard is moving or has moved to another group")]
     #[stored(since = 10)]
     Moved,

@@ -1,4 +1,4 @@
-//! The shards part of the state machine.
+//! The shards component of the state machine.
 
 use marquee_ledger::operations::migration::StoredAnswer;
 use marquee_ledger::store::record::encode;
@@ -14,7 +14,7 @@ use crate::machine::PublicChange;
 use crate::partition::Partition;
 use crate::tables::{RecordBytes, TableName};
 
-/// The shard moves of one group. Unlike other parts, it writes to their tables, but only to the rows of a shard
+/// The shard moves of one group. Unlike other components, it writes to their tables, but only to the rows of a shard
 /// that they are not serving.
 pub struct Shards {
     name: TableName<u32, RecordBytes>,
@@ -24,7 +24,7 @@ pub struct Shards {
 }
 
 impl Shards {
-    /// Creates the part with its table under `namespace`.
+    /// Creates the component with its table under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self {

@@ -56,7 +56,7 @@ pub(super) enum Owner {
     Counter,
 }
 
-/// Every table of the sharded parts. Tables are copied in this order and deleted in reverse.
+/// Every table of the sharded components. Tables are copied in this order and deleted in reverse.
 ///
 /// Writes to other shards sweep expired records, even those of a shard that is arriving. The index that drives a
 /// sweep must therefore come after all tables that the sweep changes.
@@ -193,7 +193,7 @@ impl<K: Key + 'static, V: Value + 'static> RawTable for TableName<K, V> {
     }
 }
 
-/// The tables of a group's sharded parts, by their names without the namespace.
+/// The tables of a group's sharded components, by their names without the namespace.
 #[derive(Default)]
 pub(crate) struct ShardTables(pub(super) BTreeMap<String, Box<dyn RawTable>>);
 

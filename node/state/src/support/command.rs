@@ -53,7 +53,7 @@ pub enum Command {
         /// The number of the last message that the caller has read.
         seen: u16,
     },
-    /// Dequeues e-mails that were handed to the messages part.
+    /// Dequeues e-mails that were handed to the messages component.
     #[stored(since = 5, fields = 2)]
     Post {
         /// The shard that stores the e-mails' conversations.

@@ -1,4 +1,4 @@
-//! The support part of the state machine. All writes to its tables happen here.
+//! The support component of the state machine. All writes to its tables happen here.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,7 @@ pub struct Support {
 }
 
 impl Support {
-    /// Creates the part with its tables under `namespace`.
+    /// Creates the component with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: TableNames::new(namespace), has_expired_rows: false }

@@ -5,10 +5,10 @@
 //! closed, and a new message from the requester reopens it.
 //!
 //! When a message must be sent by e-mail, the same commit queues it next to the conversation. The shard's
-//! leader hands it to the [messages](crate::messages) part, which may be in another group, and only then
+//! leader hands it to the [messages](crate::messages) component, which may be in another group, and only then
 //! dequeues it.
 //!
-//! Reading order: [`entity`], [`command`], `part` with its `tables`.
+//! Reading order: [`entity`], [`command`], `component` with its `tables`.
 //!
 //! **Architecture invariant**: this module does not check permissions. The service layer does that before it
 //! submits a command.

@@ -1,4 +1,4 @@
-//! The tables of the support part.
+//! The tables of the support component.
 //!
 //! The tables are created with the first conversation. A group below feature level 5 therefore has none, so older
 //! nodes can still install its snapshots.

@@ -1,4 +1,4 @@
-//! Tests that apply commands to the support part in isolation.
+//! Tests that apply commands to the support component in isolation.
 
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, ConversationId, EventId, LogPosition};

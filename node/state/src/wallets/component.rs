@@ -1,4 +1,4 @@
-//! The wallets part of the state machine.
+//! The wallets component of the state machine.
 
 use std::convert::Infallible;
 
@@ -21,7 +21,7 @@ impl Wallets {
     /// The partition that owns all registrations.
     pub const PARTITION: Partition = Partition::Venue(0);
 
-    /// Creates the part with its tables under `namespace`.
+    /// Creates the component with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: TableNames::new(namespace) }

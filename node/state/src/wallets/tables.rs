@@ -1,4 +1,4 @@
-//! The tables of the wallets part.
+//! The tables of the wallets component.
 //!
 //! The tables are created with the first command. A group below feature level 7 therefore has none, so older nodes
 //! can still install its snapshots.

@@ -1,4 +1,4 @@
-//! The webhooks part of the state machine. All writes to its tables happen here.
+//! The webhooks component of the state machine. All writes to its tables happen here.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +36,7 @@ pub struct Webhooks {
 }
 
 impl Webhooks {
-    /// Creates the part with its tables under `namespace`.
+    /// Creates the component with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: TableNames::new(namespace) }

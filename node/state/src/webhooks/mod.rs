@@ -16,7 +16,7 @@
 //! A delivery identifies the affected objects but does not carry their state. Receivers fetch that from the
 //! API, so late or reordered deliveries are harmless.
 //!
-//! Reading order: [`entity`], [`command`], `part` with its `tables`.
+//! Reading order: [`entity`], [`command`], `component` with its `tables`.
 //!
 //! **Architecture invariant**: this module does not deal with HTTP or the payload format.
 

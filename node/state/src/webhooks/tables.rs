@@ -1,4 +1,4 @@
-//! The tables of the webhooks part.
+//! The tables of the webhooks component.
 //!
 //! The tables are created with the first endpoint. A group below feature level 6 therefore has none, so older nodes
 //! can still install its snapshots.
@@ -264,7 +264,7 @@ impl<'t> Snapshot<'t> {
         table.get(endpoint_key(account, id))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// Returns an endpoint's extension, which is empty if none is stored.
+    /// Returns an endpoint's supplement, which is empty if none is stored.
     ///
     /// # Errors
     /// Fails on a storage error.

@@ -1,4 +1,4 @@
-//! Tests that apply commands to the webhooks part in isolation.
+//! Tests that apply commands to the webhooks component in isolation.
 
 use marquee_ledger::{AccountId, LogPosition};
 use redb::{Database, ReadableDatabase as _};

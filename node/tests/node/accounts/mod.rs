@@ -1,4 +1,4 @@
-//! Accounts, sessions, organizations and personal data.
+//! Tests of accounts: sessions, e-mail verification, two-factor authentication, follows and lists.
 
 pub(crate) mod access_matrix;
 pub(crate) mod email_verification;

@@ -1,4 +1,4 @@
-//! The box office API.
+//! Tests of the box office: its staff, tills, phone orders, branches and reports.
 
 mod account_email;
 mod assignments;

@@ -1,4 +1,4 @@
-//! The catalog: editing, importing, browsing and searching it.
+//! Tests of editing, publishing and browsing the catalog.
 
 mod accessibility;
 mod browsing;

@@ -1,4 +1,4 @@
-//! E-mail, notifications, webhooks and customer support.
+//! Tests of e-mail, SMS, push messages and notifications.
 
 mod email_bounces;
 pub(crate) mod holder_notifications;

@@ -1,4 +1,4 @@
-//! Clusters: membership, settings, moves, repair and status.
+//! Tests of clusters: membership, settings, moves, repair and status.
 
 pub(crate) mod administration;
 mod box_office_moves;

@@ -1,4 +1,4 @@
-//! Payments, payouts, invoices and accounting.
+//! Tests of gateway payments, bank transfers and payouts.
 
 mod bank_transfers;
 mod basket_money;

@@ -1,3 +1,3 @@
-//! Tests of restores, rollbacks and takeovers.
+//! Tests of taking over the venue of a lost box office.
 
 pub(crate) mod venue_takeover;

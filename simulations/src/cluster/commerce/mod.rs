@@ -11,7 +11,7 @@
 //! | `buyers` | Purchases, exchanges, cancellations, documents and period closings |
 //! | `parties` | Parties that join the waitlist |
 //! | `cases`, `till`, `imports` | Disputes, refunds, bank transfers, till sessions and imports whose results are known exactly |
-//! | `baskets`, `cards`, `packages` | Such cases for baskets, gift cards, passes, series and renewals |
+//! | `baskets`, `gift_cards`, `packages` | Such cases for baskets, gift cards, passes, series and renewals |
 //! | `bookkeeper` | Sellers, statement items and each seller's periods |
 //! | `stock` | The quantities of a tier and an add-on |
 //! | `audit` | Checks of every leader's ledger |

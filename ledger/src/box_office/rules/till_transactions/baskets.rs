@@ -1,4 +1,5 @@
-//! The steps that all of a till's [basket trades](crate::box_office::till_basket) share: checks, the quote and receipts.
+//! The steps that all of a till's [basket trades](crate::box_office::till_basket) share: checks, the quote and
+//! receipts.
 
 use super::check_cash;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};

@@ -206,7 +206,7 @@ fn delete_table_rows<const N: usize>(
             *cursor = id;
             budget.left -= 1;
         } else {
-            // In the office table, the last byte of the id is the kind of the record.
+            // In the record table, the last byte of the id is the kind of the record.
             *cursor = (id | 0xff).saturating_add(1);
             budget.left -= budget.skip_cost;
         }

@@ -1,7 +1,7 @@
 //! Adopting the exchanges and returns that a venue's previous group made after a forced takeover.
 //!
-//! An exchange moves tickets and credit between orders, so its whole [purchase](crate::orders::purchase) is adopted at once.
-//! An order that both groups have must not have changed here since the takeover.
+//! An exchange moves tickets and credit between orders, so its whole [purchase](crate::orders::purchase) is adopted at
+//! once. An order that both groups have must not have changed here since the takeover.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! The money of each invoice and performance of a basket. `mixed_features::till_invoices` covers the sequences of
-//! payments.
+//! The money of each invoice and performance of a basket. `mixed_features::steps::till_invoices` covers the sequences
+//! of payments.
 
 use marquee_ledger::accounting::documents::{InvoiceRequest, InvoiceSettings, IssueMode};
 use marquee_ledger::box_office::till::Tender;

@@ -110,7 +110,8 @@ impl AppleWalletClient {
         ]
     }
 
-    /// Like [`pkpass`](Self::pkpass), but the PNG files of [`image_sizes`](Self::image_sizes) replace the default icons.
+    /// Like [`pkpass`](Self::pkpass), but the PNG files of [`image_sizes`](Self::image_sizes) replace the default
+    /// icons.
     ///
     /// # Errors
     /// Fails if the pass cannot be signed or zipped.

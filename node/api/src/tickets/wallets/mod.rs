@@ -1,5 +1,5 @@
-//! Tickets for Apple Wallet and Google Wallet. `pass_content` builds a pass's text; `apple_web_service`
-//! serves Apple devices.
+//! Routes for Apple Wallet and Google Wallet passes, whose content comes from `marquee_views::tickets::wallet_pass`.
+//! `apple_web_service` serves Apple devices.
 
 pub mod apple_web_service;
 

@@ -1,8 +1,8 @@
 //! Assignments of venues to box offices.
 //!
 //! An assigned venue moves to its box office when that *opens*, and back to a regional group when it *closes*. Both
-//! switches are ordinary [moves](crate::migration), so ownership never changes on a timeout. A worker opens a box office,
-//! but only a person closes it: a computer that was switched off could not hand the venue back.
+//! switches are ordinary [moves](crate::migration), so ownership never changes on a timeout. A worker opens a box
+//! office, but only a person closes it: a computer that was switched off could not hand the venue back.
 //!
 //! One named record of the directory holds all assignments. **Architecture invariant**: a switch and its entry in that
 //! record are one directory command, so an operator who has suspended an assignment cannot be overtaken by a switch.

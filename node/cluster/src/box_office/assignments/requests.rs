@@ -30,7 +30,8 @@ pub enum AssignmentError {
     /// Only a box office can be assigned.
     #[error("the node is not a box office")]
     NotBoxOffice,
-    /// Neither this request nor an earlier one has set the staff URL. The value is the [suggested one](suggested_staff_url).
+    /// Neither this request nor an earlier one has set the staff URL. The value is the
+    /// [suggested one](suggested_staff_url).
     #[error("the box office has no staff URL yet; repeat the command with `--staff-url {0}`")]
     NoStaffUrl(String),
     /// The staff URL belongs to this other node.

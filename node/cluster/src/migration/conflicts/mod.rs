@@ -8,7 +8,8 @@
 //! one idempotency key per verdict, so a delayed request cannot import an order after the verdict has changed.
 //!
 //! Changes to halls and performances, kills, receipts and reservations are not merged: the new owner's
-//! version wins. They are listed with the [differing cards](marquee_ledger::recovery::unmerged), and the rows are kept until an operator has reviewed them.
+//! version wins. They are listed with the [differing cards](marquee_ledger::recovery::unmerged), and the rows are kept
+//! until an operator has reviewed them.
 
 mod merge;
 mod purchases;

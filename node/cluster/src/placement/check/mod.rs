@@ -3,7 +3,8 @@
 //!
 //! [`check_placements`] is the only implementation. The cluster status runs it on the leaders' states, a
 //! backup on the snapshots that it is about to copy, and a restore on the restored groups. It accepts every
-//! intermediate state from which a [venue move](crate::migration) or [shard move](crate::placement::shard_moves) can resume.
+//! intermediate state from which a [venue move](crate::migration) or [shard move](crate::placement::shard_moves) can
+//! resume.
 
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,6 @@
 //! Predicts the effect of an operator command, using the same rules as the rebalancer.
 //!
-//! A plan is accurate only as long as the nodes' status does not change. An [`PlanError`] is the reason a
+//! A plan is accurate only as long as the nodes' status does not change. A [`PlanError`] is the reason a
 //! command is rejected.
 
 mod display;

@@ -1,6 +1,6 @@
 //! Form rendering. Input is preserved, and errors appear at their fields and in a summary above the form.
 //!
-//! A form is declared once as groups of fields, and the template `organizer/parts.html` renders any form.
+//! A form is declared once as groups of fields, and the template `back_office/macros.html` renders any form.
 //! Errors come from the API's validators as JSON pointers, which [`FieldErrors`] maps to fields.
 //!
 //! | Feature | Declare | Read |

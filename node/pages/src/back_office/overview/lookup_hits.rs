@@ -17,7 +17,7 @@ use crate::support::reservations::ReservationHit;
 /// The first segment of the paths of a seller's own pages.
 pub(crate) const ROOT: &str = "/organizer";
 
-/// The content of `organizer/lookup_hits.html`.
+/// The content of `back_office/lookup_hits.html`.
 #[derive(Default)]
 pub(crate) struct LookupHits {
     pub(crate) subscribers: Vec<SubscriberHit>,

@@ -1,6 +1,6 @@
 //! `/organizer/events/{id}/pictures` and `/organizer/venues/{id}/pictures`: image management.
 //!
-//! The page contains the translations and the template of an image card. Its scripts (`assets/pictures/`)
+//! The page contains the translations and the template of an image card. Its scripts (`assets/images/`)
 //! call the API.
 
 use askama::Template;

@@ -1,4 +1,4 @@
-//! Venues with their halls and box offices.
+//! The organizer pages for venues and their halls.
 
 pub(crate) mod halls;
 pub(crate) mod venue_pages;

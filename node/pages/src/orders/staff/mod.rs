@@ -1,4 +1,4 @@
-//! Orders and customers, and the actions that staff take on them.
+//! The pages on which staff list, read and correct orders.
 
 pub(crate) mod answers;
 pub(crate) mod change_buyer;

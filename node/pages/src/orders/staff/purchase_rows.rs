@@ -66,7 +66,7 @@ impl PurchaseRow {
         let mut listed = BTreeSet::new();
         let mut rows = Vec::new();
         let mut added_dates = Vec::new();
-        // A node of an earlier release returns every order of a purchase.
+        // A purchase gets one row, even if `matches` has several of its orders.
         for order in matches.iter().filter(|order| listed.insert(order.purchase_id())) {
             let venue = order.id.partition();
             if records.is_none()

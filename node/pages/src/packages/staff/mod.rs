@@ -1,4 +1,4 @@
-//! `/organizer/packages`: the list of season tickets.
+//! `/organizer/packages`: the list of packages, with their forms, subscribers, renewals and seat moves.
 
 pub(crate) mod form;
 mod impact;

@@ -1,4 +1,5 @@
-//! Sums of the entries in an organization's [books](crate::accounting::queries::books). Amounts are in minor units, and saturate.
+//! Sums of the entries in an organization's [books](crate::accounting::queries::books). Amounts are in minor units, and
+//! saturate.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The queries of this feature, which a group's leader answers.
+//! Queries for the accounting journal, its sums, invoices and statements. A group's leader answers them.
 
 pub mod book_sums;
 pub mod books;

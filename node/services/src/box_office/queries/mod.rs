@@ -1,4 +1,4 @@
-//! The queries of this feature, which a group's leader answers.
+//! Queries for allotments, branches, known customers, phone orders and reservations. A group's leader answers them.
 
 pub mod allotments;
 pub mod branches;

@@ -1,4 +1,5 @@
-//! The records and [contact details](marquee_ledger::customers::contact) of a customer, and their lookup by e-mail address.
+//! The records and [contact details](marquee_ledger::customers::contact) of a customer, and their lookup by e-mail
+//! address.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -45,8 +45,8 @@ pub struct Customer {
 pub struct CustomerOrders {
     /// Newest first.
     pub orders: Vec<Order>,
-    /// Their tickets that were used for entry. A list [per purchase](CustomerOrdersQuery::per_purchase) has at least those
-    /// of all orders of its purchases.
+    /// Their tickets that were used for entry. A list [per purchase](CustomerOrdersQuery::per_purchase) has at least
+    /// those of all orders of its purchases.
     pub used_tickets: Vec<TicketId>,
     /// Set if older orders follow.
     pub next: Option<CustomerCursor>,

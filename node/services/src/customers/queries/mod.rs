@@ -1,4 +1,4 @@
-//! The queries of this feature, which a group's leader answers.
+//! Queries for customers, their contact details, audiences and withdrawn consent. A group's leader answers them.
 
 pub mod audiences;
 pub mod contacts;

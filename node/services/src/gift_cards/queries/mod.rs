@@ -1,4 +1,4 @@
-//! The queries of this feature, which a group's leader answers.
+//! Queries for gift cards and their sales. A group's leader answers them.
 
 pub mod cards;
 pub mod sales;

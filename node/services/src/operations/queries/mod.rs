@@ -1,3 +1,3 @@
-//! The queries of this feature, which a group's leader answers.
+//! Queries for the demand at on-sales. A group's leader answers them.
 
 pub mod demand;

@@ -1,4 +1,4 @@
-//! The queries of this feature, which a group's leader answers.
+//! Queries for orders and purchases, singly and as lists. A group's leader answers them.
 
 pub mod lookup;
 pub mod order_list;

@@ -80,8 +80,8 @@ pub struct OrderRecords {
     #[serde(default)]
     #[serde(rename = "extension")]
     supplement: Option<OrderSupplement>,
-    // Nodes of the previous release send and read these three fields instead of `extension`. Delete them once a release
-    // has `extension`, and add no others.
+    // Nodes of the previous release send and read these three fields instead of `supplement`. Delete them once a
+    // release has `supplement`, and add no others.
     #[serde(default)]
     package: Option<PackageSale>,
     #[serde(default)]
@@ -189,7 +189,7 @@ mod tests {
 
     use super::*;
 
-    /// Some of the fields that a node without `OrderRecords::extension` sends and reads.
+    /// Some of the fields that a node without `OrderRecords::supplement` sends and reads.
     #[derive(Default, Serialize, Deserialize)]
     struct PreviousRecords {
         used: Vec<usize>,

@@ -1,4 +1,4 @@
-//! The queries of this feature, which a group's leader answers.
+//! Queries for payments, disputes and debts. A group's leader answers them.
 
 pub mod debts;
 pub mod disputes;

@@ -1,6 +1,7 @@
 //! Price lists and inherited terms; `docs/prices.md` has the rules.
 //!
-//! Every path describes its performance in a [`TermsRequest`](marquee_state::catalog::terms::TermsRequest), resolves it, and writes the result:
+//! Every path describes its performance in a [`TermsRequest`](marquee_state::catalog::terms::TermsRequest), resolves
+//! it, and writes the result:
 //!
 //! ```text
 //! let resolved = writer.resolve_terms(&request);           // or Resolver::new(&catalog, &selling).resolve(&request)
@@ -19,12 +20,15 @@
 //! | An edit form | `TermsRequest::for_performance(..)?.with_values(typed)`, written as an `UpdatePerformance` with its version |
 //! | Attaching a performance to a list | `TermsRequest::for_performance(..)?.without_overrides().with_list(choice)` |
 //!
-//! A form displays [`ResolvedTerms::terms`](marquee_state::catalog::terms::ResolvedTerms::terms), [`ResolvedTerms::source`](marquee_state::catalog::terms::ResolvedTerms::source) and [`ResolvedTerms::buyer_price`](marquee_state::catalog::terms::ResolvedTerms::buyer_price).
+//! A form displays [`ResolvedTerms::terms`](marquee_state::catalog::terms::ResolvedTerms::terms),
+//! [`ResolvedTerms::source`](marquee_state::catalog::terms::ResolvedTerms::source) and
+//! [`ResolvedTerms::buyer_price`](marquee_state::catalog::terms::ResolvedTerms::buyer_price).
 //!
 //! A move, a bulk edit or an import's patch needs no request. A plain `Reschedule` or `UpdatePerformance` through
-//! [`CatalogWriter::write`](crate::catalog::CatalogWriter::write) makes each changed field an override, and applies the list of
-//! the new time and formats. To preview a move, resolve `for_performance(..)?.at(start)`, and compare the result with
-//! `catalog.current_terms(performance)` by [`PartialTerms::changes_from`](marquee_state::catalog::terms::PartialTerms::changes_from).
+//! [`CatalogWriter::write`](crate::catalog::CatalogWriter::write) makes each changed field an override, and applies the
+//! list of the new time and formats. To preview a move, resolve `for_performance(..)?.at(start)`, and compare the
+//! result with `catalog.current_terms(performance)` by
+//! [`PartialTerms::changes_from`](marquee_state::catalog::terms::PartialTerms::changes_from).
 //!
 //! Layers are read with [`read_layer`] and [`price_lists`], and changed with [`preview_change`] and [`save_change`].
 //! A worker finishes a large change. [`outdated_performances`] shows the rest, and [`update_outdated`] updates it now.

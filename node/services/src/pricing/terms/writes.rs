@@ -21,7 +21,7 @@ impl CatalogWriter {
         Resolver::new(&catalog, &settings.cluster.selling).resolve(request)
     }
 
-    /// Creates or updates a performance with [resolved terms](ResolvedTerms::extension).
+    /// Creates or updates a performance with [resolved terms](ResolvedTerms::supplement).
     ///
     /// # Errors
     /// See [`write`](Self::write).
@@ -35,7 +35,8 @@ impl CatalogWriter {
         self.execute(key, action, Some(ActionSupplement::Terms(Box::new(supplement)))).await
     }
 
-    /// Like [`write`](Self::write). `stated` has the quantities and the donation's note for the rules in the action's offer.
+    /// Like [`write`](Self::write). `stated` has the quantities and the donation's note for the rules in the action's
+    /// offer.
     ///
     /// # Errors
     /// See [`write`](Self::write).
@@ -66,8 +67,8 @@ impl CatalogWriter {
         self.execute(key, action, supplement.map(ActionSupplement::Terms)).await
     }
 
-    /// Returns the extension for an action that changes a performance's limits, note or price list. For a new list, the
-    /// action gets that list's terms. All other actions need no extension.
+    /// Returns the supplement for an action that changes a performance's limits, note or price list. For a new list,
+    /// the action gets that list's terms. All other actions need no supplement.
     pub(crate) fn derive_supplement(
         &self,
         action: &mut Action,
@@ -130,7 +131,7 @@ impl CatalogWriter {
             offer
         };
         let Some(offer) = offer else { return Ok(None) };
-        // The extension is based on this node's copy, and must not undo a later change.
+        // The supplement is based on this node's copy, and must not undo a later change.
         if version.is_some_and(|version| version > performance.stamp.version) {
             return Err(Refusal::Stale { version: performance.stamp.version }.into());
         }

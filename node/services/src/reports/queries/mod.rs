@@ -1,4 +1,4 @@
-//! The queries of this feature, which a group's leader answers.
+//! Queries for sales, revenue, attendance and campaigns. A group's leader answers them.
 
 pub mod attendance;
 pub mod campaigns;

@@ -1,8 +1,8 @@
 //! Apple Wallet and Google Wallet passes: their authentication tokens, their ticket codes, and [`pass_updates`].
 //!
 //! A pass is issued to someone who may use its ticket, and is bound to the ticket's serial at that time.
-//! Every transfer increases the serial, which voids the pass for everyone. A [`series`] pass is bound to its
-//! barcode instead.
+//! Every transfer increases the serial, which voids the pass for everyone. A [subscription's](subscriptions) pass is
+//! bound to its barcode instead.
 
 pub mod pass_updates;
 pub mod subscriptions;

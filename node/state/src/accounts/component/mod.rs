@@ -1,4 +1,4 @@
-//! The accounts part of the state machine. All writes to its tables happen here.
+//! The accounts component of the state machine. All writes to its tables happen here.
 
 mod second_factor;
 
@@ -41,7 +41,7 @@ pub struct Accounts {
 }
 
 impl Accounts {
-    /// Creates the part with its tables under `namespace`. Opening it populates `revocations`.
+    /// Creates the component with its tables under `namespace`. Opening it populates `revocations`.
     #[must_use]
     pub fn new(namespace: &str, revocations: Arc<Revocations>) -> Self {
         Self { names: TableNames::new(namespace), has_replaced_email: false, revocations }

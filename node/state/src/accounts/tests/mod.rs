@@ -1,4 +1,4 @@
-//! Scenario tests for the accounts part.
+//! Scenario tests for the accounts component.
 
 mod second_factor;
 

@@ -71,7 +71,7 @@ const BLOOM_EXPECTED_IDS: usize = 2_000_000;
 const BLOOM_FALSE_POSITIVE_RATE: f64 = 0.01;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
-/// A change with the extension of its record.
+/// A change with the supplement of its record.
 type QueuedChange = (Change, Option<Arc<OrganizationSupplement>>, Option<Arc<RecordSupplement>>);
 
 /// The in-memory copy of the catalog.
@@ -115,7 +115,7 @@ impl CatalogCache {
         self.publish_with_supplements(changes, &PublicSupplements::default());
     }
 
-    /// Like [`publish`](Self::publish). Readers see a record and its extension change together.
+    /// Like [`publish`](Self::publish). Readers see a record and its supplement change together.
     pub fn publish_with_supplements(
         &self,
         changes: impl IntoIterator<Item = Change>,
@@ -252,7 +252,7 @@ pub struct CatalogIndex {
     card_products: gift_card_products::CardProducts,
     drafts: drafts::Drafts,
     hidden: BTreeMap<PerformanceId, Arc<Performance>>,
-    /// The extensions of events and uncompressed performances, by id.
+    /// The supplements of events and uncompressed performances, by id.
     supplements: BTreeMap<u128, Arc<RecordSupplement>>,
     halls: EntityMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,

@@ -1,4 +1,4 @@
-//! Price lists, inherited terms and the extensions of records. Only their organization may see lists and terms.
+//! Price lists, inherited terms and the supplements of records. Only their organization may see lists and terms.
 
 use std::sync::{Arc, LazyLock};
 
@@ -44,7 +44,7 @@ impl CatalogIndex {
         self.supplements.get(&id.0).map(|supplement| supplement.ticket_policy).unwrap_or_default()
     }
 
-    /// Returns a performance's extension, which is empty for an unknown performance.
+    /// Returns a performance's supplement, which is empty for an unknown performance.
     #[must_use]
     pub fn performance_supplement(&self, id: PerformanceId) -> &RecordSupplement {
         static EMPTY: LazyLock<RecordSupplement> = LazyLock::new(RecordSupplement::default);
@@ -70,7 +70,7 @@ impl CatalogIndex {
         )
     }
 
-    /// Stores an extension. Performances that were created in a row usually have equal ones, and then share it.
+    /// Stores a supplement. Performances that were created in a row usually have equal ones, and then share it.
     pub(super) fn store_supplement(&mut self, id: u128, supplement: Option<Arc<RecordSupplement>>) {
         let Some(supplement) = supplement else {
             self.supplements.remove(&id);

@@ -104,7 +104,7 @@ impl CatalogIndex {
         self.update_usage(entity, u64::saturating_add);
     }
 
-    /// Replaces the extension of the event or performance that `change` is about to store or delete.
+    /// Replaces the supplement of the event or performance that `change` is about to store or delete.
     pub(super) fn set_supplement(&mut self, change: &Change, supplement: Option<Arc<RecordSupplement>>) {
         let entity = CountedEntity::changed_by(change);
         let (id, event) = match entity {

@@ -1,5 +1,5 @@
-//! Stores a [gift card or pass product](marquee_ledger::gift_cards::products) as an undated performance with an extension,
-//! so that moves, backups and the feed carry it like any other record of its venue.
+//! Stores a [gift card or pass product](marquee_ledger::gift_cards::products) as an undated performance with a
+//! supplement, so that moves, backups and the feed carry it like any other record of its venue.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The catalog part of the state machine. All writes to its tables happen here.
+//! The catalog component of the state machine. All writes to its tables happen here.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -107,12 +107,12 @@ pub struct Catalog {
     migrations: BTreeMap<u32, MigrationStatus>,
     news_lead: u64,
     end_times: EndTimes,
-    /// The extensions of the records that were reported as changes, until they are published.
+    /// The supplements of the records that were reported as changes, until they are published.
     supplements: PublicSupplements,
 }
 
 impl Catalog {
-    /// Creates the part with its tables under `namespace`.
+    /// Creates the component with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! Stores the extensions of events and performances; see [`terms`](crate::catalog::terms).
+//! Stores the supplements of events and performances; see [`terms`](crate::catalog::terms).
 
 use std::sync::Arc;
 

@@ -77,7 +77,7 @@ impl RecordSupplement {
             && self.venue_update.is_none()
     }
 
-    /// Returns the extension after an update that states values instead of overrides: each field that the update
+    /// Returns the supplement after an update that states values instead of overrides: each field that the update
     /// changes becomes an override. `limits` applies to the tiers and add-ons that the offer replaces.
     #[must_use]
     pub(crate) fn after_update(
@@ -95,8 +95,8 @@ impl RecordSupplement {
         self.after_stated_update(performance, hall, offer, &stated)
     }
 
-    /// Like [`after_update`](Self::after_update). `stated` has the limits and the donation's note for the rules that the
-    /// offer replaces.
+    /// Like [`after_update`](Self::after_update). `stated` has the limits and the donation's note for the rules that
+    /// the offer replaces.
     #[must_use]
     pub fn after_stated_update(
         &self,

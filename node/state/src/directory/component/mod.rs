@@ -1,4 +1,4 @@
-//! The directory part of the state machine. All writes to its tables happen here.
+//! The directory component of the state machine. All writes to its tables happen here.
 
 mod edges;
 mod offices;
@@ -61,7 +61,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Creates the part with its tables under `namespace`.
+    /// Creates the component with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: TableNames::new(namespace) }

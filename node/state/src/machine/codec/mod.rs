@@ -1,13 +1,13 @@
-//! The bytes of commands and answers in the log, in the parts' journal and between nodes.
+//! The bytes of commands and answers in the log, in the components' journal and between nodes.
 //!
 //! Most values are written as they serialize. Those with a [prefix](marquee_ledger::store::codec) have another frame:
 //!
 //! | value | without the prefix | with the prefix |
 //! |---|---|---|
 //! | a command in the log | [`Command`] | the idempotency key, then [`PartCommand`] |
-//! | a part's command in the hash chain | the part's own command | [`PartCommand`] |
-//! | a part's result in the journal | [`Kept`] | the result, without its part |
-//! | an answer between nodes | [`Answer`] | the ledger's answer or the part's result, without its part |
+//! | a component's command in the hash chain | the component's own command | [`PartCommand`] |
+//! | a component's result in the journal | [`Kept`] | the result, without its component |
+//! | an answer between nodes | [`Answer`] | the ledger's answer or the component's result, without its component |
 
 use bytes::Bytes;
 use marquee_ledger::store::codec::{AsLogged, VenueReopening, decode_prefixed, encode_prefixed, has_prefix};
@@ -22,7 +22,7 @@ use super::{Answer, Command};
 use crate::sandbox::SandboxRows;
 use crate::{catalog, directory, messages, organizations, webhooks};
 
-/// A prefixed command with the name of its part.
+/// A prefixed command with the name of its component.
 #[derive(Deserialize)]
 enum PartCommand {
     Ledger(marquee_ledger::Command),
@@ -82,8 +82,8 @@ impl Command {
         (command.as_prefixed().is_some() == has_prefix(bytes)).then_some(command)
     }
 
-    /// Returns the hash under which the parts' journal records the command if it has no key. `inner` is the part's own
-    /// command.
+    /// Returns the hash under which the components' journal records the command if it has no key. `inner` is the
+    /// component's own command.
     pub(super) fn journal_hash(&self, inner: &impl Serialize) -> u128 {
         if let Some(prefixed) = self.as_prefixed() {
             hash_command(&prefixed)
@@ -147,13 +147,13 @@ fn decode_prefixed_command(bytes: &[u8]) -> Option<Command> {
         PartCommand::Messages(command) => Command::Messages(command),
         PartCommand::Sandbox(rows) => Command::Sandbox(rows),
     };
-    // Some parts have no keys.
+    // Some components have no keys.
     (command.key() == key).then_some(command)
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "no other part will ever have prefixed results")]
 impl Answer {
-    /// Encodes the response to a forwarded command, or a part's result for the journal.
+    /// Encodes the response to a forwarded command, or a component's result for the journal.
     #[must_use]
     pub fn encode(&self) -> Bytes {
         self.encode_if_prefixed().unwrap_or_else(|| encode_without_checksum(self)).into()
@@ -172,10 +172,10 @@ impl Answer {
         decode_without_checksum(bytes)
     }
 
-    /// Decodes the result that the parts' journal has for `command`.
+    /// Decodes the result that the components' journal has for `command`.
     pub(super) fn from_journal(bytes: &[u8], command: &Command) -> Result<Self, FatalError> {
         if has_prefix(bytes) {
-            // The key may have been used for a command of another part.
+            // The key may have been used for a command of another component.
             return Ok(Self::decode_prefixed(bytes, command).unwrap_or(Self::KeyReused));
         }
         Ok(decode_without_checksum::<Kept>(bytes)?.into())

@@ -1,4 +1,4 @@
-//! Tests of the organizations part.
+//! Tests of the organizations component.
 
 mod model;
 

@@ -216,7 +216,7 @@ pub(super) fn add_supplement(
     }
 }
 
-/// The row is a count, because an order and its extension can have the same key.
+/// The row is a count, because an order and its supplement can have the same key.
 fn add_end(entries: &mut Entries, at_ms: u64, order: OrderId, scope: Scope) {
     entries.add(View::Consents, scope, &[&end_key(at_ms, order)], &[1]);
 }

@@ -10,8 +10,9 @@
 //! | `TimeZones` | year of creation, fingerprint of the UTC offsets | performances |
 //! | `OpenBalances` | 0 with a failed refund or else 1, performance, order | none |
 //!
-//! Sales totals name ticket types by number. The performance's [legend](marquee_ledger::store::sources::SourceTables::legend)
-//! says what the numbers mean. It can change, so the index stores the one under which it has summed each performance.
+//! Sales totals name ticket types by number. The performance's
+//! [legend](marquee_ledger::store::sources::SourceTables::legend) says what the numbers mean. It can change, so the
+//! index stores the one under which it has summed each performance.
 
 use std::ops::RangeInclusive;
 

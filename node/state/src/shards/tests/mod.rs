@@ -107,7 +107,7 @@ impl Group {
         account
     }
 
-    /// Creates an account with data in every sharded part.
+    /// Creates an account with data in every sharded component.
     fn populate(&mut self, to: &EmailAddress) -> AccountId {
         let account = self.create_account(to.clone());
         let order = OrderId(7);

@@ -1,6 +1,6 @@
 //! Performances by id, with those of past weeks in compressed blocks.
 //!
-//! [`CatalogCache::compact`] moves past performances and their extensions into blocks, ordered by venue and start
+//! [`CatalogCache::compact`] moves past performances and their supplements into blocks, ordered by venue and start
 //! time. A lookup decodes the whole block, and a later compaction drops the decoded form once it is unused. Blocks
 //! never change: a write first moves its performance out. No answer depends on which performances are in blocks.
 
@@ -95,7 +95,7 @@ impl Performances {
         if let Slot::Plain(performance) = self.slots.get(&id)? { Some(performance) } else { None }
     }
 
-    /// Looks up a performance and its extension if they are in a block.
+    /// Looks up a performance and its supplement if they are in a block.
     pub(super) fn get_compressed(&self, id: PerformanceId) -> Option<&Record> {
         let Slot::Compressed { block, position } = self.slots.get(&id)? else { return None };
         Some(self.blocks[block].record(*position))
@@ -150,7 +150,7 @@ impl Performances {
 }
 
 impl CatalogIndex {
-    /// Moves a performance and its extension out of their block, if they are in one.
+    /// Moves a performance and its supplement out of their block, if they are in one.
     pub(super) fn decompress_performance(&mut self, id: PerformanceId) {
         if let Some((performance, supplement)) = self.performances.get_compressed(id).cloned() {
             self.performances.insert(performance);
