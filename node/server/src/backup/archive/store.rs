@@ -1,6 +1,6 @@
 //! Encrypted objects in a directory or a bucket.
 //!
-//! An object has the [format](crate::backup::encryption) of a backup file. Its first frame is its own name, so
+//! An object has the [format](marquee_state::backup::encryption) of a backup file. Its first frame is its own name, so
 //! it cannot take the place of another object. The second frame is its compressed value.
 
 use std::fmt::Display;
