@@ -9,6 +9,7 @@ use marquee_http::routing::Routes;
 use marquee_http::waiting_room::passes::pass_from;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::command::PricedSeat;
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::{OrderId, PerformanceId, TicketId};
 use marquee_services::RequestContext;
 use marquee_services::holds::use_cases;
@@ -21,6 +22,7 @@ use marquee_views::holds::selection::{SeatResolver, SeatSelectionBody};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
 use crate::created::created_response;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -46,6 +48,11 @@ struct ExchangeForm {
     #[serde(default)]
     as_seller: bool,
 }
+
+constraints!(ExchangeForm {
+    tickets: array_of(1..=TICKETS_PER_ORDER_MAX, prefixed_id(TicketId::PREFIX)),
+    performance_id: prefixed_id(PerformanceId::PREFIX)
+});
 
 /// Start an exchange
 ///

@@ -9,8 +9,11 @@ use marquee_services::RequestContext;
 use marquee_services::privacy::use_cases;
 use marquee_services::privacy::use_cases::erase_guest_and_attendee;
 use marquee_services::problem::Problem;
+use marquee_services::sales::input::NAME_CHARS_MAX;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -55,6 +58,8 @@ struct GuestErasureForm {
     #[serde(default)]
     attendee_name: String,
 }
+
+constraints!(GuestErasureForm { email: email_constraint(), attendee_name: optional_line(NAME_CHARS_MAX) });
 
 /// The result of erasing a guest.
 #[derive(Debug, Serialize, ToSchema)]

@@ -7,10 +7,12 @@ use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
 use marquee_services::problem::Problem;
 use marquee_services::refunds::use_cases::{RefundInput, RefundScope, refund};
+use marquee_services::sales::input::REASON_CHARS_MAX;
 use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
 use crate::orders::order_response;
 
 /// The options for canceling a purchase's remaining performances.
@@ -25,6 +27,8 @@ pub(super) struct PurchaseCancellationForm {
     #[serde(default)]
     as_credit: bool,
 }
+
+constraints!(PurchaseCancellationForm { reason: optional_line(REASON_CHARS_MAX) });
 
 /// Cancel all remaining performances of a purchase
 ///

@@ -12,14 +12,18 @@ use marquee_http::{App, api_handler, routes};
 use marquee_ledger::{ConversationId, OrderId};
 use marquee_services::orders::search::keywords::Keywords;
 use marquee_services::problem::{Problem, kinds};
+use marquee_services::sales::input::NAME_CHARS_MAX;
 use marquee_services::support::open_count::OpenCountCache;
 use marquee_services::support::queries::ConversationSearchQuery;
 use marquee_services::support::use_cases::{self, Side, SupportRequest};
 use marquee_services::{RequestContext, support as service};
-use marquee_state::support::{ConversationStatus as Standing, QueueCursor};
+use marquee_state::support::entity::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX as MESSAGE_CHARS_MAX};
+use marquee_state::support::{ConversationStatus, QueueCursor};
 use marquee_views::support::bodies::ConversationBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -51,6 +55,14 @@ struct NewConversationForm {
     name: Option<String>,
 }
 
+constraints!(NewConversationForm {
+    subject: non_blank_line(SUBJECT_CHARS_MAX),
+    message: non_blank_text(MESSAGE_CHARS_MAX),
+    order_id: prefixed_id(OrderId::PREFIX),
+    email: email_constraint(),
+    name: optional_line(NAME_CHARS_MAX)
+});
+
 /// A message to add to a conversation.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -64,6 +76,8 @@ struct MessageForm {
     seen: Option<u16>,
 }
 
+constraints!(MessageForm { message: non_blank_text(MESSAGE_CHARS_MAX), seen: at_most(u16::MAX) });
+
 /// Conversation fields to update.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -76,6 +90,12 @@ struct ConversationPatch {
     /// For agents: assign the conversation to `me` or `nobody`.
     assignee: Option<String>,
 }
+
+constraints!(ConversationPatch {
+    state: one_of(ConversationStatus::ALL.iter().map(|state| state.as_str())),
+    seen: at_most(u16::MAX),
+    assignee: one_of(["me", "nobody"])
+});
 
 /// Filters for the conversation list.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
@@ -147,7 +167,7 @@ async fn list_conversations(
     Query(query): Query<ConversationListQuery>,
 ) -> Result<axum::Json<PagedList<ConversationBody>>, Problem> {
     let by = caller.account()?;
-    let state = query.state.as_deref().map_or(Ok(Standing::Open), parse_state)?;
+    let state = query.state.as_deref().map_or(Ok(ConversationStatus::Open), parse_state)?;
     if !query.all {
         let before = page.decode_cursor::<ConversationId>()?;
         let mut own = service::list_for_requester(&app.replica, by.account, before, page.limit + 1).await?;
@@ -273,7 +293,7 @@ async fn update_conversation(
     Ok(axum::Json(ConversationBody::load(&context, id).await?))
 }
 
-fn parse_state(word: &str) -> Result<Standing, Problem> {
-    let known = Standing::ALL.into_iter().find(|state| state.as_str() == word);
+fn parse_state(word: &str) -> Result<ConversationStatus, Problem> {
+    let known = ConversationStatus::ALL.into_iter().find(|state| state.as_str() == word);
     known.ok_or_else(|| Problem::invalid("/state", "must be \"open\", \"answered\" or \"closed\""))
 }

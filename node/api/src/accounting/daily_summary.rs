@@ -6,13 +6,17 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_services::RequestContext;
 use marquee_services::accounting::daily_summary::{DailySummary, FileChoice};
-use marquee_services::organizations::account_mapping::{AccountMappingForm, read_mapping, save_mapping};
+use marquee_services::organizations::account_mapping::{
+    AccountMappingForm, RATES_MAX, read_mapping, save_mapping,
+};
 use marquee_services::problem::Problem;
 use marquee_services::reports::params::ReportPeriod;
+use marquee_state::organizations::AccountingProgram;
 use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
 use crate::organizations::OrganizationRequest;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -22,6 +26,11 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::DAILY_SUMMARY, api_handler!(list_daily_summary_files))
         .api_route(&routes::DAILY_SUMMARY_CSV, api_handler!(export_daily_summary))
 }
+
+constraints!(AccountMappingForm {
+    program: one_of(AccountingProgram::ALL.iter().map(|program| program.name())),
+    rates: max_items(RATES_MAX)
+});
 
 /// The files that an accounting program imports for a period.
 #[derive(Debug, Serialize, ToSchema)]

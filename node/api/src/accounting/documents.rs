@@ -7,6 +7,7 @@ use marquee_http::extract::{Access, Id, IdempotencyKey, Json, PagedList, Paginat
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::accounting::documents::{Document, DocumentNumber, MissingContent};
+use marquee_ledger::checkout::input::MAX_ANSWER_CHARS;
 use marquee_ledger::{BookingNumber, OrderId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::accounting::document_use_cases;
@@ -16,6 +17,8 @@ use marquee_views::accounting::documents::{
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -42,6 +45,8 @@ struct DocumentForm {
     #[serde(default)]
     whole_purchase: bool,
 }
+
+constraints!(DocumentForm { billing_address: optional_text(MAX_ANSWER_CHARS) });
 
 /// An invoice that has no number yet, because it lacks required content.
 #[derive(Debug, Serialize, ToSchema)]

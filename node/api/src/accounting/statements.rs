@@ -4,7 +4,8 @@ use axum::http::StatusCode;
 use marquee_http::extract::{Access, IdempotencyKey, Json, PagedList, Pagination, Query};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
-use marquee_ledger::Currency;
+use marquee_ledger::accounting::statement::StatementItemKind;
+use marquee_ledger::{Currency, OrganizationId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::accounting::statements;
 use marquee_services::accounting::statements::{ListedStatement, StatementForm, StatementReversalForm};
@@ -14,12 +15,21 @@ use marquee_views::accounting::params::VenueChoice;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
+
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::STATEMENT_ENTRIES, api_handler!(list_statement_entries))
         .api_route(&routes::STATEMENT_ENTRIES_POST, api_handler!(record_statement_entry))
         .api_route(&routes::STATEMENT_REVERSALS_POST, api_handler!(reverse_statement_entry))
 }
+
+constraints!(StatementForm {
+    venue_id: prefixed_id(VenueId::PREFIX),
+    kind: one_of(statements::manual_kinds(OrganizationId(0), "").iter().map(StatementItemKind::name))
+});
+
+constraints!(StatementReversalForm { venue_id: prefixed_id(VenueId::PREFIX) });
 
 /// The amounts that were recorded under one reference.
 #[derive(Debug, Serialize, ToSchema)]

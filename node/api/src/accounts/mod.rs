@@ -22,12 +22,16 @@ use marquee_ledger::AccountId;
 use marquee_services::RequestContext;
 use marquee_services::accounts::{AccountPatch, NewAccount, authentication, use_cases};
 use marquee_services::problem::{Problem, kinds};
+use marquee_state::accounts::passwords::{CHARS_MAX as PASSWORD_CHARS_MAX, CHARS_MIN as PASSWORD_CHARS_MIN};
+use marquee_state::accounts::personal_data::NAME_CHARS_MAX;
 use marquee_state::accounts::{Account, EmailAddress, Password, Role};
 use marquee_texts::Locale;
 use marquee_views::accounts::bodies::{AccountBody, RoleName, account_body, deserialize_password};
 use serde::{Deserialize, Deserializer};
 use utoipa::ToSchema;
 use zeroize::Zeroizing;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -59,6 +63,13 @@ struct SignUpForm {
     zip: Option<String>,
 }
 
+constraints!(SignUpForm {
+    email: email_constraint(),
+    password: length_range(PASSWORD_CHARS_MIN..=PASSWORD_CHARS_MAX),
+    name: non_blank_line(NAME_CHARS_MAX),
+    zip: postal_code()
+});
+
 /// Account fields to update. Omitted fields are unchanged; a null `zip` removes the postal code.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -78,6 +89,13 @@ struct AccountPatchBody {
     #[schema(value_type = Option<String>, format = Password)]
     current_password: Option<Password>,
 }
+
+constraints!(AccountPatchBody {
+    email: email_constraint(),
+    password: length_range(PASSWORD_CHARS_MIN..=PASSWORD_CHARS_MAX),
+    name: non_blank_line(NAME_CHARS_MAX),
+    zip: postal_code()
+});
 
 /// Confirmation for deleting an account.
 #[derive(Deserialize, ToSchema)]

@@ -12,6 +12,7 @@ use marquee_ledger::{AllotmentId, OfficeId, OrderId, PerformanceId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::allotments;
 use marquee_services::box_office::allotments::{BranchRequest, Recall, VenueAllotment};
+use marquee_services::box_office::office_overview::MINUTES_MAX;
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
 use marquee_services::problem::Problem;
 use marquee_services::sales::input::validate_line;
@@ -20,10 +21,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::fields::{MINUTE_MS, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
+use crate::constraints::constraints;
 use crate::holds::kills;
 
 /// Allowed range for how many days before a performance a branch's automatic allotment is made.
-pub(crate) const LEAD_DAYS_RANGE: std::ops::RangeInclusive<u32> = 1..=366;
+const LEAD_DAYS_RANGE: std::ops::RangeInclusive<u32> = 1..=366;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 
 pub(super) fn router(app: &App) -> Routes {
@@ -48,6 +50,8 @@ struct BranchForm {
     rule: Option<AllotmentRuleBody>,
 }
 
+constraints!(BranchForm { name: non_blank_line(NAME_CHARS_MAX), limit: at_most(u32::MAX) });
+
 /// A rule that automatically allots a share of each performance's seats to the branch, once per performance.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -59,6 +63,11 @@ struct AllotmentRuleBody {
     /// Minutes before the start at which unsold seats are returned. Defaults to one day after the start.
     back_minutes_before: Option<u32>,
 }
+
+constraints!(AllotmentRuleBody {
+    days_ahead: number_range(LEAD_DAYS_RANGE),
+    back_minutes_before: at_most(MINUTES_MAX)
+});
 
 /// A share of the available seats in some rows. Wheelchair spaces and companion seats are never included.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -72,6 +81,12 @@ struct RowShare {
     /// Only rows in the section with this name.
     section: Option<String>,
 }
+
+constraints!(RowShare {
+    percent: number_range(1..=100),
+    rows: optional_line(TEXT_CHARS_MAX),
+    section: non_blank_line(TEXT_CHARS_MAX)
+});
 
 /// A branch of a venue.
 #[derive(Debug, Serialize, ToSchema)]
@@ -102,6 +117,11 @@ struct AllotmentForm {
     /// Minutes before the start at which unsold seats are returned. Defaults to one day after the start.
     back_minutes_before: Option<u32>,
 }
+
+constraints!(AllotmentForm {
+    branch_id: prefixed_id(OfficeId::PREFIX),
+    back_minutes_before: at_most(MINUTES_MAX)
+});
 
 /// Options for recalling an allotment.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -2,8 +2,10 @@
 
 use marquee_ledger::box_office::till::RequestedSeats;
 use marquee_ledger::box_office::till_basket::{BasketItem, BasketSale, BasketTransaction};
+use marquee_ledger::catalog::terms::PRICE_MAX;
 use marquee_ledger::checkout::basket::MAX_HOLDS;
 use marquee_ledger::{PackageId, PerformanceId, RenewalId};
+use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
 use marquee_services::box_office::tills::baskets::{paying_cards, preprinted_card};
 use marquee_services::gift_cards::parse_code;
 use marquee_services::problem::{Problem, kinds};
@@ -12,6 +14,7 @@ use utoipa::ToSchema;
 
 use super::fields::{TEXT_CHARS_MAX, validate_required_line};
 use super::tills::{ReturnForm, SaleForm, TillContext, till_buyer};
+use crate::constraints::constraints;
 use crate::customers::contacts::ContactDetailsForm;
 
 /// A trade that gets one receipt for each booking. Only a venue's own box office accepts it.
@@ -67,6 +70,8 @@ pub(super) struct TillBasketSaleForm {
     contact: ContactDetailsForm,
 }
 
+constraints!(TillBasketSaleForm { name: optional_line(NAME_CHARS_MAX), email: email_constraint() });
+
 /// One set of a package.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -80,6 +85,11 @@ struct TillPackageForm {
     dates: Vec<SaleForm>,
 }
 
+constraints!(TillPackageForm {
+    package_id: prefixed_id(PackageId::PREFIX),
+    renewal_id: prefixed_id(RenewalId::PREFIX)
+});
+
 /// One gift card or pass to sell.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -92,6 +102,12 @@ struct TillCardSaleForm {
     code: Option<String>,
 }
 
+constraints!(TillCardSaleForm {
+    code: matching_pattern("([ -]?[A-Za-z0-9]){4,64}", "7731-0042"),
+    product_id: prefixed_id(PerformanceId::PREFIX),
+    amount: number_range(0..=PRICE_MAX)
+});
+
 /// The basket to void.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -103,6 +119,8 @@ pub(super) struct TillBasketVoidForm {
     #[serde(default)]
     free_used_seats: bool,
 }
+
+constraints!(TillBasketVoidForm { reason: non_blank_line(TEXT_CHARS_MAX) });
 
 impl TillBasketForm {
     pub(super) fn into_transaction(self, at: &TillContext) -> Result<BasketTransaction, Problem> {

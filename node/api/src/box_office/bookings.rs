@@ -18,6 +18,7 @@ use marquee_ledger::orders::order::TicketStatus;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::customer_picks::format_pick;
+use marquee_services::box_office::office_overview::MINUTES_MAX;
 use marquee_services::box_office::reservations::{
     CallReason, ReservationRequest, ReservedSeats, StaffReservation,
 };
@@ -45,6 +46,7 @@ use super::phone_orders::LinkedReservation;
 use super::products::OfficeSubscriber;
 use super::purchases::OfficePurchase;
 use super::staff::OfficePathId;
+use crate::constraints::constraints;
 use crate::customers::contacts::ContactDetailsForm;
 use crate::door::sync::parse_performance_ids;
 
@@ -279,6 +281,8 @@ struct DoorNoteForm {
     is_blocked: bool,
 }
 
+constraints!(DoorNoteForm { note: optional_line(TEXT_CHARS_MAX) });
+
 /// Seats to reserve without payment.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -295,6 +299,12 @@ struct ReservationForm {
     /// Minutes before the start at which the seats go back on sale. Defaults to 30.
     until_minutes_before: Option<u32>,
 }
+
+constraints!(ReservationForm {
+    name: non_blank_line(NAME_CHARS_MAX),
+    phone: optional_line(NAME_CHARS_MAX),
+    until_minutes_before: at_most(MINUTES_MAX)
+});
 
 impl OfficeSeat {
     pub(crate) fn new(seating: &Seating, texts: Texts, priced: &PricedSeat) -> Self {

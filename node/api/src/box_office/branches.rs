@@ -18,6 +18,7 @@ use super::bookings::OfficeBooking;
 use super::fields::RequestLanguage;
 use super::staff::OfficePathId;
 use super::tills::SaleForm;
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -78,6 +79,8 @@ struct ReturnAllotmentForm {
     allotment_id: AllotmentId,
 }
 
+constraints!(ReturnAllotmentForm { allotment_id: prefixed_id(AllotmentId::PREFIX) });
+
 /// The reseller sale to void.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -86,6 +89,8 @@ struct VoidSaleForm {
     #[schema(value_type = String)]
     booking_id: OrderId,
 }
+
+constraints!(VoidSaleForm { booking_id: prefixed_id(OrderId::PREFIX) });
 
 /// List a branch's unsold seats
 #[utoipa::path(

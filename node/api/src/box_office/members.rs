@@ -17,12 +17,15 @@ use marquee_services::box_office::staff::MemberKey;
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
 use marquee_services::organizations::credentials::{Creators, CredentialCreator};
 use marquee_services::problem::Problem;
-use marquee_state::accounts::passwords::Password;
+use marquee_state::accounts::passwords::{
+    CHARS_MAX as PASSWORD_CHARS_MAX, CHARS_MIN as PASSWORD_CHARS_MIN, Password,
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::fields::validate_required_line;
 use super::staff::{IdAndNumber, OfficePathId};
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -67,6 +70,14 @@ struct MemberForm {
     permissions: Option<Vec<String>>,
 }
 
+constraints!(MemberForm {
+    name: non_blank_line(NAME_CHARS_MAX),
+    password: length_range(PASSWORD_CHARS_MIN..=PASSWORD_CHARS_MAX),
+    email: email_constraint(),
+    gate: non_blank_line(NAME_CHARS_MAX),
+    permissions: each_item(one_of(ClerkPermission::ALL.map(ClerkPermission::name)))
+});
+
 /// The new permissions of a clerk.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -74,6 +85,10 @@ struct PermissionsForm {
     /// Any of `refund`, `void`, `comp`, `cash_out`, `block` and `return_used`. Replaces the previous list.
     permissions: Vec<String>,
 }
+
+constraints!(PermissionsForm {
+    permissions: each_item(one_of(ClerkPermission::ALL.map(ClerkPermission::name)))
+});
 
 /// A clerk, scanner or reseller that has access to a box office.
 #[derive(Debug, Serialize, ToSchema)]
@@ -121,6 +136,8 @@ struct ClerkSignInForm {
     /// The clerk's password for this box office.
     password: String,
 }
+
+constraints!(ClerkSignInForm { name: non_blank_line(NAME_CHARS_MAX) });
 
 /// A request to set up a device.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -10,6 +10,7 @@ use marquee_http::{App, api_handler, routes};
 use marquee_ledger::box_office::phone_orders::{LINK_MINUTES_MAX, PhoneOrder};
 use marquee_ledger::{HoldId, PackageId, PerformanceId, RenewalId};
 use marquee_services::RequestContext;
+use marquee_services::box_office::office_overview::MINUTES_MAX;
 use marquee_services::box_office::phone_orders;
 use marquee_services::box_office::phone_orders::BasketLinkRequest;
 use marquee_services::box_office::reservations::ReservedSeats;
@@ -23,6 +24,7 @@ use super::baskets::TillBasketSaleForm;
 use super::bookings::{OfficeSeat, ReservationBody};
 use super::fields::{RequestLanguage, minutes_to_ms};
 use super::tills::TillContext;
+use crate::constraints::constraints;
 
 const DEFAULT_MINUTES: u32 = 24 * 60;
 
@@ -43,6 +45,11 @@ struct PaymentLinkForm {
     expires_in_minutes: Option<u32>,
 }
 
+constraints!(PaymentLinkForm {
+    email: email_constraint(),
+    expires_in_minutes: number_range(1..=LINK_MINUTES_MAX)
+});
+
 /// A basket that a caller pays online.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -57,6 +64,11 @@ struct TillPaymentLinkForm {
     until_minutes_before: Option<u32>,
 }
 
+constraints!(TillPaymentLinkForm {
+    expires_in_minutes: number_range(1..=LINK_MINUTES_MAX),
+    until_minutes_before: at_most(MINUTES_MAX)
+});
+
 /// The renewal whose link to send.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -66,6 +78,11 @@ struct TillRenewalLinkForm {
     #[schema(value_type = String)]
     renewal_id: RenewalId,
 }
+
+constraints!(TillRenewalLinkForm {
+    package_id: prefixed_id(PackageId::PREFIX),
+    renewal_id: prefixed_id(RenewalId::PREFIX)
+});
 
 /// The first reservation of a new phone order, with the link that pays for all.
 #[derive(Debug, Serialize, ToSchema)]

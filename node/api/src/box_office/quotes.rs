@@ -5,6 +5,7 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::box_office::payments::PaymentTotals;
 use marquee_ledger::box_office::till_basket::BasketAmounts;
+use marquee_ledger::catalog::terms::PRICE_MAX;
 use marquee_ledger::checkout::input::HoldOptions;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
@@ -22,6 +23,7 @@ use utoipa::ToSchema;
 use super::baskets::TillBasketForm;
 use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::tills::{TenderType, TillContext};
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::TILL_QUOTES, api_handler!(quote_transaction))
@@ -44,6 +46,8 @@ struct TillQuoteForm {
     card: Option<i64>,
 }
 
+constraints!(TillQuoteForm { card: number_range(0..=PRICE_MAX) });
+
 /// The tickets to price, or a reservation.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -63,6 +67,15 @@ struct QuotedSaleForm {
     /// A donation in minor units.
     donation: Option<i64>,
 }
+
+constraints!(QuotedSaleForm {
+    performance_id: prefixed_id(PerformanceId::PREFIX),
+    reservation_id: prefixed_id(HoldId::PREFIX),
+    tickets: max_items(TICKETS_PER_ORDER_MAX),
+    promo_code: optional_line(MAX_TEXT_CHARS),
+    add_ons: max_items(MAX_RULES),
+    donation: number_range(0..=PRICE_MAX)
+});
 
 /// A ticket to price.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -85,6 +98,11 @@ struct QuotedReturnForm {
     ticket_ids: Option<Vec<TicketId>>,
 }
 
+constraints!(QuotedReturnForm {
+    booking_id: prefixed_id(OrderId::PREFIX),
+    ticket_ids: each_item(prefixed_id(TicketId::PREFIX))
+});
+
 /// Some units of an add-on.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -94,6 +112,8 @@ pub(super) struct TillAddOnForm {
     /// Number of units.
     quantity: u16,
 }
+
+constraints!(TillAddOnForm { key: optional_line(MAX_TEXT_CHARS), quantity: at_most(u16::MAX) });
 
 /// The amounts of a trade, in minor units. Payouts are negative.
 #[derive(Debug, Serialize, ToSchema)]

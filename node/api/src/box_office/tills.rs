@@ -12,6 +12,7 @@ use marquee_ledger::box_office::payments::MAX_CASH_INCREMENT;
 use marquee_ledger::box_office::till::{Operation, RequestedSeats, Return, Sale, Tender};
 use marquee_ledger::catalog::terms::PRICE_MAX;
 use marquee_ledger::orders::order::Buyer;
+use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
 use marquee_services::box_office::staff_access::{NAME_CHARS_MAX, TillClerk};
 use marquee_services::box_office::tills::baskets::BasketRequest;
@@ -31,6 +32,7 @@ use super::devices::unprinted_receipts;
 use super::fields::{RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
 use super::quotes::{TillAddOnForm, sale_options};
 use super::receipts::{TillReceiptBody, TillSessionBody};
+use crate::constraints::constraints;
 use crate::customers::contacts::ContactDetailsForm;
 
 pub(super) fn router(app: &App) -> Routes {
@@ -86,6 +88,12 @@ struct OpenTillForm {
     cash_increment: Option<i64>,
 }
 
+constraints!(OpenTillForm {
+    currency: currency_code(),
+    float: number_range(0..=PRICE_MAX),
+    cash_increment: number_range(1..=MAX_CASH_INCREMENT)
+});
+
 /// Cash paid in or out.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -96,6 +104,11 @@ struct CashMovementForm {
     reason: String,
 }
 
+constraints!(CashMovementForm {
+    amount: number_range(-PRICE_MAX..=PRICE_MAX),
+    reason: non_blank_line(TEXT_CHARS_MAX)
+});
+
 /// Details for closing a till session.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -104,6 +117,8 @@ struct CloseTillForm {
     /// Cash counted in the drawer, in minor units.
     counted: i64,
 }
+
+constraints!(CloseTillForm { counted: number_range(0..=PRICE_MAX) });
 
 /// A payment for an invoice or bank transfer, or the payout of owed refunds.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -118,6 +133,11 @@ struct TillSettlementForm {
     /// Cash received from the customer, in minor units.
     given: Option<i64>,
 }
+
+constraints!(TillSettlementForm {
+    booking_id: prefixed_id(OrderId::PREFIX),
+    given: number_range(0..=PRICE_MAX)
+});
 
 /// The means of payment that settles a balance.
 #[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
@@ -135,6 +155,8 @@ struct TicketPickupForm {
     #[schema(value_type = String)]
     booking_id: OrderId,
 }
+
+constraints!(TicketPickupForm { booking_id: prefixed_id(OrderId::PREFIX) });
 
 /// A payment method at a till.
 #[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
@@ -197,6 +219,12 @@ struct TransactionForm {
     expected: Option<i64>,
 }
 
+constraints!(TransactionForm {
+    given: number_range(0..=PRICE_MAX),
+    card: number_range(0..=PRICE_MAX),
+    note: optional_line(TEXT_CHARS_MAX)
+});
+
 /// The seats to sell: a selection or a reservation.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -225,6 +253,16 @@ pub(super) struct SaleForm {
     donation: Option<i64>,
 }
 
+constraints!(SaleForm {
+    promo_code: optional_line(MAX_TEXT_CHARS),
+    add_ons: max_items(MAX_RULES),
+    donation: number_range(0..=PRICE_MAX),
+    performance_id: prefixed_id(PerformanceId::PREFIX),
+    reservation_id: prefixed_id(HoldId::PREFIX),
+    name: optional_line(NAME_CHARS_MAX),
+    email: email_constraint()
+});
+
 /// Tickets to return at full price. Online payments are refunded through their gateway. An unpaid invoice is
 /// reduced instead.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -240,6 +278,12 @@ pub(super) struct ReturnForm {
     #[serde(default)]
     free_used_seats: bool,
 }
+
+constraints!(ReturnForm {
+    booking_id: prefixed_id(OrderId::PREFIX),
+    ticket_ids: each_item(prefixed_id(TicketId::PREFIX)),
+    reason: non_blank_line(TEXT_CHARS_MAX)
+});
 
 impl SaleForm {
     /// Converts the form into a ledger sale.

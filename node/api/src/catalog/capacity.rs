@@ -6,6 +6,7 @@ use std::sync::Arc;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
+use marquee_ledger::catalog::capacity::CAPACITY_MAX;
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::catalog::capacity;
@@ -15,6 +16,8 @@ use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -38,6 +41,11 @@ struct CapacityForm {
     withheld: Option<u32>,
 }
 
+constraints!(CapacityForm {
+    capacity: number_range(1..=CAPACITY_MAX),
+    withheld: number_range(0..=CAPACITY_MAX)
+});
+
 /// New numbers for a general admission area at many performances. An omitted number stays as it is.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -58,6 +66,13 @@ struct EventCapacityForm {
     #[schema(example = 2)]
     withheld: Option<u32>,
 }
+
+constraints!(EventCapacityForm {
+    capacity: number_range(1..=CAPACITY_MAX),
+    withheld: number_range(0..=CAPACITY_MAX),
+    hall_id: prefixed_id(HallId::PREFIX),
+    performance_ids: array_of(0..=capacity::PERFORMANCES_MAX, prefixed_id(PerformanceId::PREFIX))
+});
 
 /// The general admission areas of a performance.
 #[derive(Debug, Serialize, ToSchema)]

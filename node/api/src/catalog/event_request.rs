@@ -7,13 +7,19 @@
 use std::fmt;
 
 use marquee_formats::forms::EventForm;
+use marquee_state::catalog::EventKind;
 use marquee_state::catalog::terms::{NAME_DEADLINE_HOURS_MAX, TicketPolicy};
-use marquee_state::catalog::validation::VISITOR_NOTE_CHARS_MAX;
+use marquee_state::catalog::validation::{
+    DESCRIPTION_CHARS_MAX, DURATION_MINUTES_RANGE, KEY_CHARS_MAX, LIST_ITEMS_MAX, REMINDER_HOURS_RANGE,
+    TEXT_CHARS_MAX, TRAILER_CHARS_MAX, VISITOR_NOTE_CHARS_MAX,
+};
 use serde::de::value::{MapAccessDeserializer, StringDeserializer};
 use serde::de::{DeserializeSeed, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 const NOTE_FIELD: &str = "visitor_note";
 const POLICY_FIELD: &str = "ticket_policy";
@@ -82,6 +88,26 @@ pub(crate) fn describe_added_fields(document: &mut Value) {
         ),
     });
 }
+
+constraints!(EventForm {
+    key: non_blank_line(KEY_CHARS_MAX),
+    kind: one_of(EventKind::ALL.iter().map(|kind| kind.word())),
+    title: non_blank_line(TEXT_CHARS_MAX),
+    description: optional_text(DESCRIPTION_CHARS_MAX),
+    host: optional_line(TEXT_CHARS_MAX),
+    performers: array_of(0..=LIST_ITEMS_MAX, non_blank_line(TEXT_CHARS_MAX)),
+    genres: array_of(0..=LIST_ITEMS_MAX, non_blank_line(TEXT_CHARS_MAX)),
+    language: optional_line(TEXT_CHARS_MAX),
+    subtitle_languages: array_of(0..=LIST_ITEMS_MAX, non_blank_line(TEXT_CHARS_MAX)),
+    duration_min: number_range(DURATION_MINUTES_RANGE),
+    age_rating: optional_line(TEXT_CHARS_MAX),
+    reminder_hours: number_range(0..=*REMINDER_HOURS_RANGE.end()),
+    visitor_note: optional_text(VISITOR_NOTE_CHARS_MAX),
+    trailer: combine_constraints(
+        length_range(0..=TRAILER_CHARS_MAX),
+        optional_url("https://example.com/trailer")
+    )
+});
 
 impl<'de> Deserialize<'de> for EventRequest {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {

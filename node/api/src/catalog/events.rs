@@ -41,6 +41,7 @@ use crate::catalog::organizer_access::{
 use crate::catalog::performances::PerformanceBody;
 use crate::catalog::publishing::DraftBody;
 use crate::catalog::venues::location_filter;
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -156,6 +157,8 @@ pub(crate) struct EventBatch {
     #[schema(value_type = Vec<EventForm>)]
     events: Vec<EventRequest>,
 }
+
+constraints!(EventBatch { events: item_count(1..=EVENT_BATCH_MAX) });
 
 /// Pagination cursor of the event list.
 #[derive(Debug, Serialize, Deserialize)]

@@ -15,10 +15,12 @@ use marquee_services::catalog::CatalogWriter;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::command::Action;
+use marquee_state::catalog::validation::{KEY_CHARS_MAX, TEXT_CHARS_MAX};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::catalog::organizer_access::{created_response, expected_version, updated_response, validate_form};
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -45,6 +47,8 @@ pub(crate) struct HallForm {
     seat_map: Drawing,
 }
 
+constraints!(HallForm { key: non_blank_line(KEY_CHARS_MAX), name: non_blank_line(TEXT_CHARS_MAX) });
+
 /// A new name for a hall.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -54,6 +58,8 @@ pub(crate) struct RenameHallForm {
     #[schema(example = "Great hall")]
     name: String,
 }
+
+constraints!(RenameHallForm { name: non_blank_line(TEXT_CHARS_MAX) });
 
 /// Selects a seat map version and format.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

@@ -1,6 +1,7 @@
 //! Routes for venues, halls, events, performances, images and reviews.
 
 pub(crate) mod capacity;
+mod drawing_constraints;
 pub(crate) mod event_request;
 pub(crate) mod events;
 pub(crate) mod halls;

@@ -11,7 +11,7 @@ use marquee_formats::forms::rules::{
     AddOnRuleForm, ConcessionForm, DonationRuleForm, FeeForm, GroupDiscountForm, PayLaterRuleForm,
     QuestionRuleForm, TaxForm, TierForm, nullable,
 };
-use marquee_formats::forms::terms::{PriceForm, RefundPolicyForm};
+use marquee_formats::forms::terms::{PriceForm, REFUND_HOURS_MAX, RefundPolicyForm, TIMEOUT_MINUTES_MAX};
 use marquee_formats::forms::{PartialTermsForm, RulesForm, TermsForm, TimesForm};
 use marquee_formats::timestamps::{format_local_time, format_timestamp};
 use marquee_http::caches::shared_cache::versioned_response;
@@ -21,28 +21,32 @@ use marquee_http::extract::{
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::catalog::terms::{PerformanceStatus, Price};
-use marquee_ledger::pricing::SaleKind;
+use marquee_ledger::pricing::{MAX_RULES, SaleKind};
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
-use marquee_services::catalog::{CatalogWriter, strict_times};
+use marquee_services::catalog::{CatalogWriter, REASON_CHARS_MAX, strict_times};
 use marquee_services::organizations::payouts::payment_blocks::is_payment_blocked;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer, Refusal};
-use marquee_state::catalog::entity::{Performance, Schedule};
-use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::entity::{Aid, Format, Performance, Schedule};
+use marquee_state::catalog::rules::{INSTRUCTIONS_CHARS_MAX, RuleChange};
 use marquee_state::catalog::terms::{
     ListChoice, PartialTerms, RecordSupplement, Resolver, TermsPrice, TermsRequest,
 };
-use marquee_state::catalog::validation::{CONCESSIONS_MAX, FieldFaults};
+use marquee_state::catalog::validation::{
+    CONCESSIONS_MAX, FieldFaults, KEY_CHARS_MAX, PRICE_MAX, PRICES_MAX, REFUND_PERCENT_MAX,
+};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_views::catalog::availability::AvailabilityBody;
 use marquee_views::references::{HallReference, VenueReference};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::catalog::organizer_access::{
     check_key_unchanged, created_response, expected_version, updated_response, validate_form,
 };
+use crate::constraints::constraints;
 use crate::pricing::terms::warnings::WarningBody;
 
 const HOUR_MS: u64 = 60 * 60 * 1_000;
@@ -57,6 +61,19 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::PERFORMANCE_CANCELLATION, api_handler!(cancel_performance))
         .api_route(&routes::PERFORMANCE_RESCHEDULE, api_handler!(reschedule_performance))
 }
+
+constraints!(PriceForm { amount: number_range(0..=PRICE_MAX) });
+constraints!(RefundPolicyForm {
+    until_hours_before: at_most(REFUND_HOURS_MAX),
+    share_percent: at_most(REFUND_PERCENT_MAX)
+});
+
+constraints!(TimesForm {
+    starts_at: local_date_time(),
+    doors_at: local_date_time(),
+    on_sale_from: local_date_time(),
+    on_sale_until: local_date_time()
+});
 
 /// A performance: one dated showing of an event in one hall.
 #[derive(Debug, Serialize, ToSchema)]
@@ -271,6 +288,32 @@ pub(crate) struct PerformanceForm {
     seat_map_version: Option<u32>,
 }
 
+constraints!(PerformanceForm {
+    key: non_blank_line(KEY_CHARS_MAX),
+    event_id: prefixed_id(EventId::PREFIX),
+    hall_id: prefixed_id(HallId::PREFIX),
+    starts_at: local_date_time(),
+    doors_at: local_date_time(),
+    on_sale_from: local_date_time(),
+    on_sale_until: local_date_time(),
+    currency: currency_code(),
+    concessions: json!({"minItems": 0, "maxItems": CONCESSIONS_MAX, "uniqueItems": true}),
+    prices: item_count(1..=PRICES_MAX),
+    ticket_limit: at_most(u16::MAX),
+    hold_minutes: number_range(1..=TIMEOUT_MINUTES_MAX),
+    extension_minutes: number_range(0..=TIMEOUT_MINUTES_MAX),
+    payment_minutes: number_range(1..=TIMEOUT_MINUTES_MAX),
+    accessibility: each_item(one_of(Aid::ALL.iter().map(|aid| aid.word()))),
+    formats: each_item(one_of(Format::ALL.iter().map(|format| format.word()))),
+    fees: max_items(MAX_RULES),
+    tiers: max_items(MAX_RULES),
+    group_discounts: max_items(MAX_RULES),
+    add_ons: max_items(MAX_RULES),
+    questions: max_items(MAX_RULES),
+    donation_note: max_length(INSTRUCTIONS_CHARS_MAX),
+    price_list: price_list_choice()
+});
+
 /// Details for cancelling a performance.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -279,6 +322,8 @@ pub(crate) struct CancellationForm {
     #[schema(example = "The soprano has lost her voice.")]
     reason: String,
 }
+
+constraints!(CancellationForm { reason: non_blank_text(REASON_CHARS_MAX) });
 
 impl PerformanceBody {
     /// Renders performances with their availability.

@@ -25,11 +25,13 @@ use marquee_state::catalog::publication::{PreviewKey, PublicationAction};
 use marquee_state::catalog::{Event, validation};
 use marquee_views::catalog::preview::preview_path;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::catalog::event_request::EventRequest;
 use crate::catalog::events::EventBody;
 use crate::catalog::organizer_access::{created_response, updated_response, validate_form};
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -74,6 +76,11 @@ struct PublicationForm {
     #[serde(default)]
     at: Option<String>,
 }
+
+constraints!(PublicationForm {
+    events: array_of(1..=EVENT_BATCH_MAX, prefixed_id(EventId::PREFIX)),
+    at: json!({"format": "date-time", "examples": ["2099-12-01T10:00:00-05:00"]})
+});
 
 /// List your drafts
 ///

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use marquee_formats::forms::RecurrenceForm;
-use marquee_formats::forms::recurrence::{RecurrenceStart, WEEKDAYS, interval_times};
+use marquee_formats::forms::recurrence::{INTERVAL_MINUTES, RecurrenceStart, WEEKDAYS, interval_times};
 use marquee_http::extract::{Access, Caller, Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
@@ -11,7 +11,7 @@ use marquee_ledger::catalog::terms::HallOccupancy;
 use marquee_services::catalog::CatalogWriter;
 use marquee_services::catalog::repetition::Repetition;
 use marquee_services::catalog::scheduling::NewPerformance;
-use marquee_services::door::admission_window::AdmissionWindow;
+use marquee_services::door::admission_window::{AdmissionWindow, WINDOW_MINUTES_MAX};
 use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::terms::{Resolver, TermsRequest};
@@ -21,6 +21,7 @@ use utoipa::ToSchema;
 
 use crate::catalog::organizer_access::validate_form;
 use crate::catalog::performances::find_performance;
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::PERFORMANCE_REPETITIONS, api_handler!(repeat_performance))
@@ -59,6 +60,15 @@ struct RepetitionForm {
     closes_minutes_after: Option<u32>,
 }
 
+constraints!(RepetitionForm {
+    from: string_format("date"),
+    until: string_format("date"),
+    except: each_item(string_format("date")),
+    weekdays: each_item(one_of(WEEKDAYS.iter().map(|(word, _day)| *word))),
+    opens_minutes_before: at_most(WINDOW_MINUTES_MAX),
+    closes_minutes_after: at_most(WINDOW_MINUTES_MAX)
+});
+
 /// Start times at a fixed interval.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -73,6 +83,8 @@ struct RepetitionInterval {
     #[schema(example = 30)]
     every_minutes: u32,
 }
+
+constraints!(RepetitionInterval { every_minutes: number_range(INTERVAL_MINUTES) });
 
 /// The performances on the requested days and times.
 #[derive(Debug, Serialize, ToSchema)]

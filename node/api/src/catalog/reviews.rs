@@ -14,10 +14,12 @@ use marquee_services::catalog::reviews as service;
 use marquee_services::catalog::reviews::validate_text;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::Role;
-use marquee_state::reviews::entity::{Review, Stars};
+use marquee_state::reviews::entity::{REVIEW_CHARS_MAX, Review, STARS_RANGE, Stars};
 use marquee_views::catalog::reviews::{RatingBody, ReviewBody};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -54,6 +56,8 @@ struct ReviewForm {
     text: String,
 }
 
+constraints!(ReviewForm { stars: number_range(STARS_RANGE), text: optional_text(REVIEW_CHARS_MAX) });
+
 /// A reply to a review.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -63,6 +67,8 @@ struct ReplyForm {
     text: String,
 }
 
+constraints!(ReplyForm { text: non_blank_text(REVIEW_CHARS_MAX) });
+
 /// A request to hide a review.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -71,6 +77,8 @@ struct HideReviewForm {
     /// The reason, which is stored and shown to the author.
     because: String,
 }
+
+constraints!(HideReviewForm { because: non_blank_text(REVIEW_CHARS_MAX) });
 
 /// Returns a page of an event's reviews and the position of the next page.
 pub(crate) fn load_page(

@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::response::Response;
 use marquee_formats::forms::VenueForm;
+use marquee_formats::forms::venue::CoordinatesForm;
 use marquee_formats::timestamps::format_timestamp;
 use marquee_http::caches::shared_cache::{ListCache, versioned_response};
 use marquee_http::extract::{
@@ -19,7 +20,6 @@ use marquee_services::catalog::CatalogWriter;
 use marquee_services::organizations::branding::single_seller;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::reports::params::{invalid_param, non_empty_param};
-use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::Venue;
@@ -27,6 +27,8 @@ use marquee_state::catalog::query::{
     EventFilter, ListedEvent, ListedVenue, LocationFilter, PostalCodeArea, TimeBound,
 };
 use marquee_state::catalog::terms::PartialTerms;
+use marquee_state::catalog::validation::{KEY_CHARS_MAX, TEXT_CHARS_MAX};
+use marquee_state::catalog::{EventKind, VenueKind};
 use marquee_views::search::locations::{LocationParams, RequestedLocation};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -36,6 +38,7 @@ use crate::catalog::images::ImageBody;
 use crate::catalog::organizer_access::{
     check_key_unchanged, created_response, expected_version, updated_response, validate_form,
 };
+use crate::constraints::constraints;
 use crate::pricing::terms::warnings::WarningBody;
 
 /// Default search radius around a postal code.
@@ -58,6 +61,20 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::THEATER_MOVIES, api_handler!(list_theater_movies))
         .with_extension(ListCache::new())
 }
+
+constraints!(VenueForm {
+    key: non_blank_line(KEY_CHARS_MAX),
+    kind: one_of(VenueKind::ALL.iter().map(|kind| kind.word())),
+    name: non_blank_line(TEXT_CHARS_MAX),
+    address: optional_text(TEXT_CHARS_MAX),
+    city: optional_line(TEXT_CHARS_MAX),
+    region: optional_line(TEXT_CHARS_MAX),
+    country: optional_line(TEXT_CHARS_MAX),
+    zip: optional_line(TEXT_CHARS_MAX),
+    time_zone: matching_pattern("([A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*)?", "America/Los_Angeles")
+});
+
+constraints!(CoordinatesForm { lat: number_range(-90..=90), lon: number_range(-180..=180) });
 
 /// A venue.
 #[derive(Debug, Serialize, ToSchema)]

@@ -8,19 +8,24 @@ use axum::response::Response;
 use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{IdempotencyKey, Json, PreferHeader, StorefrontUrl};
 use marquee_http::{App, routes};
+use marquee_ledger::checkout::basket::MAX_HOLDS;
+use marquee_ledger::checkout::input::MAX_ANSWER_CHARS;
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
+use marquee_ledger::pricing::MAX_RULES;
 use marquee_ledger::{HoldId, OrderId};
 use marquee_services::RequestContext;
 use marquee_services::checkout::basket_use_cases;
 use marquee_services::checkout::basket_use_cases::BasketItem;
 use marquee_services::checkout::use_cases::OrderInput;
 use marquee_services::problem::Problem;
-use marquee_services::sales::input::Contact;
+use marquee_services::sales::input::{Contact, NAME_CHARS_MAX};
 use marquee_views::checkout::input::{CampaignForm, validate_answers, validate_campaign, validate_checkout};
 use marquee_views::orders::body::OrderBody;
 use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
 use crate::created::created_response;
 use crate::orders::{PaymentMethodForm, payment_wait, render_new_order};
 
@@ -57,6 +62,15 @@ pub(crate) struct BasketForm {
     campaign: Option<CampaignForm>,
 }
 
+constraints!(BasketForm {
+    expected_total: at_least(0),
+    answers: max_properties(MAX_RULES),
+    billing_address: optional_text(MAX_ANSWER_CHARS),
+    holds: item_count(1..=MAX_HOLDS),
+    email: email_constraint(),
+    name: optional_line(NAME_CHARS_MAX)
+});
+
 /// Holds to keep together until they are booked.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -64,6 +78,8 @@ pub(crate) struct JoinHoldsForm {
     /// All holds of the basket. Their answers and attendees are not stored.
     holds: Vec<BasketHoldForm>,
 }
+
+constraints!(JoinHoldsForm { holds: item_count(1..=MAX_HOLDS) });
 
 /// One hold of a basket.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -81,6 +97,13 @@ struct BasketHoldForm {
     #[serde(default)]
     attendees: Vec<String>,
 }
+
+constraints!(BasketHoldForm {
+    attendees: array_of(0..=TICKETS_PER_ORDER_MAX, optional_line(NAME_CHARS_MAX)),
+    hold_id: prefixed_id(HoldId::PREFIX),
+    hold_token: token_constraint(),
+    answers: max_properties(MAX_RULES)
+});
 
 /// The bookings that share one payment.
 #[derive(Debug, Serialize, ToSchema)]

@@ -8,12 +8,13 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::checkout::comps::CompRequest;
 use marquee_ledger::command::Secret;
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::orders::order::Buyer;
 use marquee_ledger::{AccountId, OrderId, PerformanceId, RequestKey};
 use marquee_services::RequestContext;
 use marquee_services::holds::inventory;
 use marquee_services::problem::Problem;
-use marquee_services::sales::input::{Contact, validate_contact};
+use marquee_services::sales::input::{Contact, NAME_CHARS_MAX, REASON_CHARS_MAX, validate_contact};
 use marquee_texts::Language;
 use marquee_views::holds::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
@@ -22,6 +23,7 @@ use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
 use crate::created::created_response;
 use crate::orders::order_response;
 
@@ -49,6 +51,14 @@ pub struct CompForm {
     #[schema(example = "Press")]
     reason: String,
 }
+
+constraints!(CompForm {
+    seats: item_count(1..=TICKETS_PER_ORDER_MAX),
+    areas: item_count(1..=TICKETS_PER_ORDER_MAX),
+    email: email_constraint(),
+    name: optional_line(NAME_CHARS_MAX),
+    reason: non_blank_line(REASON_CHARS_MAX)
+});
 
 /// Issue complimentary tickets
 ///

@@ -4,14 +4,19 @@ use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
+use marquee_ledger::checkout::guest_list::MAX_GUESTS;
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::{OrderId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::checkout::guest_lines::GuestLine;
 use marquee_services::checkout::guest_list::NewGuests;
 use marquee_services::checkout::{guest_lines, guest_list};
 use marquee_services::problem::Problem;
+use marquee_services::sales::input::{NAME_CHARS_MAX, REASON_CHARS_MAX};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -56,6 +61,8 @@ struct GuestListForm {
     dry_run: bool,
 }
 
+constraints!(GuestListForm { guests: item_count(1..=MAX_GUESTS), reason: optional_line(REASON_CHARS_MAX) });
+
 /// A guest to add.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -67,6 +74,12 @@ struct GuestForm {
     /// If given, the tickets are e-mailed in the language of the request.
     email: Option<String>,
 }
+
+constraints!(GuestForm {
+    name: non_blank_text(NAME_CHARS_MAX),
+    quantity: number_range(1..=TICKETS_PER_ORDER_MAX),
+    email: email_constraint()
+});
 
 /// The result of adding guests.
 #[derive(Debug, Serialize, ToSchema)]

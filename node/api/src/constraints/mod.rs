@@ -1,53 +1,66 @@
 //! Value constraints in the OpenAPI document: lengths, ranges, item counts and patterns.
 //!
-//! Each limit is a constant next to the check that enforces it, and is referenced here by field name.
-//! `utoipa` attributes accept only literals, which would drift from the checks, so the constraints are merged
-//! into the generated document instead. If a schema or field named here is missing from the document, the
-//! node fails to start. Tests send a node values on both sides of every limit.
+//! Each limit is a constant next to the check that enforces it. `utoipa` attributes accept only literals, which would
+//! drift from the checks, so a body declares its limits with [`constraints!`], and they are merged into the generated
+//! document. If a declared schema or field is missing from the document, the node fails to start. Tests send a node
+//! values on both sides of every limit.
 
-mod drawings;
-mod offices;
-mod organizations;
 mod parameters;
-mod sales_rules;
-mod schemas;
 mod terms;
+pub(crate) mod values;
 
-use std::ops::RangeInclusive;
+use std::borrow::Cow;
 
-use marquee_state::accounts::email::BYTES_MAX;
 use serde_json::{Map, Value, json};
 
-/// Control characters, for use in a negated character class.
-const CONTROL_CHARS_PATTERN: &str = r"\x00-\x1F\x7F-\x9F";
-/// Control characters, whitespace, direction overrides and the byte order mark.
-const BLANK_CHARS_PATTERN: &str = r"\s\x00-\x1F\x7F-\x9F\u202A-\u202E\uFEFF";
+/// Publishes the limits of a request body in the OpenAPI document. It does not enforce them.
+///
+/// `constraints!(Type { field: constraint })` constrains fields by their serialized names, and
+/// `constraints!(Type = constraint)` the whole value. The builders of [`values`] are in scope. Write it directly below
+/// the type or, for a type of another crate, in the module that accepts the body. Constrain each field only once,
+/// because declarations are applied in no particular order.
+macro_rules! constraints {
+    ($body:ident { $($field:ident: $constraint:expr),+ $(,)? }) => {
+        constraints!(@register $body, $(concat!("/properties/", stringify!($field)) => $constraint),+);
+    };
+    ($body:ident = $constraint:expr) => {
+        constraints!(@register $body, "" => $constraint);
+    };
+    (@register $body:ident, $($pointer:expr => $constraint:expr),+) => {
+        ::inventory::submit!($crate::constraints::BodyConstraints {
+            schema: <$body as utoipa::ToSchema>::name,
+            constraints: || {
+                #[allow(unused_imports, reason = "a constraint may be plain JSON")]
+                use $crate::constraints::values::*;
+                vec![$(($pointer, $constraint)),+]
+            },
+        });
+    };
+}
+pub(crate) use constraints;
+
+/// One use of [`constraints!`].
+pub(crate) struct BodyConstraints {
+    /// Returns the name of the body's schema.
+    pub(crate) schema: fn() -> Cow<'static, str>,
+    /// Returns each constraint with a JSON pointer into the schema.
+    pub(crate) constraints: fn() -> Vec<(&'static str, Value)>,
+}
+
+inventory::collect!(BodyConstraints);
 
 /// Adds the constraints to the OpenAPI document.
 ///
 /// # Errors
 /// A message that names the missing schema or field.
 pub(crate) fn add_openapi_constraints(document: &mut Value) -> Result<(), String> {
-    for (schema, fields) in schemas::schema_constraints()
-        .into_iter()
-        .chain(drawings::drawing_constraints())
-        .chain(sales_rules::sales_rule_constraints())
-        .chain(terms::terms_constraints())
-        .chain(offices::box_office_constraints())
-        .chain(organizations::organization_constraints())
-    {
-        let known = &mut document["components"]["schemas"][schema];
-        let Value::Object(fields) = fields else { return Err(format!("{schema} has no fields")) };
-        for (field, bound) in fields {
-            // An empty field name means that the constraint applies to the schema itself.
-            let place = match field.as_str() {
-                "" => Some(&mut *known),
-                field => known.pointer_mut(&format!("/properties/{field}")),
-            };
-            merge_constraint(
-                place.ok_or_else(|| format!("the OpenAPI document has no field {schema}/{field}"))?,
-                bound,
-            );
+    for body in inventory::iter::<BodyConstraints> {
+        let schema = (body.schema)();
+        for (pointer, constraint) in (body.constraints)() {
+            let target = document
+                .pointer_mut(&format!("/components/schemas/{schema}{pointer}"))
+                .ok_or_else(|| format!("the OpenAPI document has no field {schema}{pointer}"))?;
+            merge_constraint(target, constraint);
         }
     }
     terms::add_quantity_fields(document);
@@ -96,94 +109,9 @@ fn merge_constraint(schema: &mut Value, bound: Value) {
     }
 }
 
-/// Combines two constraints.
-fn combine_constraints(mut bound: Value, more: Value) -> Value {
-    merge_constraint(&mut bound, more);
-    bound
-}
-
-/// A string length in this range.
-fn length_range(range: RangeInclusive<usize>) -> Value {
-    json!({"minLength": range.start(), "maxLength": range.end()})
-}
-
-/// A string that matches `pattern`, with an example.
-fn matching_pattern(pattern: &str, example: &str) -> Value {
-    json!({"pattern": format!("^{pattern}$"), "examples": [example]})
-}
-
-/// A single line that is not blank.
-fn non_blank_line(chars_max: usize) -> Value {
-    let words = format!("^[^{CONTROL_CHARS_PATTERN}]*[^{BLANK_CHARS_PATTERN}][^{CONTROL_CHARS_PATTERN}]*$");
-    combine_constraints(length_range(1..=chars_max), json!({ "pattern": words }))
-}
-
-/// A single line, possibly empty.
-fn optional_line(chars_max: usize) -> Value {
-    json!({"maxLength": chars_max, "pattern": format!("^[^{CONTROL_CHARS_PATTERN}]*$")})
-}
-
-/// Multi-line text that is not blank.
-fn non_blank_text(chars_max: usize) -> Value {
-    let words = format!(
-        r"^([^{CONTROL_CHARS_PATTERN}]|\n)*[^{BLANK_CHARS_PATTERN}]([^{CONTROL_CHARS_PATTERN}]|\n)*$"
-    );
-    combine_constraints(length_range(1..=chars_max), json!({ "pattern": words }))
-}
-
-/// Multi-line text, possibly empty.
-fn optional_text(chars_max: usize) -> Value {
-    json!({"maxLength": chars_max, "pattern": format!(r"^([^{CONTROL_CHARS_PATTERN}]|\n)*$")})
-}
-
-/// A string equal to one of `words`.
-fn one_of<'w>(words: impl IntoIterator<Item = &'w str>) -> Value {
-    json!({"enum": words.into_iter().collect::<Vec<_>>()})
-}
-
-/// A string that is a comma-separated list of values from `words`.
-fn comma_list_of<'w>(words: impl IntoIterator<Item = &'w str>) -> Value {
-    let words: Vec<_> = words.into_iter().collect();
-    let word = words.join("|");
-    matching_pattern(&format!("({word})(,({word}))*"), words.first().unwrap_or(&""))
-}
-
-/// A number in this range.
-fn number_range<T: serde::Serialize>(range: RangeInclusive<T>) -> Value {
-    json!({"minimum": range.start(), "maximum": range.end()})
-}
-
-/// A number no greater than `most`.
-fn at_most<T: serde::Serialize>(most: T) -> Value {
-    json!({ "maximum": most })
-}
-
-/// An array whose length is in `range` and whose items satisfy `each`.
-fn array_of(range: RangeInclusive<usize>, each: Value) -> Value {
-    let mut bound = json!({"minItems": range.start(), "maxItems": range.end()});
-    bound["items"] = each;
-    bound
-}
-
-/// An id with this prefix; see `ledger/src/ids.rs`.
-fn prefixed_id(prefix: &str) -> Value {
-    matching_pattern(&format!("{prefix}{ID_SUFFIX_PATTERN}"), &format!("{prefix}01kc0000000000000000000000"))
-}
-
-const ID_SUFFIX_PATTERN: &str = "[0-7][0-9a-hjkmnp-tv-z]{25}";
-
-/// An e-mail address.
-fn email_constraint() -> Value {
-    combine_constraints(length_range(5..=BYTES_MAX), json!({"format": "email"}))
-}
-
-/// A secret of 16 bytes in base64url.
-fn token_constraint() -> Value {
-    matching_pattern("[A-Za-z0-9_-]{21}[AQgw]", "3q2-7wAAAAAAAAAAAAAAAA")
-}
-
 #[cfg(test)]
 mod tests {
+    use super::values::{array_of, one_of};
     use super::*;
 
     #[test]

@@ -23,7 +23,7 @@ use marquee_state::organizations::OrganizationStatus;
 use marquee_state::support::ConversationStatus;
 use serde_json::{Value, json};
 
-use super::{
+use super::values::{
     ID_SUFFIX_PATTERN, combine_constraints, comma_list_of, email_constraint, matching_pattern,
     non_blank_line, number_range, one_of, optional_line, prefixed_id, token_constraint,
 };

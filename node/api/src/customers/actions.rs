@@ -13,6 +13,8 @@ use marquee_views::customers::bodies::CustomerReference;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
+
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::CUSTOMER_MERGE, api_handler!(merge_customers))
@@ -33,6 +35,8 @@ struct CustomerMergeForm {
     #[serde(default)]
     take: Vec<String>,
 }
+
+constraints!(CustomerMergeForm { take: each_item(one_of(MERGE_FIELDS.map(|field| field.0))) });
 
 /// The customer that a booking or renewal belongs to.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -6,17 +6,20 @@ use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::OrderId;
-use marquee_ledger::customers::contact::ContactInput;
+use marquee_ledger::customers::contact::{ContactInput, MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS};
 use marquee_ledger::customers::contact_records::CustomerRecord;
 use marquee_services::RequestContext;
 use marquee_services::customers::actions::{CustomerEdit, NewEmail};
 use marquee_services::customers::contacts::CustomerProfile;
 use marquee_services::customers::{actions, contacts};
 use marquee_services::problem::Problem;
+use marquee_services::sales::input::NAME_CHARS_MAX;
 use marquee_state::organizations::Permission;
 use marquee_views::customers::bodies::ContactBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -51,6 +54,15 @@ pub(crate) struct ContactDetailsForm {
     #[serde(default)]
     cancel_pending_email: bool,
 }
+
+constraints!(ContactDetailsForm {
+    phone: optional_line(MAX_PHONE_CHARS),
+    address: optional_text(MAX_ADDRESS_CHARS),
+    note: optional_text(MAX_NOTE_CHARS),
+    name: non_blank_line(NAME_CHARS_MAX),
+    email: email_constraint(),
+    bookings: each_item(prefixed_id(OrderId::PREFIX))
+});
 
 /// A customer with their newest contact details.
 #[derive(Debug, Serialize, ToSchema)]

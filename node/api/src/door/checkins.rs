@@ -10,6 +10,7 @@ use marquee_ledger::door::{Denial, Visitors};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::RequestContext;
 use marquee_services::box_office::seating::Seating;
+use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
 use marquee_services::door::check_ins;
 use marquee_services::door::check_ins::{ScanRequest, ScanVerdict};
 use marquee_services::door::scanning::denial_name;
@@ -24,9 +25,10 @@ use super::groups::TicketRun;
 use crate::box_office::bookings::OfficeSeat;
 use crate::box_office::fields::RequestLanguage;
 use crate::box_office::order_lines::{DoorAddOn, DoorAnswer};
+use crate::constraints::constraints;
 
 /// Maximum number of scans in a batch.
-pub(crate) const BATCH_SCANS_MAX: usize = 100;
+const BATCH_SCANS_MAX: usize = 100;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -66,12 +68,21 @@ struct ScanForm {
     at: Option<Timestamp>,
 }
 
+constraints!(ScanForm {
+    ticket_id: prefixed_id(TicketId::PREFIX),
+    companion_id: prefixed_id(TicketId::PREFIX),
+    gate: optional_line(NAME_CHARS_MAX),
+    performance_ids: each_item(prefixed_id(PerformanceId::PREFIX))
+});
+
 /// Scans in chronological order.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ScanBatch {
     scans: Vec<ScanForm>,
 }
+
+constraints!(ScanBatch { scans: max_items(BATCH_SCANS_MAX) });
 
 /// A scan to undo.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -85,6 +96,8 @@ struct UndoScanForm {
     /// The `key` that the caller sent with the scan. The organizer may omit it to undo the ticket's last scan.
     key: Option<String>,
 }
+
+constraints!(UndoScanForm { ticket_id: prefixed_id(TicketId::PREFIX) });
 
 /// The verdict on a scan.
 #[derive(Debug, Serialize, ToSchema)]

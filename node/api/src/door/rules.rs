@@ -8,6 +8,7 @@ use marquee_ledger::PerformanceId;
 use marquee_ledger::box_office::till::LATE_SALE_WINDOW_MS;
 use marquee_ledger::door::AdmissionRules;
 use marquee_services::RequestContext;
+use marquee_services::box_office::office_overview::MINUTES_MAX;
 use marquee_services::box_office::staff_access::NAME_CHARS_MAX;
 use marquee_services::door::scanning;
 use marquee_services::problem::Problem;
@@ -16,9 +17,10 @@ use utoipa::ToSchema;
 
 use crate::box_office::fields::{MINUTE_MS, minutes_to_ms, validate_required_line};
 use crate::box_office::staff::OfficePathId;
+use crate::constraints::constraints;
 
 /// Maximum number of gate rules, and of price categories per gate.
-pub(crate) const GATES_MAX: usize = 256;
+const GATES_MAX: usize = 256;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -49,6 +51,13 @@ struct DoorRules {
     gates: Vec<GateRule>,
 }
 
+constraints!(DoorRules {
+    opens_minutes_before: at_most(MINUTES_MAX),
+    closes_minutes_after: at_most(MINUTES_MAX),
+    entries: number_range(1..=u16::MAX),
+    gates: max_items(GATES_MAX)
+});
+
 /// A gate that admits only certain price categories.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -57,6 +66,8 @@ struct GateRule {
     /// Keys of the admitted price categories.
     price_categories: Vec<String>,
 }
+
+constraints!(GateRule { name: non_blank_line(NAME_CHARS_MAX), price_categories: max_items(GATES_MAX) });
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]

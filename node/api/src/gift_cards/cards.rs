@@ -7,14 +7,18 @@ use marquee_http::extract::{Access, Id, IdempotencyKey, Json, PagedList, Paginat
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::VenueId;
+use marquee_ledger::gift_cards::products::VISITS_MAX;
 use marquee_ledger::gift_cards::{CardEntry, CardState, CardTerms};
 use marquee_ledger::ids::CardId;
 use marquee_services::accounting::statements::parse_currency;
 use marquee_services::gift_cards::{CardChange, CardChangeValues, VenueCards};
 use marquee_services::problem::Problem;
+use marquee_services::sales::input::REASON_CHARS_MAX;
 use marquee_services::{RequestContext, gift_cards};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -92,6 +96,15 @@ struct GiftCardForm {
     expires_at: Option<String>,
 }
 
+constraints!(GiftCardForm {
+    currency: currency_code(),
+    venue_id: prefixed_id(VenueId::PREFIX),
+    amount: at_least(1),
+    reason: non_blank_line(REASON_CHARS_MAX),
+    visits: number_range(1..=VISITS_MAX),
+    visits_per_performance: number_range(1..=VISITS_MAX)
+});
+
 /// A change to a card, with its reason.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -113,6 +126,8 @@ struct GiftCardChangeForm {
     expires_at: Option<String>,
 }
 
+constraints!(GiftCardChangeForm { reason: non_blank_line(REASON_CHARS_MAX) });
+
 /// The write-off of a venue's expired cards.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -120,6 +135,8 @@ struct GiftCardWriteOffForm {
     /// The reason, for each card's history.
     reason: String,
 }
+
+constraints!(GiftCardWriteOffForm { reason: non_blank_line(REASON_CHARS_MAX) });
 
 /// The result of writing off expired cards.
 #[derive(Serialize, ToSchema)]

@@ -7,7 +7,10 @@ use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
-use marquee_ledger::gift_cards::products::{CardHoldRequest, CardProduct, CardProductKind};
+use marquee_ledger::gift_cards::products::{
+    CARD_VALUE_MAX, CARDS_PER_ORDER_MAX, CardHoldRequest, CardProduct, CardProductKind, MESSAGE_CHARS_MAX,
+    NAME_CHARS_MAX, SUGGESTED_AMOUNTS_MAX, VISITS_MAX,
+};
 use marquee_ledger::{OrderId, PerformanceId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::accounting::statements::parse_currency;
@@ -20,6 +23,7 @@ use marquee_views::holds::selection::SeatResolver;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
 use crate::created::created_response;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -50,6 +54,12 @@ struct CardProductForm {
     on_sale: Option<bool>,
 }
 
+constraints!(CardProductForm {
+    name: non_blank_line(NAME_CHARS_MAX),
+    currency: currency_code(),
+    valid_days: number_range(1..=u16::MAX)
+});
+
 /// The amounts for which a gift card is sold, in minor units.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -62,6 +72,12 @@ struct GiftCardOffer {
     /// The highest amount.
     max_amount: i64,
 }
+
+constraints!(GiftCardOffer {
+    suggested_amounts: array_of(0..=SUGGESTED_AMOUNTS_MAX, number_range(1..=CARD_VALUE_MAX)),
+    min_amount: number_range(1..=CARD_VALUE_MAX),
+    max_amount: number_range(1..=CARD_VALUE_MAX)
+});
 
 /// A pass, which costs `visits` times `visit_value`.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -76,6 +92,12 @@ struct PassOffer {
     /// The highest ticket price that a visit covers, in minor units. The holder pays the excess. Null covers any price.
     covers_up_to: Option<i64>,
 }
+
+constraints!(PassOffer {
+    visits: number_range(1..=VISITS_MAX),
+    visit_value: number_range(1..=CARD_VALUE_MAX / i64::from(VISITS_MAX)),
+    visits_per_performance: number_range(1..=VISITS_MAX)
+});
 
 /// A gift card or pass that a venue sells.
 #[derive(Debug, Serialize, ToSchema)]
@@ -115,6 +137,12 @@ struct CardHoldForm {
     /// A message to print on each card.
     message: Option<String>,
 }
+
+constraints!(CardHoldForm {
+    amount: number_range(1..=CARD_VALUE_MAX),
+    quantity: number_range(1..=CARDS_PER_ORDER_MAX),
+    message: optional_text(MESSAGE_CHARS_MAX)
+});
 
 /// List a venue's gift cards and passes
 ///

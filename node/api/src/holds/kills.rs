@@ -8,13 +8,17 @@ use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::catalog::layout::SeatIndex;
 use marquee_services::RequestContext;
+use marquee_services::catalog::REASON_CHARS_MAX;
 use marquee_services::catalog::hall::SeatIdPrefix;
 use marquee_services::holds::inventory;
 use marquee_services::orders::access::authorize_performance;
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::organizations::Permission;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -36,6 +40,11 @@ pub(crate) struct KillSeatsForm {
     reason: String,
 }
 
+constraints!(KillSeatsForm {
+    seats: each_item(seat_id()),
+    reason: combine_constraints(length_range(1..=REASON_CHARS_MAX), json!({"pattern": r"\S"}))
+});
+
 /// Seats to put back on sale.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -44,6 +53,8 @@ pub(crate) struct ReviveSeatsForm {
     /// Seat ids from `GET /v1/performances/{id}/seats`.
     seats: Vec<String>,
 }
+
+constraints!(ReviveSeatsForm { seats: each_item(seat_id()) });
 
 /// Seats that were taken off sale together.
 #[derive(Debug, Serialize, ToSchema)]

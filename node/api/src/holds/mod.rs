@@ -14,19 +14,23 @@ use marquee_http::waiting_room::passes::pass_from;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::checkout::input::{HoldOptions, Repricing};
 use marquee_ledger::command::HoldRequest;
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
+use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
 use marquee_ledger::{HoldId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::holds::use_cases;
 use marquee_services::holds::use_cases::{load_hold, place_hold};
 use marquee_services::problem::Problem;
-use marquee_views::checkout::input::{AddOnChoice, merge_options};
+use marquee_views::checkout::input::{AddOnChoice, ENTERED_CODE_CHARS_MAX, merge_options};
 use marquee_views::holds::body::HoldBody;
 use marquee_views::holds::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
 };
 use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
 use crate::created::created_response;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -37,6 +41,21 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::HOLD_DELETE, api_handler!(release_hold))
         .api_route(&routes::HOLD_EXTENSION, api_handler!(extend_hold))
 }
+
+constraints!(SeatSelectionBody = json!({"minProperties": 1, "maxProperties": 1}));
+constraints!(SeatSelectionBody {
+    seats: item_count(1..=TICKETS_PER_ORDER_MAX),
+    areas: item_count(1..=TICKETS_PER_ORDER_MAX)
+});
+
+constraints!(AddOnChoice { key: max_length(MAX_TEXT_CHARS), quantity: at_most(u16::MAX) });
+
+constraints!(BestAvailableRequest {
+    quantity: number_range(1..=TICKETS_PER_ORDER_MAX),
+    concessions: item_count(1..=TICKETS_PER_ORDER_MAX)
+});
+
+constraints!(AreaTicketsRequest { quantity: number_range(1..=TICKETS_PER_ORDER_MAX) });
 
 /// The seats to hold, and the choices that change their price. Specify exactly one of `seats`, `best_available` and
 /// `areas`.
@@ -58,6 +77,14 @@ struct HoldForm {
     donation: Option<i64>,
 }
 
+constraints!(HoldForm {
+    seats: item_count(1..=TICKETS_PER_ORDER_MAX),
+    areas: item_count(1..=TICKETS_PER_ORDER_MAX),
+    promo_code: optional_line(ENTERED_CODE_CHARS_MAX),
+    add_ons: max_items(MAX_RULES),
+    donation: at_least(0)
+});
+
 /// Changes to a hold. Omitted fields keep their values.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -74,6 +101,12 @@ struct HoldPatch {
     #[serde(default, deserialize_with = "null_as_empty")]
     donation: Option<i64>,
 }
+
+constraints!(HoldPatch {
+    promo_code: optional_line(ENTERED_CODE_CHARS_MAX),
+    add_ons: max_items(MAX_RULES),
+    donation: at_least(0)
+});
 
 /// The result of extending a hold.
 #[derive(Debug, Serialize, ToSchema)]
@@ -226,8 +259,7 @@ async fn extend_hold(
     headers: HeaderMap,
 ) -> Result<axum::Json<HoldExtensionBody>, Problem> {
     let token = guest_tokens::from_header(&headers, guest_tokens::X_HOLD_TOKEN);
-    let expires_at_ms =
-        use_cases::extend_hold(&context, idempotency.key(), id, token).await?;
+    let expires_at_ms = use_cases::extend_hold(&context, idempotency.key(), id, token).await?;
     Ok(axum::Json(HoldExtensionBody { expires_at: format_timestamp(expires_at_ms) }))
 }
 

@@ -10,7 +10,10 @@ use marquee_services::RequestContext;
 use marquee_services::messaging::organizer_messages;
 use marquee_services::messaging::organizer_messages::AnnouncementForm;
 use marquee_services::problem::Problem;
+use marquee_state::messages::announcements::TEXT_CHARS_MAX as ANNOUNCEMENT_CHARS_MAX;
 use marquee_views::messaging::bodies::AnnouncementBody;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -18,6 +21,8 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::PERFORMANCE_ANNOUNCEMENTS_POST, api_handler!(announce_for_performance))
         .api_route(&routes::EVENT_ANNOUNCEMENTS_POST, api_handler!(announce_for_event))
 }
+
+constraints!(AnnouncementForm { text: non_blank_text(ANNOUNCEMENT_CHARS_MAX), reply_to: email_constraint() });
 
 /// List your announcements for a performance
 #[utoipa::path(

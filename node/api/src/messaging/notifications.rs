@@ -16,6 +16,8 @@ use marquee_views::messaging::preferences::EmailPreferencesBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
+
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::NOTIFICATIONS, api_handler!(list_notifications))
@@ -93,6 +95,10 @@ struct MarkReadForm {
     /// Id of the newest notification to mark as read. Defaults to all notifications.
     up_to: Option<String>,
 }
+
+constraints!(MarkReadForm {
+    up_to: matching_pattern("msg_[0-9a-f]{32}", "msg_8f0000000000000000000000000000a1")
+});
 
 /// Mark notifications as read
 #[utoipa::path(

@@ -10,9 +10,12 @@ use marquee_services::RequestContext;
 use marquee_services::messaging::preferences;
 use marquee_services::problem::Problem;
 use marquee_state::messages::command::ProfileChange;
+use marquee_state::messages::preferences::{NotificationKind, ReminderLeadTime};
 use marquee_views::messaging::preferences::{PhoneBody, PreferencesBody};
 use serde::Deserialize;
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -24,6 +27,12 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::PHONE_PROOF, api_handler!(verify_phone))
 }
 
+constraints!(PreferencesBody {
+    sms: each_item(one_of(NotificationKind::ALL.map(NotificationKind::name))),
+    push: each_item(one_of(NotificationKind::ALL.map(NotificationKind::name))),
+    reminders: each_item(one_of(ReminderLeadTime::ALL.map(ReminderLeadTime::name)))
+});
+
 /// A mobile number for SMS.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -31,6 +40,8 @@ struct PhoneForm {
     /// A mobile number with its country code.
     number: String,
 }
+
+constraints!(PhoneForm { number: matching_pattern("[+][1-9][0-9]{6,14}", "+12025550143") });
 
 /// A verification code for a mobile number.
 #[derive(Deserialize, ToSchema)]
@@ -40,6 +51,8 @@ struct PhoneVerificationForm {
     /// The six-digit code sent to the number.
     code: String,
 }
+
+constraints!(PhoneVerificationForm { code: matching_pattern("[0-9]{6}", "204816") });
 
 /// Get your SMS, push and reminder preferences
 #[utoipa::path(

@@ -6,13 +6,18 @@ use axum::http::StatusCode;
 use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
-use marquee_ledger::EventId;
+use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::RequestContext;
 use marquee_services::messaging::organizer_messages;
 use marquee_services::messaging::organizer_messages::ScheduledMessageForm;
 use marquee_services::problem::Problem;
+use marquee_state::catalog::validation::TEXT_CHARS_MAX;
 use marquee_state::messages::ScheduledMessage;
+use marquee_state::messages::announcements::TEXT_CHARS_MAX as ANNOUNCEMENT_CHARS_MAX;
+use marquee_state::messages::scheduled::{DAY_OFFSET_RANGE, PRICE_CATEGORIES_MAX};
 use marquee_views::messaging::bodies::ScheduledMessageBody;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -21,6 +26,16 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::EVENT_MESSAGE_PUT, api_handler!(update_scheduled_message))
         .api_route(&routes::EVENT_MESSAGE_DELETE, api_handler!(delete_scheduled_message))
 }
+
+constraints!(ScheduledMessageForm {
+    text: non_blank_text(ANNOUNCEMENT_CHARS_MAX),
+    reply_to: email_constraint(),
+    days: number_range(DAY_OFFSET_RANGE),
+    time: time_of_day("10:00"),
+    readers: one_of(["holders", "buyers"]),
+    categories: array_of(0..=PRICE_CATEGORIES_MAX, non_blank_line(TEXT_CHARS_MAX)),
+    performance_id: prefixed_id(PerformanceId::PREFIX)
+});
 
 fn render_message(context: &RequestContext, message: &ScheduledMessage) -> ScheduledMessageBody {
     ScheduledMessageBody::new(&context.replica().catalog_cache().read(), message, context.now_ms())

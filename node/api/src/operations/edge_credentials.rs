@@ -12,9 +12,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{PathName, require_cluster};
+use crate::constraints::constraints;
 
 /// Maximum length of a credential's name.
-pub(crate) const EDGE_NAME_CHARS_MAX: usize = 100;
+const EDGE_NAME_CHARS_MAX: usize = 100;
 
 /// Options for an edge credential.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -24,6 +25,8 @@ pub(super) struct EdgeCredentialForm {
     #[schema(example = "eu-west")]
     name: String,
 }
+
+constraints!(EdgeCredentialForm { name: non_blank_line(EDGE_NAME_CHARS_MAX) });
 
 /// A newly created edge credential.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]

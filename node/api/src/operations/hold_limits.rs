@@ -14,9 +14,10 @@ use utoipa::ToSchema;
 
 use super::PlanOnlyQuery;
 use super::status_types::{GroupLimitsBody, LimitsChangeBody};
+use crate::constraints::constraints;
 
 /// Allowed range of the seats-per-hold limit.
-pub(crate) const SEATS_PER_HOLD_RANGE: RangeInclusive<u32> = 1..=1_000;
+const SEATS_PER_HOLD_RANGE: RangeInclusive<u32> = 1..=1_000;
 
 /// Limits to change. Omitted fields are unchanged.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -30,6 +31,8 @@ pub(super) struct HoldLimitsForm {
     #[schema(example = 3)]
     holds_per_buyer: Option<u32>,
 }
+
+constraints!(HoldLimitsForm { places_per_hold: number_range(SEATS_PER_HOLD_RANGE) });
 
 /// Change the cluster's hold limits
 ///

@@ -29,7 +29,6 @@ use std::time::Duration;
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
-pub(crate) use hold_limits::SEATS_PER_HOLD_RANGE;
 use marquee_cluster::membership::net::ClusterNetwork;
 use marquee_cluster::placement::planning::{ClusterPlanner, Plan, PlanError};
 use marquee_cluster::placement::self_repair::pin_manual_change;
@@ -51,6 +50,7 @@ use status_types::{ChangePlanBody, JoinTokenBody, PlanStepBody};
 use utoipa::ToSchema;
 
 use crate::box_office::assignments;
+use crate::constraints::constraints;
 use crate::recovery::{conflicts, paused_sales, reconciliation, takeover, takeover_drill, write_off};
 
 /// Default number of venues in the cluster status.
@@ -58,7 +58,7 @@ const DEFAULT_LISTED_VENUES: usize = 200;
 /// Maximum number of venues in the cluster status.
 pub(crate) const MAX_LISTED_VENUES: usize = 100_000;
 /// Allowed lifetime of a join token.
-pub(crate) const TOKEN_LIFETIME_SECONDS: RangeInclusive<u64> = 1..=7 * 24 * 3_600;
+const TOKEN_LIFETIME_SECONDS: RangeInclusive<u64> = 1..=7 * 24 * 3_600;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -148,6 +148,8 @@ struct JoinTokenForm {
     #[serde(default)]
     venues: Vec<u32>,
 }
+
+constraints!(JoinTokenForm { lifetime_seconds: number_range(TOKEN_LIFETIME_SECONDS) });
 
 /// The nodes that should hold a group's replicas.
 #[derive(Debug, Deserialize, ToSchema)]

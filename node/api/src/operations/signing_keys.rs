@@ -18,8 +18,10 @@ use marquee_state::keys::{SecretKey, random_bytes};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
+
 /// Allowed delay before a new key signs.
-pub(crate) const KEY_DELAY_SECONDS: RangeInclusive<u64> = 0..=90 * 24 * 3_600;
+const KEY_DELAY_SECONDS: RangeInclusive<u64> = 0..=90 * 24 * 3_600;
 /// Default delay for a ticket key, during which door scanners download it.
 const TICKET_KEY_DELAY_SECONDS: u64 = 24 * 3_600;
 /// Mixed into each new key. A retry then yields the same key, but a thief of the stored keys cannot derive it.
@@ -38,6 +40,11 @@ pub(super) struct KeyRotationForm {
     delay_seconds: Option<u64>,
 }
 
+constraints!(KeyRotationForm {
+    kind: one_of(KeyKind::ALL.map(KeyKind::name)),
+    delay_seconds: number_range(KEY_DELAY_SECONDS)
+});
+
 /// The key to retire.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -49,6 +56,8 @@ pub(super) struct KeyRetirementForm {
     #[schema(format = Int64, example = 3)]
     number: u32,
 }
+
+constraints!(KeyRetirementForm { kind: one_of(KeyKind::ALL.map(KeyKind::name)), number: at_most(u32::MAX) });
 
 /// A rotation that has started.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]

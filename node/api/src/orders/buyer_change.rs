@@ -7,16 +7,19 @@ use marquee_http::credentials::guest_tokens;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
+use marquee_ledger::pricing::MAX_RULES;
 use marquee_services::RequestContext;
 use marquee_services::orders::after_sales;
 use marquee_services::orders::after_sales::BuyerEdit;
 use marquee_services::problem::Problem;
+use marquee_services::sales::input::{NAME_CHARS_MAX, REASON_CHARS_MAX};
 use marquee_views::checkout::input::validate_answers;
 use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::order_response;
+use crate::constraints::constraints;
 
 /// Buyer details to change. Omitted fields are unchanged.
 #[derive(Debug, Clone, Deserialize, ToSchema)]
@@ -71,6 +74,13 @@ pub(super) struct OrderPatch {
     #[schema(example = "The address was mistyped")]
     reason: String,
 }
+
+constraints!(OrderPatch {
+    email: email_constraint(),
+    name: optional_line(NAME_CHARS_MAX),
+    reason: non_blank_line(REASON_CHARS_MAX),
+    answers: max_properties(MAX_RULES)
+});
 
 /// Change an order's name, e-mail address or answers
 ///

@@ -16,8 +16,11 @@ use marquee_http::extract::{
 use marquee_http::routing::Routes;
 use marquee_http::waiting_room::passes::pass_from;
 use marquee_http::{App, api_handler, routes};
-use marquee_ledger::checkout::input::HoldOptions;
+use marquee_ledger::checkout::input::{HoldOptions, MAX_ANSWER_CHARS};
 use marquee_ledger::command::HoldRequest;
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
+use marquee_ledger::pricing::MAX_RULES;
+use marquee_ledger::reports::campaigns::CAMPAIGN_CHARS_MAX;
 use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId, TicketId};
 use marquee_services::RequestContext;
 use marquee_services::checkout::use_cases;
@@ -30,9 +33,9 @@ use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::Problem;
 use marquee_services::refunds::use_cases::{RefundInput, RefundScope, refund};
-use marquee_services::sales::input::Contact;
+use marquee_services::sales::input::{Contact, NAME_CHARS_MAX, REASON_CHARS_MAX};
 use marquee_views::checkout::input::{
-    AddOnChoice, CampaignForm, merge_options, validate_campaign, validate_checkout,
+    AddOnChoice, CampaignForm, ENTERED_CODE_CHARS_MAX, merge_options, validate_campaign, validate_checkout,
 };
 use marquee_views::holds::selection::{
     AreaTicketsRequest, BestAvailableRequest, SeatRequest, SeatRequestSchema, SeatResolver, SeatSelectionBody,
@@ -41,10 +44,12 @@ use marquee_views::orders::body::{OrderBody, OrderRenderer};
 use marquee_views::tickets::pdf;
 use marquee_views::tickets::pdf::PaperSizeQuery;
 use serde::Deserialize;
+use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::accounting::documents;
 use crate::checkout::{baskets, comps, guest_list};
+use crate::constraints::constraints;
 use crate::created::created_response;
 use crate::customers::{consent, contacts};
 use crate::packages::seat_move;
@@ -81,6 +86,14 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(documents::router(app))
         .merge(crate::privacy::router(app))
 }
+
+constraints!(CampaignForm {
+    utm_campaign: optional_line(CAMPAIGN_CHARS_MAX),
+    utm_content: optional_line(CAMPAIGN_CHARS_MAX),
+    utm_medium: optional_line(CAMPAIGN_CHARS_MAX),
+    utm_source: optional_line(CAMPAIGN_CHARS_MAX),
+    utm_term: optional_line(CAMPAIGN_CHARS_MAX)
+});
 
 /// A hold to book, with payment details.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -121,6 +134,17 @@ struct BookHoldForm {
     /// The campaign that the sales report credits with the order.
     campaign: Option<CampaignForm>,
 }
+
+constraints!(BookHoldForm {
+    expected_total: at_least(0),
+    answers: max_properties(MAX_RULES),
+    billing_address: optional_text(MAX_ANSWER_CHARS),
+    attendees: array_of(0..=TICKETS_PER_ORDER_MAX, optional_line(NAME_CHARS_MAX)),
+    hold_id: prefixed_id(HoldId::PREFIX),
+    hold_token: token_constraint(),
+    email: email_constraint(),
+    name: optional_line(NAME_CHARS_MAX)
+});
 
 /// Seats to buy in one step, with payment details.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -169,6 +193,21 @@ struct DirectPurchaseForm {
     campaign: Option<CampaignForm>,
 }
 
+constraints!(DirectPurchaseForm {
+    promo_code: optional_line(ENTERED_CODE_CHARS_MAX),
+    add_ons: max_items(MAX_RULES),
+    donation: at_least(0),
+    expected_total: at_least(0),
+    answers: max_properties(MAX_RULES),
+    billing_address: optional_text(MAX_ANSWER_CHARS),
+    attendees: array_of(0..=TICKETS_PER_ORDER_MAX, optional_line(NAME_CHARS_MAX)),
+    performance_id: prefixed_id(PerformanceId::PREFIX),
+    seats: item_count(1..=TICKETS_PER_ORDER_MAX),
+    areas: item_count(1..=TICKETS_PER_ORDER_MAX),
+    email: email_constraint(),
+    name: optional_line(NAME_CHARS_MAX)
+});
+
 /// The payment method of an order.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -184,6 +223,13 @@ pub(crate) struct PaymentMethodForm {
     /// Name of the gateway. If given, it must be the node's configured gateway.
     pub(crate) gateway: Option<String>,
 }
+
+constraints!(PaymentMethodForm {
+    method: combine_constraints(
+        length_range(1..=use_cases::PAYMENT_METHOD_BYTES_MAX),
+        matching_pattern("[!-~]+", "card_ok")
+    )
+});
 
 /// Tickets to cancel.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -212,6 +258,11 @@ struct CancelTicketsForm {
     whole_basket: Option<bool>,
 }
 
+constraints!(CancelTicketsForm {
+    tickets: array_of(1..=TICKETS_PER_ORDER_MAX, prefixed_id(TicketId::PREFIX)),
+    reason: optional_line(REASON_CHARS_MAX)
+});
+
 /// A refund to issue.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -231,6 +282,13 @@ struct RefundForm {
     /// The reason shown to the buyer.
     reason: String,
 }
+
+constraints!(RefundForm {
+    lines: json!({"minItems": 1, "items": at_most(u16::MAX)}),
+    amount: at_least(1),
+    tickets: each_item(prefixed_id(TicketId::PREFIX)),
+    reason: optional_line(REASON_CHARS_MAX)
+});
 
 /// Book a hold
 ///

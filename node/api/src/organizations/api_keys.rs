@@ -11,13 +11,16 @@ use marquee_services::organizations::api_keys::{NewApiKey, format_id, parse_id};
 use marquee_services::organizations::credentials::{CredentialCreator, api_key_creators};
 use marquee_services::organizations::{Error, use_cases};
 use marquee_services::problem::Problem;
-use marquee_state::organizations::{ApiKey, Edit, Permission, Refusal};
+use marquee_state::catalog::validation::TEXT_CHARS_MAX;
+use marquee_state::organizations::command::MEMBER_VENUES_MAX;
+use marquee_state::organizations::{ApiKey, Edit, MemberRole, Permission, Refusal};
 use marquee_views::organizations::input::parse_membership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::OrganizationRequest;
 use super::team::venue_ids;
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -42,6 +45,13 @@ struct ApiKeyForm {
     #[schema(example = "2099-12-31T00:00:00Z")]
     expires_at: Option<String>,
 }
+
+constraints!(ApiKeyForm {
+    name: non_blank_line(TEXT_CHARS_MAX),
+    role: one_of(MemberRole::ALL.map(MemberRole::name)),
+    venues: array_of(0..=MEMBER_VENUES_MAX, prefixed_id(VenueId::PREFIX)),
+    expires_at: string_format("date-time")
+});
 
 /// A credential for programs.
 #[derive(Debug, Serialize, ToSchema)]

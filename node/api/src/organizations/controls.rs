@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{OrganizationBody, OrganizationRequest, OrganizationResult};
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::ORGANIZATION_CONTROLS_PUT, api_handler!(set_organization_controls))
@@ -35,6 +36,8 @@ pub(super) struct ControlsBody {
     #[serde(default)]
     imported_emails_max: Option<u64>,
 }
+
+constraints!(ControlsBody { catalog_bytes_max: at_most(u64::MAX), imported_emails_max: at_most(u64::MAX) });
 
 impl From<OperatorControls> for ControlsBody {
     fn from(controls: OperatorControls) -> Self {

@@ -28,9 +28,10 @@ use marquee_ledger::{OrganizationId, RequestKey, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::organizations::payouts::payout_account;
 use marquee_services::organizations::seller_branding::Logo;
-use marquee_services::organizations::{fee_for, use_cases};
+use marquee_services::organizations::{FEE_BASIS_POINTS_MAX, SESSION_MINUTES_RANGE, fee_for, use_cases};
 use marquee_services::problem::{Problem, kinds};
 use marquee_state::accounts::{Claims, Role};
+use marquee_state::catalog::validation::{DESCRIPTION_CHARS_MAX, TEXT_CHARS_MAX};
 use marquee_state::organizations::{
     Edit, Organization, OrganizationStatus, PlatformFee, ProfileField, SecurityPolicy, VenueShare,
 };
@@ -40,6 +41,7 @@ use utoipa::ToSchema;
 
 use self::controls::ControlsBody;
 use crate::accounting::daily_summary;
+use crate::constraints::constraints;
 use crate::created::created_response;
 use crate::orders::seller_list;
 
@@ -126,6 +128,8 @@ struct OrganizationForm {
     name: String,
 }
 
+constraints!(OrganizationForm { name: non_blank_line(TEXT_CHARS_MAX) });
+
 /// Profile fields to update. An empty string clears a field, except the name.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -148,6 +152,17 @@ struct OrganizationPatch {
     color: Option<String>,
 }
 
+constraints!(OrganizationPatch {
+    name: non_blank_line(TEXT_CHARS_MAX),
+    legal_name: optional_line(TEXT_CHARS_MAX),
+    tax_number: optional_line(TEXT_CHARS_MAX),
+    street_address: optional_text(TEXT_CHARS_MAX),
+    contact_email: optional_line(TEXT_CHARS_MAX),
+    contact_phone: optional_line(TEXT_CHARS_MAX),
+    terms: optional_text(DESCRIPTION_CHARS_MAX),
+    color: matching_pattern("(#[0-9A-Fa-f]{6})?", "#1a2b3c")
+});
+
 /// Requirements for members' sessions.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -158,6 +173,8 @@ struct PolicyBody {
     /// How long after signing in a session has access. Null means as long as the session lasts.
     session_max_minutes: Option<u64>,
 }
+
+constraints!(PolicyBody { session_max_minutes: number_range(SESSION_MINUTES_RANGE) });
 
 /// The operator's share of each charge on a connected account.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
@@ -170,6 +187,8 @@ struct FeeBody {
     #[schema(format = Int64)]
     fixed: u32,
 }
+
+constraints!(FeeBody { basis_points: at_most(FEE_BASIS_POINTS_MAX), fixed: at_most(u32::MAX) });
 
 /// Permission for another organization to schedule performances at a venue.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
@@ -184,6 +203,11 @@ struct ShareBody {
     organization_id: OrganizationId,
 }
 
+constraints!(ShareBody {
+    venue_id: prefixed_id(VenueId::PREFIX),
+    organization_id: prefixed_id(OrganizationId::PREFIX)
+});
+
 /// The operator's decision about an organization.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -192,6 +216,8 @@ struct OrganizationStatusForm {
     /// application.
     status: String,
 }
+
+constraints!(OrganizationStatusForm { status: one_of(["active", "suspended", "declined"]) });
 
 /// A seller with its team.
 #[derive(Debug, Serialize, ToSchema)]

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::OrganizationRequest;
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -68,6 +69,8 @@ struct PayoutImportForm {
     /// set it. Defaults to the current choice.
     operator_account: Option<bool>,
 }
+
+constraints!(PayoutImportForm { venue_id: prefixed_id(VenueId::PREFIX) });
 
 /// A link to the payment gateway's onboarding page.
 #[derive(Debug, Serialize, ToSchema)]

@@ -5,10 +5,12 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_services::organizations::storefront_settings::{StorefrontSettings, read_settings, set_slug};
 use marquee_services::problem::Problem;
+use marquee_state::slugs::SLUG_CHARS;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::OrganizationRequest;
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -23,6 +25,13 @@ struct StorefrontForm {
     /// The name in `/s/{slug}`: words of `a-z` and `0-9`, joined by hyphens.
     slug: String,
 }
+
+constraints!(StorefrontForm {
+    slug: combine_constraints(
+        length_range(SLUG_CHARS),
+        matching_pattern("[a-z0-9]+(-[a-z0-9]+)*", "riverside-players")
+    )
+});
 
 /// Get an organization's storefront
 #[utoipa::path(

@@ -12,13 +12,14 @@ use marquee_services::RequestContext;
 use marquee_services::organizations::{Error, team, use_cases};
 use marquee_services::problem::Problem;
 use marquee_state::accounts::EmailAddress;
-use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
-use marquee_state::organizations::{Edit, Member, Membership, Refusal};
+use marquee_state::organizations::command::{INVITATION_LIFETIME_MS, MEMBER_VENUES_MAX};
+use marquee_state::organizations::{Edit, Member, MemberRole, Membership, Refusal};
 use marquee_views::organizations::input::parse_membership;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{OrganizationBody, OrganizationRequest};
+use crate::constraints::constraints;
 
 const INVITATION_ID_PREFIX: &str = "inv_";
 
@@ -44,6 +45,11 @@ struct MembershipForm {
     venues: Option<Vec<VenueId>>,
 }
 
+constraints!(MembershipForm {
+    role: one_of(MemberRole::ALL.map(MemberRole::name)),
+    venues: array_of(0..=MEMBER_VENUES_MAX, prefixed_id(VenueId::PREFIX))
+});
+
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct RevocationQuery {
@@ -64,6 +70,12 @@ struct InvitationForm {
     #[schema(value_type = Option<Vec<String>>)]
     venues: Option<Vec<VenueId>>,
 }
+
+constraints!(InvitationForm {
+    email: email_constraint(),
+    role: one_of(MemberRole::ALL.map(MemberRole::name)),
+    venues: array_of(0..=MEMBER_VENUES_MAX, prefixed_id(VenueId::PREFIX))
+});
 
 /// The invitation to accept.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -1,10 +1,15 @@
 //! The request and response bodies of packages.
 
 use jiff::Timestamp;
-use marquee_ledger::packages::{PackageDefinition, PackageKind, PackageOffer, PackagePrice, RenewalTerms};
+use marquee_ledger::packages::{
+    MAX_CHOICE_DATES, MAX_DESCRIPTION_CHARS, MAX_FIXED_PACKAGE_DATES, MAX_NAME_CHARS, MAX_PRICES,
+    PackageDefinition, PackageKind, PackageOffer, PackagePrice, RenewalTerms,
+};
 use marquee_ledger::{Currency, PackageId, PerformanceId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 /// A fixed series or a choose-your-own package.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -31,6 +36,14 @@ pub(super) struct PackageForm {
     /// Keeps the seats of a series for earlier subscribers.
     renewal: Option<RenewalForm>,
 }
+
+constraints!(PackageForm {
+    name: non_blank_line(MAX_NAME_CHARS),
+    description: length_range(0..=MAX_DESCRIPTION_CHARS),
+    performance_ids: array_of(2..=MAX_CHOICE_DATES, prefixed_id(PerformanceId::PREFIX)),
+    min_events: number_range(2..=MAX_FIXED_PACKAGE_DATES),
+    prices: item_count(1..=MAX_PRICES)
+});
 
 /// A price of a package. Fees and tax apply as they do to ticket prices.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

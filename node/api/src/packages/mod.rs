@@ -11,6 +11,7 @@ use marquee_http::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use marquee_http::routing::Routes;
 use marquee_http::waiting_room::passes::pass_from;
 use marquee_http::{App, api_handler, routes};
+use marquee_ledger::packages::MAX_FIXED_PACKAGE_DATES;
 use marquee_ledger::{PackageId, PerformanceId, VenueId};
 use marquee_services::catalog::hall::SeatIdPrefix;
 use marquee_services::packages::PackageHoldInput;
@@ -23,6 +24,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use self::bodies::{PackageBody, PackageForm};
+use crate::constraints::constraints;
 use crate::created::created_response;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -50,6 +52,8 @@ struct PackageHoldForm {
     queue_passes: std::collections::BTreeMap<PerformanceId, String>,
 }
 
+constraints!(PackageHoldForm { performances: item_count(1..=MAX_FIXED_PACKAGE_DATES) });
+
 /// The seats at one performance of a package.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -60,6 +64,8 @@ struct PackageSeats {
     /// The seats and their concessions.
     selection: SeatSelectionBody,
 }
+
+constraints!(PackageSeats { performance_id: prefixed_id(PerformanceId::PREFIX) });
 
 /// The holds of a complete set.
 #[derive(Debug, Serialize, ToSchema)]

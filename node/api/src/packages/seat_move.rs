@@ -4,6 +4,7 @@ use axum::extract::State;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::{App, routes};
 use marquee_ledger::OrderId;
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_services::RequestContext;
 use marquee_services::packages::seat_moves;
 use marquee_services::problem::Problem;
@@ -11,7 +12,10 @@ use marquee_texts::{Language, Texts};
 use marquee_views::orders::body::OrderBody;
 use marquee_views::packages::seat_moves::{SeatMoveForm, describe_refusal};
 
+use crate::constraints::constraints;
 use crate::orders::order_response;
+
+constraints!(SeatMoveForm { seats: item_count(1..=TICKETS_PER_ORDER_MAX) });
 
 /// Move a subscriber to other seats
 ///

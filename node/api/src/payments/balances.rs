@@ -14,6 +14,7 @@ use marquee_services::RequestContext;
 use marquee_services::payments::balances;
 use marquee_services::payments::balances::BalanceList;
 use marquee_services::problem::Problem;
+use marquee_services::sales::input::REASON_CHARS_MAX;
 use marquee_views::orders::body::{BankTransferBody, OrderBody};
 use marquee_views::orders::history::HistoryEntryBody;
 use marquee_views::orders::purchase_body::ChargebackBalanceBody;
@@ -21,6 +22,7 @@ use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
 use crate::orders::order_response;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -46,6 +48,8 @@ struct RefundSettlementForm {
     reason: Option<String>,
 }
 
+constraints!(RefundSettlementForm { reason: optional_line(REASON_CHARS_MAX) });
+
 /// `retry` sends a failed refund to the gateway again. `paid_otherwise` records that the buyer was paid another
 /// way, such as by bank transfer. `write_off` records that the refund will never be paid.
 #[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
@@ -67,6 +71,8 @@ struct RefundsPaymentForm {
     reason: String,
 }
 
+constraints!(RefundsPaymentForm { amount: at_least(1), reason: non_blank_line(REASON_CHARS_MAX) });
+
 /// A payment that arrived for an invoice.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -82,6 +88,8 @@ struct InvoicePaymentForm {
     reason: String,
 }
 
+constraints!(InvoicePaymentForm { amount: at_least(1), reason: non_blank_line(REASON_CHARS_MAX) });
+
 /// The correction of a payment that was recorded by mistake.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -93,6 +101,8 @@ struct PaymentReversalForm {
     reason: String,
 }
 
+constraints!(PaymentReversalForm { amount: at_least(1), reason: non_blank_line(REASON_CHARS_MAX) });
+
 /// The decision that the rest of an invoice will never be paid.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -101,6 +111,8 @@ struct InvoiceWriteOffForm {
     /// A note that only staff see.
     reason: String,
 }
+
+constraints!(InvoiceWriteOffForm { reason: non_blank_line(REASON_CHARS_MAX) });
 
 /// An order with an unpaid invoice or an owed refund.
 #[derive(Debug, Serialize, ToSchema)]

@@ -12,11 +12,13 @@ use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::catalog::hall::SeatIdPrefix;
 use marquee_services::pricing::promo_management;
-use marquee_services::pricing::promo_management::{PromoCodeForm, PromoCodePatch, WaivedFees};
+use marquee_services::pricing::promo_management::{PercentInput, PromoCodeForm, PromoCodePatch, WaivedFees};
 use marquee_services::problem::{Problem, kinds};
 use marquee_views::pricing::reductions::reduction_fields;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -26,6 +28,9 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::EVENT_PROMO_CODE_DELETE, api_handler!(delete_code))
         .api_route(&routes::PERFORMANCE_PROMO_CODE, api_handler!(look_up_code))
 }
+
+constraints!(PromoCodePatch { currency: currency_code(), venue_id: prefixed_id(VenueId::PREFIX) });
+constraints!(PercentInput = percentage("20"));
 
 /// A promo code with its counters. Amounts are in minor units of `currency`.
 #[derive(Debug, Serialize, ToSchema)]

@@ -16,6 +16,8 @@ use marquee_views::references::MoneyBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
+
 /// A captured payment whose order the ledger does not have.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct LostPaymentBody {
@@ -97,6 +99,8 @@ pub(crate) struct PaymentRecoveryForm {
     /// Whether to rebook or refund the payment.
     action: RecoveryAction,
 }
+
+constraints!(PaymentRecoveryForm { account: matching_pattern("acct_[A-Za-z0-9_]+", "acct_1A2b3C") });
 
 /// The result of a decision on a lost payment.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

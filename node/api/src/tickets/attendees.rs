@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use axum::extract::State;
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::{App, routes};
+use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::{OrderId, TicketId};
 use marquee_services::RequestContext;
 use marquee_services::orders::access::ActingAs;
@@ -14,6 +15,7 @@ use marquee_views::orders::body::OrderBody;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
 use crate::orders::order_response;
 
 /// New names for some of a booking's tickets.
@@ -28,6 +30,8 @@ pub(crate) struct AttendeeNamesForm {
     #[serde(default)]
     as_seller: bool,
 }
+
+constraints!(AttendeeNamesForm { names: max_properties(TICKETS_PER_ORDER_MAX) });
 
 /// Change the names on a booking's tickets
 ///

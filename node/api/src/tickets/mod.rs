@@ -22,13 +22,15 @@ use marquee_services::orders::account_lists::OrderFilter;
 use marquee_services::orders::permissions::CallerCredentials;
 use marquee_services::orders::remote_records::RemoteRecords;
 use marquee_services::problem::Problem;
-use marquee_services::sales::input::Contact;
+use marquee_services::sales::input::{Contact, NAME_CHARS_MAX};
 use marquee_state::directory::ConfinedOffice;
 use marquee_views::tickets::body::{TicketDetailsBody, render_received_tickets, render_ticket};
 use marquee_views::tickets::pdf;
 use marquee_views::tickets::pdf::PaperSizeQuery;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 const QR_PIXELS_MIN: usize = 256;
 
@@ -56,6 +58,8 @@ struct TransferForm {
     name: String,
 }
 
+constraints!(TransferForm { email: email_constraint(), name: optional_line(NAME_CHARS_MAX) });
+
 /// Details for accepting a ticket transfer.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -69,6 +73,12 @@ struct AcceptTransferForm {
     /// The name on the ticket.
     name: Option<String>,
 }
+
+constraints!(AcceptTransferForm {
+    token: token_constraint(),
+    email: email_constraint(),
+    name: optional_line(NAME_CHARS_MAX)
+});
 
 /// The public keys that verify ticket codes.
 #[derive(Debug, Serialize, ToSchema)]
@@ -276,14 +286,7 @@ async fn accept_transfer(
     let key = idempotency.key();
     let secret = guest_tokens::new_secret(&idempotency);
     context.ticket_token = guest_tokens::decode(&form.token);
-    use_cases::accept_transfer(
-        &context,
-        key,
-        secret,
-        id,
-        Contact::new(form.email, form.name),
-    )
-    .await?;
+    use_cases::accept_transfer(&context, key, secret, id, Contact::new(form.email, form.name)).await?;
     context.ticket_token = Some(secret);
     let mut body = ticket_response(&app, id, &context.credentials())?;
     body.token = context.claims.is_none().then(|| guest_tokens::encode(secret));

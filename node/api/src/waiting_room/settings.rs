@@ -6,6 +6,9 @@ use marquee_cluster::waiting_room::queue::{RoomMode, RoomStatus};
 use marquee_http::extract::{Id, IdempotencyKey, Json};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
+use marquee_ledger::waiting_room::{
+    ADMISSIONS_PER_MINUTE_RANGE, MESSAGE_CHARS_MAX, SHARING_PERFORMANCES_MAX,
+};
 use marquee_ledger::{PerformanceId, Refusal};
 use marquee_services::RequestContext;
 use marquee_services::orders::access::authorize_performance;
@@ -15,6 +18,7 @@ use marquee_services::waiting_room::settings::{WaitingRoomForm, WaitingRoomPatch
 use marquee_state::organizations::Permission;
 
 use super::queue::WaitingRoomBody;
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -23,6 +27,13 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::WAITING_ROOM_PATCH, api_handler!(patch_room))
         .api_route(&routes::WAITING_ROOM_DELETE, api_handler!(delete_room))
 }
+
+constraints!(WaitingRoomForm {
+    admissions_per_minute: number_range(ADMISSIONS_PER_MINUTE_RANGE),
+    performance_ids: array_of(0..=SHARING_PERFORMANCES_MAX, prefixed_id(PerformanceId::PREFIX))
+});
+
+constraints!(WaitingRoomPatch { message: optional_line(MESSAGE_CHARS_MAX) });
 
 /// Get a waiting room
 ///

@@ -14,6 +14,8 @@ use marquee_state::messages::WaitlistMember;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use crate::constraints::constraints;
+
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::PERFORMANCE_RETURNS_POST, api_handler!(join_waitlist))
@@ -28,6 +30,8 @@ struct JoinWaitlistForm {
     /// E-mail address to notify. Omit it when signed in.
     email: Option<String>,
 }
+
+constraints!(JoinWaitlistForm { email: email_constraint() });
 
 /// Join a performance's waitlist
 ///

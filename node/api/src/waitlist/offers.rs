@@ -10,13 +10,16 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
-use marquee_ledger::waitlist::{EntryStatus, EntryToken};
+use marquee_ledger::waitlist::{EntryStatus, EntryToken, PARTY_SIZE_MAX};
 use marquee_services::RequestContext;
 use marquee_services::problem::Problem;
 use marquee_services::waitlist::use_cases::{PartyRequest, add_party, load_party, remove_party};
+use marquee_state::catalog::validation::KEY_CHARS_MAX;
 use marquee_views::waitlist::links::{decode_token, encode_token};
 use serde::Serialize;
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 const X_WAITLIST_TOKEN: &str = "x-waitlist-token";
 
@@ -26,6 +29,12 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::WAITLIST_ENTRY, api_handler!(show_entry))
         .api_route(&routes::WAITLIST_ENTRY_DELETE, api_handler!(delete_entry))
 }
+
+constraints!(PartyRequest {
+    quantity: number_range(1..=PARTY_SIZE_MAX),
+    price_category: non_blank_line(KEY_CHARS_MAX),
+    email: email_constraint()
+});
 
 /// A party's entry on a waitlist.
 #[derive(Debug, Serialize, ToSchema)]

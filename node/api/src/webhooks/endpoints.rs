@@ -13,10 +13,15 @@ use marquee_services::RequestContext;
 use marquee_services::problem::Problem;
 use marquee_services::webhooks::use_cases;
 use marquee_services::webhooks::use_cases::parse_endpoint_id;
-use marquee_state::webhooks::{Attempt, Delivery, DeliveryStatus as Fate, EndpointId, Secret};
+use marquee_state::webhooks::command::URL_BYTES_MAX;
+use marquee_state::webhooks::{
+    Attempt, Delivery, DeliveryStatus as Fate, EndpointId, Secret, WebhookEventType,
+};
 use marquee_views::webhooks::bodies::EndpointBody;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use crate::constraints::constraints;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -44,6 +49,14 @@ struct EndpointForm {
     kinds: Option<Vec<String>>,
 }
 
+constraints!(EndpointForm {
+    url: max_length(URL_BYTES_MAX),
+    kinds: array_of(
+        1..=WebhookEventType::ALL.len(),
+        one_of(WebhookEventType::ALL.map(WebhookEventType::as_str))
+    )
+});
+
 /// Webhook endpoint fields to update.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -58,6 +71,14 @@ struct EndpointPatchBody {
     enabled: Option<bool>,
 }
 
+constraints!(EndpointPatchBody {
+    url: max_length(URL_BYTES_MAX),
+    kinds: array_of(
+        1..=WebhookEventType::ALL.len(),
+        one_of(WebhookEventType::ALL.map(WebhookEventType::as_str))
+    )
+});
+
 /// The start of the period to replay.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -67,6 +88,8 @@ struct ReplayForm {
     #[schema(example = "2026-12-05T19:30:00Z")]
     since: String,
 }
+
+constraints!(ReplayForm { since: string_format("date-time") });
 
 /// A webhook delivery, sent or pending.
 #[derive(Debug, Serialize, ToSchema)]

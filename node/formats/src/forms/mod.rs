@@ -19,7 +19,7 @@ pub mod venue;
 pub mod warnings;
 
 pub use event::EventForm;
-pub use partial_terms::PartialTermsForm;
+pub use partial_terms::{PartialTermsForm, TermsPriceForm};
 pub use recurrence::RecurrenceForm;
 pub use rules::RulesForm;
 pub use terms::{TermsForm, TimesForm};

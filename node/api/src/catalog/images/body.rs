@@ -2,13 +2,16 @@
 
 use data_encoding::BASE64;
 use marquee_services::problem::Problem;
-use marquee_state::catalog::images::ImageMetadataEdit;
+use marquee_state::catalog::images::{IMAGES_MAX, ImageMetadataEdit};
 use marquee_state::catalog::presentation::{CatalogImage, CropFocus, IMAGE_WIDTHS, ImageRole};
+use marquee_state::catalog::validation::TEXT_CHARS_MAX;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
+use crate::constraints::constraints;
+
 /// API names of the image roles.
-pub(crate) const IMAGE_ROLES: [&str; 4] = ["poster", "hero", "gallery", "portrait"];
+const IMAGE_ROLES: [&str; 4] = ["poster", "hero", "gallery", "portrait"];
 
 /// An image of an event or a venue.
 #[derive(Debug, Serialize, ToSchema)]
@@ -47,6 +50,8 @@ pub(crate) struct ImageFocalPoint {
     y: u8,
 }
 
+constraints!(ImageFocalPoint { x: at_most(100), y: at_most(100) });
+
 /// Image fields to update.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -61,6 +66,8 @@ pub(super) struct ImagePatch {
     /// The focal point, which stays visible when the image is cropped.
     focus: Option<ImageFocalPoint>,
 }
+
+constraints!(ImagePatch { role: one_of(IMAGE_ROLES), alt: optional_line(TEXT_CHARS_MAX) });
 
 /// Metadata for an uploaded image.
 #[derive(Debug, Deserialize, IntoParams)]
@@ -92,6 +99,8 @@ pub(super) struct ImageImportForm {
     focus: Option<ImageFocalPoint>,
 }
 
+constraints!(ImageImportForm { role: one_of(IMAGE_ROLES), alt: optional_line(TEXT_CHARS_MAX) });
+
 /// The order of a gallery.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -100,6 +109,8 @@ pub(super) struct ImageOrderForm {
     /// Hashes of the images to put first. The other images follow in their current order.
     pub(super) hashes: Vec<String>,
 }
+
+constraints!(ImageOrderForm { hashes: max_items(IMAGES_MAX) });
 
 impl ImageBody {
     pub(crate) fn from_images(images: &[CatalogImage]) -> Vec<Self> {

@@ -7,7 +7,7 @@ use axum::extract::{FromRequest, FromRequestParts, Path, Request, State};
 use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-pub(crate) use body::{IMAGE_ROLES, ImageBody};
+pub(crate) use body::ImageBody;
 use body::{ImageImportForm, ImageOrderForm, ImagePatch, ImageUploadQuery};
 use marquee_http::extract::{Access, IdempotencyKey, Json, PagedList, Query, RawBody};
 use marquee_http::routing::{RouteFlag, Routes};

@@ -1,20 +1,27 @@
 //! Routes for the terms of an organization, venue or event.
 
 use axum::response::Response;
-use marquee_formats::forms::PartialTermsForm;
+use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
+use marquee_formats::forms::{PartialTermsForm, TermsPriceForm};
 use marquee_http::extract::{Access, Id, IdempotencyKey, IfMatch, Json, Pagination};
 use marquee_http::routing::Routes;
 use marquee_http::{App, api_handler, routes};
+use marquee_ledger::pricing::MAX_RULES;
 use marquee_ledger::{EventId, OrganizationId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::pricing::terms::{LayerChange, layer_zone, read_layer};
 use marquee_services::problem::Problem;
+use marquee_state::catalog::rules::INSTRUCTIONS_CHARS_MAX;
 use marquee_state::catalog::terms::{TermsLayer, TermsScope};
+use marquee_state::catalog::validation::{
+    CONCESSIONS_MAX, PRICE_MAX, PRICES_MAX, REFUND_PERCENT_MAX, TEXT_CHARS_MAX,
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::changes::{DryRunQuery, Preview, ReportBody, submit};
 use crate::catalog::organizer_access::{updated_response, validate_form};
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -26,6 +33,31 @@ pub(super) fn router(app: &App) -> Routes {
         .api_route(&routes::EVENT_TERMS_PUT, api_handler!(update_event_terms))
 }
 
+constraints!(PartialTermsForm {
+    currency: currency_code(),
+    concessions: array_of(1..=CONCESSIONS_MAX, non_blank_line(TEXT_CHARS_MAX)),
+    prices: max_items(PRICES_MAX),
+    hidden_concessions: max_properties(CONCESSIONS_MAX),
+    refund_until_hours_before: at_most(REFUND_HOURS_MAX),
+    refund_share_percent: at_most(REFUND_PERCENT_MAX),
+    ticket_limit: at_most(u16::MAX),
+    hold_minutes: number_range(1..=TIMEOUT_MINUTES_MAX),
+    extension_minutes: number_range(0..=TIMEOUT_MINUTES_MAX),
+    payment_minutes: number_range(1..=TIMEOUT_MINUTES_MAX),
+    fees: max_items(MAX_RULES),
+    tiers: max_items(MAX_RULES),
+    group_discounts: max_items(MAX_RULES),
+    add_ons: max_items(MAX_RULES),
+    questions: max_items(MAX_RULES),
+    donation_note: max_length(INSTRUCTIONS_CHARS_MAX)
+});
+
+constraints!(TermsPriceForm {
+    category: non_blank_line(TEXT_CHARS_MAX),
+    concession: non_blank_line(TEXT_CHARS_MAX),
+    amount: number_range(0..=PRICE_MAX)
+});
+
 /// The terms that the performances of an organization, venue or event inherit.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -36,6 +68,8 @@ struct SharedTermsForm {
     /// The fields that are set. An empty object deletes them all. Of these three, only an event can set `tax`.
     terms: PartialTermsForm,
 }
+
+constraints!(SharedTermsForm { price_list: price_list_choice() });
 
 impl SharedTermsForm {
     fn to_change(

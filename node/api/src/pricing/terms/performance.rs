@@ -21,6 +21,7 @@ use utoipa::ToSchema;
 use super::changes::{DryRunQuery, nest_pointers};
 use super::warnings::WarningBody;
 use crate::catalog::organizer_access::{updated_response, validate_form};
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -79,6 +80,8 @@ struct PerformanceTermsForm {
     #[serde(default)]
     overrides: Option<PartialTermsForm>,
 }
+
+constraints!(PerformanceTermsForm { price_list: price_list_choice() });
 
 fn load(
     context: &RequestContext,

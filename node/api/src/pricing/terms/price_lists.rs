@@ -12,12 +12,13 @@ use marquee_services::pricing::terms::{LayerChange, layer_zone, new_list_id, pri
 use marquee_services::problem::Problem;
 use marquee_state::catalog::entity::Format;
 use marquee_state::catalog::terms::{ListConditions, TermsLayer, TermsScope};
-use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::catalog::validation::{FieldFaults, TEXT_CHARS_MAX};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::changes::{DryRunQuery, Preview, ReportBody, submit};
 use crate::catalog::organizer_access::{expected_version, updated_response, validate_form};
+use crate::constraints::constraints;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -63,6 +64,8 @@ struct PriceListForm {
     terms: PartialTermsForm,
 }
 
+constraints!(PriceListForm { name: non_blank_line(TEXT_CHARS_MAX) });
+
 /// The conditions of a price list. An empty one holds for all performances. Only `venues` limits a chosen list.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -85,6 +88,12 @@ struct ListConditionsForm {
     program_day: Option<bool>,
 }
 
+constraints!(ListConditionsForm {
+    venues: each_item(prefixed_id(VenueId::PREFIX)),
+    weekdays: each_item(one_of(WEEKDAYS.map(|day| day.0))),
+    formats: each_item(one_of(Format::ALL.iter().map(|format| format.word())))
+});
+
 /// A range of local times. Without `program_day`, a range across midnight belongs to the weekday on which it begins.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -94,6 +103,8 @@ struct TimeRangeForm {
     /// The first time after the range.
     until: String,
 }
+
+constraints!(TimeRangeForm { from: time_of_day("22:00"), until: time_of_day("02:00") });
 
 impl PriceListBody {
     fn new(id: PriceListId, list: &TermsLayer) -> Self {
