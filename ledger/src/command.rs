@@ -27,12 +27,12 @@ use crate::customers::{AccountEmailChange, CustomerCommand, CustomerOutcome};
 use crate::exchanges::{ExchangeRequest, Replacement};
 use crate::gift_cards::products::{CardHoldRequest, CardProduct};
 use crate::gift_cards::{CardCommand, CardState, CreditSource};
+use crate::holds::limits::Limits;
 use crate::ids::{
     AccountId, AllotmentId, CustomerId, EventId, HallId, HoldId, OfficeId, OrderId, OrganizationId,
     PackageId, PerformanceId, TicketId, VenueId,
 };
 use crate::imports::{ImportBatch, ImportKey, ImportRecord, RowVerdict};
-use crate::limits::Limits;
 use crate::money::currency::Money;
 use crate::money::{PaymentReversal, Purchase, RefundsPayment, TillSettlement};
 use crate::operations::migration::{MergeStep, MigrationState, MigrationStep, MoveDecision, OrderImport};

@@ -37,7 +37,7 @@
 //!
 //! Each feature has one folder with its types, its reads, and a module `rules` that applies its commands.
 //!
-//! 1. Shared types: [`ids`], [`command`], [`refusal`], [`change`] and [`limits`].
+//! 1. Shared types: [`ids`], [`command`], [`refusal`], [`change`] and [`limits`](holds::limits).
 //! 2. A sale: [`catalog`], [`pricing`], [`holds`], [`checkout`], [`orders`] and [`payments`].
 //! 3. Its money: [`money`] plans and commits every change, and [`accounting`] stores the journal and the documents.
 //! 4. After the sale: [`refunds`], [`exchanges`] and [`transfers`].
@@ -67,7 +67,6 @@ pub mod checkout;
 pub mod command;
 pub mod customers;
 pub mod door;
-mod error;
 pub mod exchanges;
 pub mod gift_cards;
 pub mod holds;
@@ -75,10 +74,7 @@ pub mod ids;
 pub mod imports;
 mod legacy;
 pub mod levels;
-pub mod limits;
-mod log_position;
 pub mod money;
-mod named_enum;
 pub mod operations;
 pub mod orders;
 pub mod packages;
@@ -100,15 +96,13 @@ pub use apply::{Ledger, LedgerEntry, Options};
 pub use catalog::layout::Layout;
 pub use change::Change;
 pub use command::{Answer, Command, Outcome, Request, RequestKey};
-pub use error::FatalError;
 pub use holds::hold::Hold;
+pub use holds::limits::Limits;
 pub use holds::rules::hold_preview::HoldPreview;
 pub use ids::{
     AccountId, AllotmentId, ConversationId, CustomerId, EventId, HallId, HoldId, OfficeId, OrderId,
     OrganizationId, PackageId, PerformanceId, PriceListId, RenewalId, TicketId, TillId, VenueId,
 };
-pub use limits::Limits;
-pub use log_position::LogPosition;
 pub use money::currency::{Currency, Money};
 pub use orders::booking_number::BookingNumber;
 pub use orders::kind::OrderKind;
@@ -116,5 +110,7 @@ pub use orders::order::Order;
 pub use refusal::Refusal;
 pub use reports::sales_totals::SalesTotals;
 pub use store::command_log::Journal;
+pub use store::error::FatalError;
+pub use store::log_position::LogPosition;
 pub use store::snapshot::{LedgerNamespace, LedgerSnapshot};
 pub use store::visitor::TableVisitor;

@@ -7,8 +7,8 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Account, JournalRow, Method, TaxClass};
-use crate::error::FatalError;
 use crate::money::{Charge, ChargeKind, Item};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// A change to an order's donation, in minor units. Refunds are negative.

@@ -31,8 +31,8 @@ pub(crate) use self::queries::{read_head, read_row, read_rows};
 pub use self::row::JournalRow;
 use crate::ids::{AccountId, EventId, OrderId, PerformanceId, VenueId};
 use crate::money::currency::Currency;
-use crate::named_enum::named;
 use crate::pricing::Percent;
+use crate::store::named_enum::named;
 
 /// One balanced change to an order's position.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

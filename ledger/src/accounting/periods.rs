@@ -10,8 +10,8 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{AccountingPeriod, JournalSelection, PeriodClosing};
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrganizationId, PerformanceId};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

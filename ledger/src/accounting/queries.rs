@@ -5,9 +5,9 @@ use std::ops::{ControlFlow, Range, RangeInclusive};
 use serde::{Deserialize, Serialize};
 
 use super::{AccountingPeriod, DayBoundary, JournalEntry, JournalHead, JournalRow};
-use crate::error::FatalError;
 use crate::ids::OfficeId;
 use crate::money::Transaction;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

@@ -4,12 +4,12 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::accounting::TaxClass;
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrganizationId};
 use crate::money::currency::Money;
 use crate::money::{
     Amount, Charge, ChargeKind, Initiator, Movement, Seller, Tender, Transaction, TransactionCause,
 };
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

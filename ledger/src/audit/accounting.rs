@@ -7,7 +7,6 @@ use redb::ReadableTable;
 
 use super::Findings;
 use crate::accounting::{Account, JournalEntry, JournalRow, Method, TaxClass, sequence_start};
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
 use crate::money::{
@@ -16,6 +15,7 @@ use crate::money::{
 };
 use crate::operations::migration::venue_from_key;
 use crate::orders::order::Order;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::record;
 use crate::store::rows::OfficeRecord;

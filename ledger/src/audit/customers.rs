@@ -5,8 +5,8 @@ use crate::customers::contact::ContactDetails;
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::CustomerRows;
 use crate::customers::rows::{CustomerLink, CustomerOfEmail};
-use crate::error::FatalError;
 use crate::ids::CustomerId;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 pub(super) fn check_customer(

@@ -1,9 +1,9 @@
 //! Verifies the invariants of [`documents`](crate::accounting::documents).
 
 use crate::accounting::documents::{Document, DocumentNumber, amounts, read_order_documents};
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
 use crate::money::read_purchase;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::record;
 

@@ -3,10 +3,10 @@
 use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata};
 
 use super::Findings;
-use crate::error::FatalError;
 use crate::store::command_log;
 use crate::store::command_log::chunk::EntrySeal;
 use crate::store::command_log::{ChainLink, GENESIS_HASH, chunk};
+use crate::store::error::FatalError;
 use crate::store::tables::TableNames;
 
 /// An entry whose chunks have been read only in part.

@@ -1,9 +1,9 @@
 //! Verifies that imported orders agree with the indexes of their references and barcodes.
 
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::imports::OldBarcode;
 use crate::imports::records::{OrderOrigin, ReferencedOrders, barcode_key};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 pub(super) fn check_origin(

@@ -12,9 +12,9 @@ use redb::{ReadOnlyTable, ReadTransaction};
 use super::money;
 use crate::change::SeatStatus;
 use crate::command::SeatOrArea;
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::orders::order::Order;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::tables;
 use crate::store::tables::{

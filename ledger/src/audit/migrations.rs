@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable};
 
 use super::Findings;
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::operations::migration::{Conflict, MigrationPhase, MigrationState, RowKey};
+use crate::store::error::FatalError;
 use crate::store::tables::TableNames;
 
 /// Reads all migration states and reports corrupt records.

@@ -45,8 +45,8 @@ pub use incremental::IncrementalCheck;
 use redb::ReadTransaction;
 use scope::Scope;
 
-use crate::error::FatalError;
 use crate::store::command_log::ChainLink;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::record;
 use crate::store::tables::TableNames;

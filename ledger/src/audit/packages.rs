@@ -1,8 +1,8 @@
 //! Verifies the rows of [packages](crate::packages).
 
 use crate::change::SeatStatus;
-use crate::error::FatalError;
 use crate::packages::{Package, Renewal, RenewalStatus};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 pub(super) fn check_shares(package: &Package) -> Option<String> {

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::{Findings, Scope, migrations};
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::EventId;
 use crate::operations::migration::{MigrationState, venue_from_key};
 use crate::orders::order::{Order, OrderStatus};
 use crate::pricing::CodeUse;
 use crate::pricing::promo_codes::{CodeUsage, ReturnedUses, code_key, event_scope};
+use crate::store::error::FatalError;
 use crate::store::record;
 use crate::store::rows::{OfficeRecord, OfficeRows};
 use crate::store::tables::split_pair;

@@ -1,10 +1,10 @@
 //! Verifies that the orders of a purchase agree with each other.
 
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
 use crate::money::read_other_orders;
 use crate::orders::order::{GatewayRefundState, Order};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 /// Describes each inconsistency between an order and the other orders of its purchase.

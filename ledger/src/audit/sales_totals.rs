@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::{Findings, Scope, migrations};
-use crate::error::FatalError;
 use crate::ids::PerformanceId;
 use crate::operations::migration::MigrationState;
 use crate::orders::order::Order;
 use crate::reports::campaigns::CampaignOrder;
 use crate::reports::sales_totals::{OrderSales, SalesTotals};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 /// Each performance's stored sales totals, paired with the totals recomputed from its orders.

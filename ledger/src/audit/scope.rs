@@ -3,8 +3,8 @@
 use redb::{AccessGuard, ReadTransaction, TableDefinition, TableError, Value};
 
 use crate::change::OutboxTask;
-use crate::error::FatalError;
 use crate::operations::migration::venue_from_key;
+use crate::store::error::FatalError;
 use crate::store::record;
 use crate::store::tables::{TableNames, id_key};
 

@@ -19,12 +19,12 @@ use crate::catalog::layout::{Layout, SeatIndex};
 use crate::catalog::terms::PerformanceStatus;
 use crate::change::{OutboxTask, SeatStatus};
 use crate::command::SeatOrArea;
-use crate::error::FatalError;
 use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::{EventId, HallId, OrderId, PerformanceId};
 use crate::operations::migration::{ClaimRecord, MigrationState};
 use crate::orders::order::{Order, OrderStatus, RefundStatus};
 use crate::payments::bank_transfer::OpenTransfer;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, OpenBalance};
 use crate::store::tables;
 use crate::store::tables::{

@@ -4,9 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::pricing::stock::{Stock, StockClaim};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

@@ -1,7 +1,7 @@
 //! Verifies that a waitlist's entries, queue, offers and count agree.
 
-use crate::error::FatalError;
 use crate::ids::PerformanceId;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 use crate::waitlist::{OpenOffer, PartyEntry, PartyOfPerson, QueuedParty};

@@ -7,8 +7,8 @@ use redb::ReadableTable;
 
 use super::till::{Receipt, Reservation};
 use crate::door::TicketAttendance;
-use crate::error::FatalError;
 use crate::ids::{HoldId, OfficeId, PerformanceId, TillId};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::record;
 use crate::store::rows::{BranchOrder, OfficeRecord};

@@ -8,7 +8,6 @@ use super::till::{ReceiptLines, Tender};
 use crate::catalog::terms::{PRICE_MAX, Terms};
 use crate::checkout::input::HoldOptions;
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId};
 use crate::money::quote::quote;
@@ -21,6 +20,7 @@ use crate::pricing::{
     PricingRefusal, QuantityLimits, SaleKind,
 };
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// Seats with their all-in prices, and their order lines.

@@ -10,7 +10,6 @@ use super::allotment::CounterSale;
 use super::till::ReceiptLines;
 use super::till_exchange::PricedReturn;
 use super::till_tax::TaxShares;
-use crate::error::FatalError;
 use crate::exchanges::Replacement;
 use crate::gift_cards::CardPayment;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId};
@@ -19,6 +18,7 @@ use crate::money::PurchaseState;
 use crate::orders::order::Order;
 use crate::orders::purchase::TillPayment;
 use crate::pricing::Percent;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 #[derive(Stored, Deserialize)]

@@ -9,10 +9,10 @@ use serde::Deserialize;
 use super::till::Reservation;
 use crate::catalog::terms::PerformanceStatus;
 use crate::command::Secret;
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// The longest time to pay: 14 days.

@@ -6,13 +6,13 @@ use super::allotment::{Allotment, AllotmentGrant, AllottedSeat, Branch, Consignm
 use super::member::Member;
 use super::till::{DeviceJob, DoorNote, Receipt, ReceiptAnnotations, Reservation, Till};
 use crate::door::{AdmissionRules, Denial, TicketAttendance, Visitors};
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{
     AccountId, AllotmentId, GROUP_PARTITION_FLAG, HoldId, OfficeId, OrderId, PerformanceId, TicketId, TillId,
 };
 use crate::money::Transaction;
 use crate::orders::order::{Order, OrderStatus, TicketStatus};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{
     AllottedSeatList, BranchOrder, HostedBranch, MemberCreator, OfficeRecord, OfficeRows, OpenAllotment,

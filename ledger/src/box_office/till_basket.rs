@@ -12,12 +12,12 @@ use super::till::{DeviceJob, RequestedSeats, Return, Sale, Tender};
 use crate::checkout::input::HoldOptions;
 use crate::command::{Secret, Selection};
 use crate::customers::contact::ContactInput;
-use crate::error::FatalError;
 use crate::gift_cards::CardCredential;
 use crate::ids::{CardId, CustomerId, PackageId, PerformanceId, RenewalId, TillId};
 use crate::orders::order::Buyer;
 use crate::orders::purchase::TillPayment;
 use crate::pricing::OrderLine;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

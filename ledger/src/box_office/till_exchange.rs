@@ -11,7 +11,6 @@ use super::till_plan::EarlierRefund;
 use super::till_tax::TaxShares;
 use crate::catalog::terms::{PerformanceStatus, Terms};
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::exchanges::source::{ExchangeSource, ExchangeTarget, ExchangeTerms};
 use crate::exchanges::{ExchangeRefusal, ReplacedTicket, Replacement};
 use crate::ids::{CardId, OfficeId, OrderId, PerformanceId};
@@ -26,6 +25,7 @@ use crate::orders::order::{Buyer, Order};
 use crate::orders::purchase::{TillMethod, TillPayment};
 use crate::pricing::{QuantityLimits, SaleKind};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// The money side of tickets that a till takes back.

@@ -7,12 +7,12 @@ use serde::Deserialize;
 
 use super::till::{ReceiptEvent, ReceiptLines, Tender};
 use crate::accounting::TaxClass;
-use crate::error::FatalError;
 use crate::ids::{OrderId, TillId};
 use crate::money::{Amount, ChargeKind, Transaction, spread};
 use crate::orders::eligibility::Channel;
 use crate::orders::order::RefundId;
 use crate::pricing::{OrderLine, TaxTotal};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// Amounts by tax rate, in the order of the rates. As a row, it divides the amount that a receipt returned.

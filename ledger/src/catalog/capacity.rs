@@ -10,8 +10,8 @@ use serde::Deserialize;
 
 use crate::catalog::compiled_layout::AREA_CAPACITY_MAX;
 use crate::catalog::layout::{Area, Layout};
-use crate::error::FatalError;
 use crate::ids::PerformanceId;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::tables::AreaCount;
 

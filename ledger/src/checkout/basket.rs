@@ -11,7 +11,6 @@ use serde::Deserialize;
 use crate::catalog::terms::Terms;
 use crate::checkout::order_input::{NewOrder, OrderSeats};
 use crate::command::{PaymentChoice, Secret};
-use crate::error::FatalError;
 use crate::gift_cards::CardCredential;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, PerformanceId};
@@ -24,6 +23,7 @@ use crate::orders::supplement::OrderSupplement;
 use crate::pricing::{FeePart, SaleKind, share_order_fee};
 use crate::refusal::Refusal;
 use crate::reports::campaigns::Campaign;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

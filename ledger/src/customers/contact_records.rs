@@ -8,11 +8,11 @@ use serde::Deserialize;
 
 use crate::customers::contact::{ContactDetails, ContactInput};
 use crate::customers::identity::CustomerRows;
-use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::orders::order::{Buyer, Order};
 use crate::orders::supplement::OrderSupplement;
 use crate::packages::{Package, PackageSale, Renewal, RenewalStatus, ReservedDate};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
 

@@ -8,12 +8,12 @@ use crate::box_office::phone_orders::PaymentLink;
 use crate::box_office::till::Reservation;
 use crate::customers::contact::{ContactDetails, ContactInput};
 use crate::customers::contact_records::CustomerRecord;
-use crate::error::FatalError;
 use crate::ids::{CustomerId, EventId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId};
 use crate::money::Seller;
 use crate::orders::order::{Buyer, Order};
 use crate::orders::supplement::OrderSupplement;
 use crate::packages::{Package, Renewal, Subscriber};
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRecord, group_scope};
 
 /// The person whom an order, renewal or reservation names.

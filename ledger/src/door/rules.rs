@@ -10,10 +10,10 @@ use crate::door::{
     AdmissionRules, Denial, DoorCommand, GatePassage, MAX_ENTRIES_PER_DAY, MAX_PASSAGES_PER_TICKET,
     MAX_UNDONE_PER_TICKET, Scan, ScanProperty, ScanResult, ScanUndo, TicketAttendance, UndoneScan, Visitors,
 };
-use crate::error::FatalError;
 use crate::ids::{OfficeId, PerformanceId, TicketId};
 use crate::orders::order::Order;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, UnconfirmedSale};
 use crate::store::tables;
 

@@ -3,7 +3,6 @@
 use super::ReplacedTicket;
 use super::source::{ExchangeSource, ExchangeTarget};
 use crate::catalog::terms::Terms;
-use crate::error::FatalError;
 use crate::gift_cards::{Card, PassTerms};
 use crate::ids::EventId;
 use crate::legacy::Steps;
@@ -11,6 +10,7 @@ use crate::money::{Item, Line, OrderAccount, PurchaseState};
 use crate::orders::order::Order;
 use crate::pricing::promo_codes::{PromoCode, code_key, event_scope, find_code};
 use crate::pricing::{LineKind, LineRefund, OrderLine};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 pub(super) struct Entitlements {

@@ -10,7 +10,6 @@ use crate::change::OrderNotice;
 use crate::checkout::order_input::NewOrder;
 use crate::command::{CancellingParty, HoldRequest, PaymentChoice, PricedSeat, Secret};
 use crate::customers::contact_records::CustomerRecord;
-use crate::error::FatalError;
 use crate::exchanges::source::{ExchangeSource, ExchangeTarget, ExchangeTerms};
 use crate::exchanges::{ExchangeRefusal, ExchangeRequest, ReplacedTicket, Replacement};
 use crate::gift_cards::rules::checkout::HoldCards;
@@ -30,6 +29,7 @@ use crate::payments::bank_transfer::BankTransferRefusal;
 use crate::pricing::{OrderLine, Pricing, PricingRefusal, SaleKind};
 use crate::refunds::rules::cancellations::resolve_ticket_indices;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::waitlist::rules::entries::check_no_offers_pending;
 

@@ -9,7 +9,6 @@ use super::pricing::ExchangePricer;
 use super::{ReplacedTicket, Replacement};
 use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::legacy::Steps;
 use crate::levels;
@@ -19,6 +18,7 @@ use crate::orders::order::Order;
 use crate::pricing::stock::Replaced;
 use crate::pricing::{OrderLine, Pricing, PricingRefusal, QuantityLimits, SaleKind};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 /// Tickets that may be exchanged.

@@ -2,11 +2,11 @@
 //! erasure or a change of the buyer ends them too.
 
 use super::{Card, CardCredential, CardEntry, CardEvent, CardState, history_key};
-use crate::error::FatalError;
 use crate::ids::{AccountId, OfficeId, OrderId};
 use crate::money::{Purchase, read_purchase};
 use crate::orders::history::OrderAction;
 use crate::orders::order::Order;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 impl Reader<'_> {

@@ -4,8 +4,8 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Card, CardEvent, CardOrigin, CardRefusal, CardRows, ImportedCard};
-use crate::error::FatalError;
 use crate::ids::OrganizationId;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

@@ -37,8 +37,8 @@ use crate::exchanges::lines::set_amount;
 use crate::ids::{CardId, OrderId, OrganizationId};
 use crate::money::Initiator;
 use crate::money::currency::Currency;
-use crate::named_enum::named;
 use crate::pricing::OrderLine;
+use crate::store::named_enum::named;
 
 /// Maximum number of cards and passes in one payment.
 pub const MAX_CARDS_PER_PAYMENT: usize = 5;

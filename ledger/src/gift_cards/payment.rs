@@ -8,11 +8,11 @@ use serde::Deserialize;
 use super::CardEvent;
 use crate::accounting::Method;
 use crate::catalog::terms::PRICE_MAX;
-use crate::error::FatalError;
 use crate::ids::{CardId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
 use crate::money::currency::PostingAccount;
 use crate::money::{Item, Purchase, Tender};
 use crate::orders::order::{Order, RefundId};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 /// The most that one order can cost, in minor units.

@@ -10,12 +10,12 @@ use serde::Deserialize;
 use crate::box_office::counter_pricing::PricedSale;
 use crate::catalog::terms::{RefundPolicy, Terms};
 use crate::command::{Holder, PricedSeat, SeatOrArea, Secret};
-use crate::error::FatalError;
 use crate::ids::{EventId, HallId, PerformanceId};
 use crate::money::currency::Currency;
 use crate::orders::order::Order;
 use crate::pricing::Pricing;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// The start time in the terms of an undated performance. It lies in the year 9000, so no deadline that depends on it

@@ -4,12 +4,12 @@ use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use super::{Card, CardCredential, CardEntry, CardEvent, CardOrigin, CardRefusal, CardState, CardStatus};
-use crate::error::FatalError;
 use crate::ids::{CardId, OfficeId, OrderId, TicketId};
 use crate::levels;
 use crate::money::read_purchase;
 use crate::orders::eligibility::DisputeState;
 use crate::orders::order::{Order, OrderStatus, TicketStatus};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, UnconfirmedSale};
 use crate::store::snapshot::OfficeTable;

@@ -17,7 +17,6 @@ use super::{
 };
 use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::exchanges::lines::set_amount;
 use crate::holds::hold::Hold;
 use crate::ids::{CardId, EventId, OrderId, PerformanceId};
@@ -26,6 +25,7 @@ use crate::levels;
 use crate::money::currency::Currency;
 use crate::pricing::{LineKind, Pricing};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

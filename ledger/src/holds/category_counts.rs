@@ -11,9 +11,9 @@ use crate::catalog::compiled_layout::{CompiledLayout, CompiledSeat};
 use crate::catalog::layout::SeatKind;
 use crate::catalog::terms::Terms;
 use crate::change::{Change, SeatStatus};
-use crate::error::FatalError;
 use crate::holds::inventory::Inventory;
 use crate::ids::{HallId, PerformanceId};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::tables::AreaCount;
 

@@ -11,11 +11,11 @@ use crate::catalog::compiled_layout::{CompiledArea, CompiledLayout, CompiledSeat
 use crate::catalog::layout::{SeatIndex, SeatKind};
 use crate::change::{SeatChange, SeatStatus};
 use crate::command::{PricedSeat, SeatOrArea};
-use crate::error::FatalError;
 use crate::holds::category_counts::{CategoryCount, CategoryCounts, count_numbered_seats};
 use crate::ids::{OrderId, PerformanceId};
 use crate::operations::migration::ClaimRecord;
 use crate::pricing::stock::Stock;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables::{
     AreaCount, InventoryCounts, PerformanceRecord, SEATS_PER_BLOCK, SeatBlock, Tables,

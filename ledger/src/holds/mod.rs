@@ -4,5 +4,6 @@ pub(crate) mod best_available;
 pub mod category_counts;
 pub mod hold;
 pub(crate) mod inventory;
+pub mod limits;
 pub mod person;
 pub(crate) mod rules;

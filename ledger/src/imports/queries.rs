@@ -8,8 +8,8 @@ use super::verdicts::{EarlierOrder, ImportTarget, KnownTicket, PendingRows};
 use super::{ImportKey, ImportRecord, ImportedOrder, OldBarcode, RowVerdict};
 use crate::change::SeatStatus;
 use crate::command::SeatOrArea;
-use crate::error::FatalError;
 use crate::ids::{ImportId, OrderId, OrganizationId, PerformanceId, TicketId};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

@@ -5,10 +5,10 @@ use serde::Deserialize;
 
 use super::{ImportKey, OLD_BARCODE_SERIAL};
 use crate::door::TicketAttendance;
-use crate::error::FatalError;
 use crate::holds::person;
 use crate::ids::{OrderId, OrganizationId, PerformanceId, pack};
 use crate::orders::order::{Order, RefundStatus, TicketStatus};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 /// The [scan key](crate::door::Scan::key) of an imported check-in.

@@ -10,9 +10,9 @@ use super::{ImportedOrder, ImportedTicket, MAX_BATCH_TICKETS, MAX_TEXT_BYTES, Ol
 use crate::catalog::terms::{PRICE_MAX, PerformanceStatus};
 use crate::command::SeatOrArea;
 use crate::door::TicketAttendance;
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::orders::order::{Order, TicketStatus};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables::PerformanceRecord;
 

@@ -10,7 +10,6 @@ use crate::apply::state_updates::{FREE_SEAT, held_by};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{Outcome, PricedSeat};
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::money::currency::Money;
 use crate::money::currency::PostingAccount::{Bank, Owed, Receivable};
@@ -24,6 +23,7 @@ use crate::payments::bank_transfer::{
 use crate::payments::debts::OVERPAID_REASON;
 use crate::payments::rules::debts::{INVOICE_MAX, invalid_payment};
 use crate::payments::rules::payment_results::{CaptureTiming, SeatAvailability};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

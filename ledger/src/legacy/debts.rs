@@ -10,7 +10,6 @@
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::money::currency::PostingAccount::{Bank, Goodwill, Owed, Receivable};
 use crate::orders::eligibility::DisputeState;
 use crate::orders::history::{Actor, MAX_REMARKS, OrderAction};
@@ -20,6 +19,7 @@ use crate::payments::debts::{Debt, DebtAction, DebtKind, OVERPAID_REASON};
 use crate::payments::rules::debts::{INVOICE_MAX, find_debt, invalid_payment};
 use crate::payments::rules::payment_results::CaptureTiming;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(super) fn post_debt_action(

@@ -4,7 +4,6 @@
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::box_office::till_exchange::RefundSource;
 use crate::command::CancellingParty;
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::levels;
 use crate::money::commit::SeatRelease;
@@ -16,6 +15,7 @@ use crate::payments::rules::gateway_updates::GatewayUpdate;
 use crate::payments::rules::payment_results::CaptureTiming;
 use crate::recovery::lost_payments::{GatewayRefund, PaymentRecovery};
 use crate::refunds::rules::cancellations::Refunded;
+use crate::store::error::FatalError;
 
 macro_rules! by_level {
     ($($(#[$doc:meta])* $name:ident($($argument:ident: $type:ty),*) -> $result:ty = $legacy:ident | $current:ident;)*) => {

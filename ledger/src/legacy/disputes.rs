@@ -17,13 +17,13 @@ use crate::apply::LedgerEntry;
 use crate::catalog::terms::PerformanceStatus;
 use crate::change::{OrderNotice, TicketNotice};
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::legacy::quotes::full_refund_quote;
 use crate::money::currency::PostingAccount::{Chargebacks, Goodwill, Owed, Sales};
 use crate::orders::eligibility::DisputeState;
 use crate::orders::history::Actor;
 use crate::orders::order::{Order, RefundId, RefundStatus};
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 
 const REMAINDER_REASON: &str = "Owed after the bank's decision on a dispute.";
 

@@ -6,10 +6,10 @@ use crate::accounting::documents::amounts::{
 use crate::accounting::documents::{DocumentItem, DocumentLine, TicketLabel, read_order_documents};
 use crate::accounting::rules::documents::is_plain_sale;
 use crate::apply::LedgerEntry;
-use crate::error::FatalError;
 use crate::levels;
 use crate::money::currency::PostingAccount;
 use crate::orders::order::{Order, RefundStatus, TicketStatus};
+use crate::store::error::FatalError;
 
 impl Order {
     /// Returns the amount that the order's documents sum to, in minor units: its sold items and retained amounts,

@@ -21,13 +21,13 @@
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, SellerEvent, TicketNotice};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::money::currency::PostingAccount::{Chargebacks, Gateway, Goodwill, Owed};
 use crate::orders::history::Actor;
 use crate::orders::order::GatewayRefundState::{DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded};
 use crate::orders::order::{Order, Refund, RefundId, RefundStatus};
 use crate::orders::rules::history::Cause;
 use crate::payments::rules::gateway_updates::GatewayUpdate;
+use crate::store::error::FatalError;
 
 const FAILED_REFUND_MESSAGE: &str = "A refund issued at the gateway failed.";
 

@@ -2,9 +2,9 @@
 
 use crate::accounting::{self, JournalEntry, JournalLine, PaymentMethod};
 use crate::apply::LedgerEntry;
-use crate::error::FatalError;
 use crate::levels;
 use crate::orders::order::{Order, OrderStatus};
+use crate::store::error::FatalError;
 use crate::store::order_progress::decode_progress;
 use crate::store::record;
 use crate::store::tables::id_key;

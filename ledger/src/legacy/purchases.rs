@@ -14,13 +14,13 @@
 
 use crate::apply::LedgerEntry;
 use crate::change::{OrderNotice, TicketNotice};
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
 use crate::money::currency::PostingAccount::{Chargebacks, Exchange, Goodwill, Owed};
 use crate::orders::history::OrderAction;
 use crate::orders::order::{GatewayRefundState, Order};
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     /// Moves the part of a refund that the order's own payment cannot cover to the other payments of its purchase, and

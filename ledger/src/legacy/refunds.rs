@@ -18,7 +18,6 @@
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{CancellingParty, Outcome};
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::legacy::quotes::refund_quote;
 use crate::money::commit::SeatRelease;
@@ -28,6 +27,7 @@ use crate::orders::order::{Order, REFUNDS_MAX, Refund, RefundId, RefundStatus};
 use crate::orders::rules::history::Cause;
 use crate::refunds::rules::cancellations::Refunded;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(super) fn post_cancellation(

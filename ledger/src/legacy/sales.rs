@@ -2,13 +2,13 @@
 
 use crate::apply::LedgerEntry;
 use crate::change::OrderNotice;
-use crate::error::FatalError;
 use crate::exchanges::{Replacement, Successor};
 use crate::money::EXCHANGE_REFUND_REASON;
 use crate::money::currency::PostingAccount::{Exchange, Fees, Gateway, Goodwill, Owed, Receivable, Sales};
 use crate::orders::history::OrderAction;
 use crate::orders::order::{Order, PaymentStatus};
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(crate) fn post_sale(

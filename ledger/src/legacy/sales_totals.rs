@@ -1,8 +1,8 @@
 //! Sales totals from the present state of each order, which changes past days.
 
 use crate::apply::LedgerEntry;
-use crate::error::FatalError;
 use crate::orders::order::{Order, OrderStatus};
+use crate::store::error::FatalError;
 use crate::store::order_progress::read_order_progress;
 use crate::store::tables;
 

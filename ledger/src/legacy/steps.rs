@@ -16,7 +16,6 @@ use crate::box_office::till::{Receipt, Till};
 use crate::box_office::till_tax::TaxShares;
 use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::exchanges::pricing::{ExchangePricer, Pair};
 use crate::exchanges::source::ExchangeSource;
 use crate::exchanges::{ReplacedTicket, Replacement};
@@ -38,6 +37,7 @@ use crate::pricing::{CodeUse, Fee, FeePart, FeeSplit, OrderLine, PriceList, Pric
 use crate::recovery::discarded::DiscardedOrder;
 use crate::recovery::lost_payments::{GatewayRefund, PaymentRecovery, PurchaseHistory};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::tables;
 
 /// Runs each step as it was at one feature level.

@@ -2,12 +2,12 @@
 
 use crate::apply::LedgerEntry;
 use crate::box_office::till_exchange::RefundSource;
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
 use crate::orders::history::{Actor, OrderAction};
 use crate::orders::order::{Order, RefundStatus};
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(super) fn refund_by_postings(&self, order: &Order) -> Result<RefundSource, FatalError> {

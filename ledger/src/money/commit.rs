@@ -7,7 +7,6 @@ use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::{OrderNotice, SellerEvent, TicketNotice};
 use crate::command::CancellingParty;
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money;
 use crate::money::{
@@ -17,6 +16,7 @@ use crate::money::{
 use crate::orders::history::{Actor, OrderAction};
 use crate::orders::order::{Order, OrderStatus, RefundStatus, TicketStatus};
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 use crate::store::tables;
 
 /// The treatment of the seats of the tickets that a plan cancels or replaces.

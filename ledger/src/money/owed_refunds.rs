@@ -6,11 +6,11 @@
 use std::collections::VecDeque;
 
 use super::read_other_orders;
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
 use crate::orders::history::{AuditRemark, OrderAction};
 use crate::orders::order::{Order, RefundId, RefundStatus};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// A refund that is granted and not yet paid.

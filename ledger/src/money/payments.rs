@@ -1,10 +1,10 @@
 //! The amounts that a purchase's payments must collect and can refund, by tender.
 
 use super::{Payment, Purchase, PurchaseState, Tender, read_purchase};
-use crate::error::FatalError;
 use crate::gift_cards::ReservedCards;
 use crate::money::quote::Payout;
 use crate::orders::order::{Order, PaymentStatus};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

@@ -4,11 +4,11 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Item, OrderAccount, Purchase, Seller};
-use crate::error::FatalError;
 use crate::gift_cards::ReservedCards;
 use crate::ids::{OrderId, TicketId};
 use crate::orders::order::Order;
 use crate::pricing::CodeUse;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

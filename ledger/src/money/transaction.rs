@@ -7,9 +7,9 @@ use super::{Amount, Purchase};
 use crate::accounting::{Channel, Method, TaxClass};
 use crate::ids::{AccountId, CardId, EventId, OrderId, OrganizationId, PerformanceId, TillId};
 use crate::money::currency::Currency;
-use crate::named_enum::named;
 use crate::orders::history::Actor;
 use crate::orders::order::Order;
+use crate::store::named_enum::named;
 
 /// One change to a seller's books. It never changes, and holds no names or free text of a buyer.
 ///

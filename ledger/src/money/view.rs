@@ -10,7 +10,6 @@ use super::{
     plan,
 };
 use crate::command::CancellingParty;
-use crate::error::FatalError;
 use crate::gift_cards::CardRefund;
 use crate::holds::hold::Hold;
 use crate::legacy::Steps;
@@ -21,6 +20,7 @@ use crate::orders::eligibility::Party;
 use crate::orders::order::{Order, TicketStatus};
 use crate::pricing::{LineRefund, OrderLine};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// An order within its purchase. Amounts are in minor units, and tickets are indices in the order.

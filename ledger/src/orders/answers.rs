@@ -4,10 +4,10 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::checkout::input::AnsweredQuestion;
-use crate::error::FatalError;
 use crate::ids::{AccountId, OfficeId, OrderId};
 use crate::orders::order::{Order, OrderStatus};
 use crate::pricing::Question;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// Maximum number of corrections per order.

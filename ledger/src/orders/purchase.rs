@@ -7,12 +7,12 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::Secret;
-use crate::error::FatalError;
 use crate::exchanges::{Replacement, Successor};
 use crate::ids::OrderId;
 use crate::money::currency::PostingAccount;
 use crate::money::{Purchase, Tender, read_other_orders, read_purchase};
 use crate::orders::order::{BANK_TRANSFER_GATEWAY, Order};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// Maximum number of orders in a purchase: the first one, and one for each exchange.

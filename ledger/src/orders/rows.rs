@@ -11,7 +11,6 @@ use crate::box_office::till_tax::{RefundTax, TaxShares};
 use crate::customers::Customer;
 use crate::customers::contact::ContactDetails;
 use crate::customers::identity::CustomerRows;
-use crate::error::FatalError;
 use crate::gift_cards::Card;
 use crate::ids::{OfficeId, OrderId};
 use crate::imports::records::OrderOrigin;
@@ -22,6 +21,7 @@ use crate::payments::bank_transfer::{PaymentEvent, PaymentEvents};
 use crate::pricing::promo_codes::ReturnedUses;
 use crate::recovery::lost_payments::{PurchaseHistory, TaskHistories};
 use crate::reports::campaigns::Campaign;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::tickets::attendees::Attendees;
 

@@ -9,10 +9,10 @@ use serde::Deserialize;
 use crate::customers::contact::ContactDetails;
 use crate::customers::identity::CustomerRows;
 use crate::customers::marketing::EndedConsent;
-use crate::error::FatalError;
 use crate::ids::{CustomerId, OrderId};
 use crate::packages::{MovedSeats, PackageSale};
 use crate::refunds::remaining_dates::PurchaseCancellation;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::tickets::attendees::Attendees;
 

@@ -10,13 +10,13 @@ use super::pricing::check_one_seat_map;
 use super::{Package, PackageDate, PackageDefinition, PackageHold, PackageKind, Renewal, SubscriptionTicket};
 use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::legacy::Steps;
 use crate::levels;
 use crate::orders::order::Order;
 use crate::pricing::{Basket, SaleKind};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
 

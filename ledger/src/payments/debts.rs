@@ -9,13 +9,13 @@ use serde::Deserialize;
 
 use crate::catalog::terms::PerformanceStatus;
 use crate::door::TicketAttendance;
-use crate::error::FatalError;
 use crate::ids::{AccountId, OfficeId, OrderId};
 use crate::money::currency::PostingAccount;
 use crate::orders::history::OrderAction;
 use crate::orders::order::{
     GatewayRefundState, Order, PaymentStatus, Posting, Refund, RefundId, RefundStatus, TicketStatus,
 };
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRecord, OfficeRows, OpenBalance, UsedReturn};
 

@@ -14,7 +14,6 @@ use serde::Deserialize;
 use crate::catalog::layout::SeatIndex;
 use crate::catalog::terms::{PRICE_MAX, Terms};
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{EventId, HoldId, PerformanceId, VenueId, pack};
 use crate::money::currency::Currency;
@@ -24,6 +23,7 @@ use crate::pricing::{
     Basket, CodeAllowance, CodeDiscount, CodeUse, LineKind, Pricing, QuantityLimits, Reduction,
 };
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables::KillRecord;

@@ -4,10 +4,10 @@
 use super::{CodeDiscount, FeeScope, LineKind, OrderLine, Pricing, SaleKind};
 use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::ids::PerformanceId;
 use crate::legacy::Steps;
 use crate::pricing::promo_codes::{PromoCode, code_key, event_scope};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 /// One sale of a basket, priced by itself.

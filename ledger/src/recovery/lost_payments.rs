@@ -11,7 +11,6 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::{PricedSeat, Secret};
-use crate::error::FatalError;
 use crate::exchanges::Replacement;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId};
 use crate::money::Item;
@@ -19,6 +18,7 @@ use crate::money::currency::{Money, PostingAccount};
 use crate::orders::order::{Buyer, Order, Refund, RefundId, RefundStatus};
 use crate::payments::connected_charge::ConnectedCharge;
 use crate::pricing::Pricing;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

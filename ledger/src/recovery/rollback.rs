@@ -29,11 +29,11 @@ use std::ops::RangeInclusive;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::error::FatalError;
 use crate::ids::{COUNTER_MAX, GROUP_PARTITION_FLAG, OrderId, PerformanceId, pack};
 use crate::operations::migration::venue_from_key;
 use crate::operations::sandbox::LastSandboxCounter;
 use crate::orders::order::TicketStatus;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::rows_read::count_key;

@@ -7,10 +7,10 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::customers::CustomerChange;
-use crate::error::FatalError;
 use crate::gift_cards::{Card, CardEvent};
 use crate::ids::{CardId, CustomerId, OfficeId, PackageId, RenewalId};
 use crate::money::currency::Money;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// A record as the other history has it. It holds no personal data and no card code.

@@ -8,13 +8,13 @@ use std::collections::BTreeMap;
 use marquee_schema::Level;
 
 use crate::command::CancellingParty;
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::legacy::Steps;
 use crate::levels;
 use crate::money::currency::Currency;
 use crate::money::{ChangeContext, PurchaseChange, PurchaseState, PurchaseView, plan};
 use crate::orders::order::Order;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 const BATCH_SIZE: usize = 250;

@@ -6,7 +6,6 @@ use serde::Deserialize;
 
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
-use crate::error::FatalError;
 use crate::ids::{OrderId, TicketId};
 use crate::legacy::Steps;
 use crate::money::amount::add_to;
@@ -14,6 +13,7 @@ use crate::money::{ChangeContext, PurchaseChange, PurchaseState, RefundPreview, 
 use crate::orders::eligibility::{Action, Party};
 use crate::orders::kind::OrderKind;
 use crate::orders::order::{Order, RefundId};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// The contents of the buyer's one e-mail about the cancellation. Webhooks need a notice for each order, so the ledger

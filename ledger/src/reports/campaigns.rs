@@ -9,10 +9,10 @@ use std::ops::AddAssign;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::error::FatalError;
 use crate::ids::{EventId, OfficeId, OrderId, PerformanceId};
 use crate::money::currency::Currency;
 use crate::reports::sales_totals::Day;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// The URL parameters of a campaign, in the order of [`Campaign::values`].

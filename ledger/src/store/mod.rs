@@ -3,6 +3,9 @@
 pub(crate) mod cache;
 pub mod codec;
 pub mod command_log;
+pub(crate) mod error;
+pub(crate) mod log_position;
+pub(crate) mod named_enum;
 mod order_head;
 pub(crate) mod order_progress;
 pub mod packed_map;

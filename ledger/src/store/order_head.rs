@@ -4,9 +4,9 @@ use std::fmt;
 
 use serde::de::{Deserialize, Deserializer, Error, IgnoredAny, SeqAccess, Visitor};
 
-use crate::error::FatalError;
 use crate::ids::{EventId, OrderId, PerformanceId};
 use crate::orders::order::OrderStatus;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::tables::read_record;
 

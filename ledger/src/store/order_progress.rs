@@ -4,9 +4,9 @@ use redb::ReadableTable;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::orders::order::{Order, OrderStatus, PaymentStatus};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::record;
 use crate::store::tables::{IdKey, id_key};

@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use redb::{Key, ReadOnlyTable, ReadTransaction, TableDefinition, TableError};
 
-use crate::error::FatalError;
 use crate::ids::PerformanceId;
 use crate::store::command_log::ChainLink;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRecord, OfficeRows};
 use crate::store::tables::{IdKey, InventoryCounts, PairKey, PerformanceRecord, TableNames};

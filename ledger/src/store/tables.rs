@@ -18,13 +18,13 @@ use serde::de::DeserializeOwned;
 use crate::catalog::layout::{Layout, SeatIndex};
 use crate::catalog::terms::{PerformanceStatus, Terms};
 use crate::change::{OutboxTask, SeatStatus};
-use crate::error::FatalError;
 use crate::gift_cards::products::CardProduct;
 use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::{HallId, OrderId, PerformanceId};
 use crate::operations::migration::{ChangeTracker, MigrationState, TableKind, TrackedOutbox, TrackedTable};
 use crate::orders::order::Order;
 use crate::store::command_log::ChunkKey;
+use crate::store::error::FatalError;
 use crate::store::record;
 use crate::store::visitor::TableVisitor;
 

@@ -6,9 +6,9 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::orders::order::{Order, TicketStatus};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// The attendees of one order. The record stays when its last name is removed, so that an older history cannot bring

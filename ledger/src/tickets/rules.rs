@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::Change;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::levels;
 use crate::orders::order::{Buyer, Order};
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::tickets::attendees::{Attendees, NameChange, NamingRefusal};
 

@@ -13,10 +13,10 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::Secret;
-use crate::error::FatalError;
 use crate::holds::hold::CustomerKey;
 use crate::ids::{HoldId, PerformanceId};
 use crate::recovery::rollback;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
 

@@ -6,9 +6,9 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::error::FatalError;
 use crate::ids::{EventId, PerformanceId};
 use crate::recovery::rollback;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
 

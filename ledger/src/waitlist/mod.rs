@@ -19,12 +19,12 @@ use serde::Deserialize;
 
 use crate::catalog::terms::Terms;
 use crate::command::Secret;
-use crate::error::FatalError;
 use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
 use crate::orders::order::Buyer;
 use crate::recovery::rollback;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
 

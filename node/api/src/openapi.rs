@@ -15,7 +15,7 @@ use crate::catalog::event_request::describe_added_fields;
 use crate::constraints;
 use crate::docs::descriptions;
 
-const DESCRIPTION: &str = include_str!("../../http/src/api/docs/introduction.md");
+const DESCRIPTION: &str = include_str!("docs/introduction.md");
 
 #[derive(OpenApi)]
 #[openapi(

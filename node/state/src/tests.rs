@@ -6,21 +6,21 @@ use std::path::{Path, PathBuf};
 /// Files whose string literals become part of the state hash, in addition to those that [`applies_commands`]
 /// recognizes.
 const HASHED_TEXT_FILES: [&str; 9] = [
-    "cards/code.rs",
-    "src/lost_payments.rs",
+    "gift_cards/code.rs",
+    "recovery/lost_payments.rs",
     "compiled_layout.rs",
-    "src/debts.rs",
-    "src/terms.rs",
+    "payments/debts.rs",
+    "ledger/src/catalog/terms.rs",
     "limits.rs",
     "documents/settings.rs",
-    "office/till.rs",
+    "box_office/till.rs",
     "messages/bounces.rs",
 ];
 
 /// Source fragments that mark the following string literal as not hashed: a storage failure, an attribute or
 /// a log target.
-const UNHASHED_LITERAL_PREFIXES: [&str; 6] =
-    ["contradiction(", "damaged(", "Contradiction { what:", "#[error(", "reason =", "target:"];
+const UNHASHED_LITERAL_PREFIXES: [&str; 7] =
+    ["contradiction(", "damaged(", "Contradiction { what:", "#[error(", "reason =", "rename =", "target:"];
 
 fn read_source_files() -> Vec<(PathBuf, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -35,7 +35,7 @@ fn read_source_files() -> Vec<(PathBuf, String)> {
 fn serialized_types_derive_stored() {
     // A backup's records are not replicated, and have their own format version. A query's arguments are not stored.
     // The codec only frames borrowed `Stored` values, and its own tests pin those frames.
-    let exempt = ["backup/mod.rs", "accounting/queries.rs", "machine/codec.rs"];
+    let exempt = ["backup/mod.rs", "accounting/queries.rs", "machine/codec/mod.rs"];
     let is_replicated = |(path, _source): &(PathBuf, String)| !exempt.iter().any(|file| path.ends_with(file));
     for (path, source) in read_source_files().into_iter().filter(is_replicated) {
         let mut derives = source.split("#[derive(").skip(1).filter_map(|rest| rest.split(')').next());
@@ -67,12 +67,13 @@ fn text_produced_while_applying_commands_never_changes() {
 }
 
 fn applies_commands(path: &Path, source: &str) -> bool {
-    let is_rules = path.ancestors().take_while(|path| !path.ends_with("src")).any(|path| {
-        path.ends_with("apply")
-            || path.ends_with("plan")
-            || path.ends_with("part")
-            || (path.ends_with("part.rs") && !path.ends_with("src/part.rs"))
-    });
+    let is_in = |folder| {
+        path.ancestors().take_while(|path| !path.ends_with("src")).any(|path| path.ends_with(folder))
+    };
+    let is_ledger = path.ancestors().any(|folder| folder.ends_with("ledger/src"));
+    let is_rules = ["apply", "component", "legacy", "plan", "rules"].into_iter().any(is_in)
+        || (is_ledger && (path.ends_with("rules.rs") || path.ends_with("money/commit.rs")))
+        || (path.ends_with("component.rs") && !path.ends_with("src/component.rs"));
     is_rules
         || source.contains("Refusal::Invalid(")
         || HASHED_TEXT_FILES.iter().any(|file| path.ends_with(file))

@@ -5,12 +5,12 @@ use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use super::{Document, DocumentNumber, DocumentRequest, InvoiceSettings, TaxDescription};
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, OrganizationId};
 use crate::levels;
 use crate::money::Tender;
 use crate::orders::order::Order;
 use crate::pricing::{LineKind, Percent};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

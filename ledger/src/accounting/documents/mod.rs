@@ -20,13 +20,13 @@ use serde::Deserialize;
 pub use self::invoices::{DocumentDetails, InvoiceRequest, IssueMode, MissingContent, WaitingInvoice};
 pub use self::number::DocumentNumber;
 pub use self::settings::{BankDetails, InvoiceSettings, TaxDescription};
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, OrganizationId};
 use crate::money::currency::Currency;
 use crate::orders::order::{Order, OrderStatus};
 use crate::pricing::{Percent, TaxTotal};
 use crate::privacy::erasure::ErasureObstacle;
 use crate::recovery::rollback::office_partitions;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

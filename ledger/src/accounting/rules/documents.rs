@@ -8,13 +8,13 @@ use crate::accounting::documents::{
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::checkout::input::MAX_ANSWER_CHARS;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
 use crate::levels;
 use crate::money::read_purchase;
 use crate::orders::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
 use crate::privacy::erasure::RetentionCursor;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

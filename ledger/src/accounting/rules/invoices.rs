@@ -11,7 +11,6 @@ use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::box_office::till;
 use crate::box_office::till::{Receipt, ReceiptEvent};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
 use crate::money;
 use crate::money::{Purchase, PurchaseChange, Seller, Tender};
@@ -19,6 +18,7 @@ use crate::orders::history::{Actor, OrderAction};
 use crate::orders::order::{Order, OrderStatus, PaymentStatus};
 use crate::orders::rules::history::Cause;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

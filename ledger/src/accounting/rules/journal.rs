@@ -2,9 +2,9 @@
 
 use crate::accounting::{self, DayBoundary, JournalHead};
 use crate::apply::LedgerEntry;
-use crate::error::FatalError;
 use crate::ids::OfficeId;
 use crate::money::Transaction;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRecord;
 
 impl LedgerEntry<'_> {

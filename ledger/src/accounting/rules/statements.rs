@@ -3,9 +3,9 @@
 use crate::accounting::statement::{StatementCommand, StatementEntry, StatementRefusal};
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrganizationId};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

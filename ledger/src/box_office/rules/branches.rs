@@ -7,7 +7,6 @@ use crate::box_office::till::{INVOICE_METHOD, RequestedSeats, Sale, Till};
 use crate::box_office::{OfficeOutcome, OfficeRefusal};
 use crate::catalog::layout::{SeatIndex, SeatKind};
 use crate::command::{BestAvailable, Outcome, PricedSeat, SeatOrArea, Selection};
-use crate::error::FatalError;
 use crate::holds::rules::seat_selection;
 use crate::ids::{AllotmentId, OfficeId, OrderId};
 use crate::levels;
@@ -17,6 +16,7 @@ use crate::orders::order::Buyer;
 use crate::pricing::SaleKind;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{
     AllottedSeatList, BranchOrder, HostedBranch, OfficeRows, OpenAllotment, SalesLogRecord, group_scope,
     sales_log_key,

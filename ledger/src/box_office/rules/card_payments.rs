@@ -8,10 +8,10 @@ use crate::box_office::till::Till;
 use crate::box_office::till_basket::ReceiptSupplement;
 use crate::change::OrderNotice;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::{AllotmentId, OfficeId, OrderId, TillId};
 use crate::levels;
 use crate::orders::order::{Order, OrderStatus, RefundId, RefundStatus};
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, ReturnedUnpaidSale, UnconfirmedSale};
 use crate::store::tables;
 

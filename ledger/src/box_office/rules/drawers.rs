@@ -3,12 +3,12 @@
 use crate::accounting::{Channel, TaxClass};
 use crate::apply::LedgerEntry;
 use crate::box_office::till::{Receipt, ReceiptEvent, Till};
-use crate::error::FatalError;
 use crate::ids::{OfficeId, TillId};
 use crate::money::{
     Amount, Charge, ChargeKind, Initiator, Movement, Seller, Tender, Transaction, TransactionCause,
 };
 use crate::orders::order::Order;
+use crate::store::error::FatalError;
 use crate::store::rows::{CashFromSafe, OfficeRows};
 
 impl LedgerEntry<'_> {

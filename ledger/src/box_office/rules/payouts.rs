@@ -6,7 +6,6 @@ use crate::box_office::till_exchange::{PricedReturn, RefundSource};
 use crate::box_office::till_tax::{RefundTax, TaxShares};
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, TillId};
 use crate::levels;
 use crate::money::commit::SeatRelease;
@@ -15,6 +14,7 @@ use crate::money::{PlannedRefund, PurchaseChange, Transaction};
 use crate::orders::history::Actor;
 use crate::orders::order::{Order, RefundId, RefundStatus};
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

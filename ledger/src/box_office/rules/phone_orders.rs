@@ -8,7 +8,6 @@ use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::box_office::phone_orders::{PaymentLink, PaymentLinkRequest, link_deadline};
 use crate::catalog::terms::PerformanceStatus;
 use crate::command::{Outcome, Secret};
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::holds::rules::ticket_limits::key_difference;
 use crate::ids::{HoldId, OfficeId, OrderId};
@@ -16,6 +15,7 @@ use crate::levels;
 use crate::orders::order::OrderStatus;
 use crate::packages::derive_bits;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

@@ -10,7 +10,6 @@ use crate::box_office::till::{DeskCommand, DoorNote, Reservation};
 use crate::catalog::terms::Terms;
 use crate::command::{HoldRequest, Holder, Outcome};
 use crate::customers::contact_records::CustomerRecord;
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::holds::rules::lifecycle::ValidatedHold;
 use crate::holds::rules::seat_selection;
@@ -20,6 +19,7 @@ use crate::orders::rules::history::Cause;
 use crate::pricing::SaleKind;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

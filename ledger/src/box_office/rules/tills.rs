@@ -10,7 +10,6 @@ use crate::box_office::till::{
 use crate::box_office::{OfficeOutcome, OfficeRefusal};
 use crate::catalog::terms::PRICE_MAX;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, TillId};
 use crate::levels;
 use crate::money::currency::Currency;
@@ -20,6 +19,7 @@ use crate::orders::order::OrderStatus;
 use crate::orders::rules::history::Cause;
 use crate::recovery::rollback::sequence_start;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{BranchOrder, OfficeRows};
 
 /// The clerk who rings up an operation.

@@ -4,10 +4,10 @@ use std::collections::btree_map::Entry;
 
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::{EventId, OfficeId, OrganizationId, PerformanceId};
 use crate::money::Seller;
 use crate::orders::order::Order;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

@@ -15,7 +15,6 @@ use crate::catalog::layout::{Layout, Row, SeatIndex};
 use crate::catalog::terms::{PerformanceStatus, Terms};
 use crate::change::{Change, OutboxTask, SeatStatus, SellerEvent};
 use crate::command::{Outcome, SeatOrArea};
-use crate::error::FatalError;
 use crate::holds::hold::{CustomerKey, Hold};
 use crate::holds::inventory::{Inventory, SeatOwner};
 use crate::ids::{HallId, HoldId, OrderId, PerformanceId};
@@ -24,6 +23,7 @@ use crate::operations::migration::ClaimRecord;
 use crate::operations::sandbox::SoldKilledSeats;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::read::has_only_undone_orders;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables::{

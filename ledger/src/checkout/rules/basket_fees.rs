@@ -1,10 +1,10 @@
 //! Records in a new purchase which order fees its orders share.
 
 use crate::apply::LedgerEntry;
-use crate::error::FatalError;
 use crate::money::{Item, Purchase};
 use crate::orders::order::Order;
 use crate::pricing::{LineKind, SaleKind, highest_fixed_fees};
+use crate::store::error::FatalError;
 use crate::store::tables;
 use crate::store::tables::PerformanceRecord;
 

@@ -12,7 +12,6 @@ use crate::checkout::basket::{
 };
 use crate::checkout::input::check_answer_keys;
 use crate::command::{Holder, Outcome, Secret};
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OfficeId};
 use crate::money::currency::Money;
@@ -20,6 +19,7 @@ use crate::money::{OrderAccount, Payment, Purchase};
 use crate::orders::order::{Order, OrderStatus};
 use crate::packages::PackageHold;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::tickets::rules::check_name_count;
 

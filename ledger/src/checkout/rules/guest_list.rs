@@ -10,12 +10,12 @@ use crate::checkout::guest_list::{
     Guest, GuestAddition, GuestPlacement, MAX_GUEST_TICKETS, MAX_GUESTS, is_same_guest,
 };
 use crate::command::{AreaRequest, BestAvailable, Outcome, SeatOrArea, Selection};
-use crate::error::FatalError;
 use crate::holds::inventory::Inventory;
 use crate::holds::rules::seat_selection::{price_seat, select_seats};
 use crate::ids::OrderId;
 use crate::orders::order::Buyer;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::tables;
 use crate::store::tables::{PairKey, order_key, split_pair};
 

@@ -2,13 +2,13 @@
 
 use crate::apply::LedgerEntry;
 use crate::change::OrderNotice;
-use crate::error::FatalError;
 use crate::levels;
 use crate::money::commit::SeatRelease;
 use crate::money::{PurchaseChange, PurchaseState, read_purchase};
 use crate::orders::history::Actor;
 use crate::orders::order::Order;
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     /// Books the sale of an order that has its seats, and cancels the tickets that it replaces. Returns the notice for

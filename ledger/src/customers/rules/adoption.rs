@@ -4,10 +4,10 @@ use crate::apply::LedgerEntry;
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match};
 use crate::customers::{Customer, MAX_MERGED, RecordPerson};
-use crate::error::FatalError;
 use crate::ids::{CustomerId, OrderId};
 use crate::orders::order::{Buyer, Order};
 use crate::privacy::erasure::DeferredErasure;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     /// Takes the newer details of `other`, and links the order if it has no customer. `buyer` is the order's buyer in the

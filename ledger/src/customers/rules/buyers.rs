@@ -12,11 +12,11 @@ use crate::change::OutboxTask;
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, is_same_text};
 use crate::customers::{AccountEmailChange, Customer, CustomerOutcome, RecordPerson, sole_users_of};
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::orders::order::Buyer;
 use crate::packages::Renewal;
 use crate::privacy::rules::erased_tables::Erased;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(crate) fn change_account_email(

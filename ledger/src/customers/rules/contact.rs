@@ -15,12 +15,12 @@ use crate::customers::contact_records::{
 };
 use crate::customers::identity::CustomerRows;
 use crate::customers::rules::CustomerEntry;
-use crate::error::FatalError;
 use crate::ids::{CustomerId, HoldId, OrderId, PerformanceId};
 use crate::levels;
 use crate::orders::order::{Buyer, Order};
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

@@ -6,13 +6,13 @@ use crate::box_office::till::Reservation;
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::CustomerRows;
 use crate::customers::{Customer, CustomerOutcome, CustomerRefusal, MAX_MERGED};
-use crate::error::FatalError;
 use crate::ids::{CustomerId, HoldId, OrderId, OrganizationId};
 use crate::money::Seller;
 use crate::privacy::erasure::Erasure;
 use crate::privacy::rules::anonymization::anonymize_discarded;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::recovery::discarded::DiscardedChange;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;
 

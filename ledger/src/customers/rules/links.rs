@@ -13,12 +13,12 @@ use crate::customers::contact_records::{CustomerRecord, LinkedRecords};
 use crate::customers::identity::{CustomerRows, Match, is_same_text};
 use crate::customers::rows::{CustomerLink, CustomerOfEmail, FormerCustomer, ReservationCustomer};
 use crate::customers::{Customer, RecordPerson};
-use crate::error::FatalError;
 use crate::ids::{CustomerId, EventId, OrderId, OrganizationId, PerformanceId};
 use crate::levels;
 use crate::orders::order::{Buyer, Order};
 use crate::packages::Renewal;
 use crate::privacy::rules::erased_tables::Erased;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRecord, OfficeRows};
 use crate::store::tables;
 

@@ -3,11 +3,11 @@
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::customers::marketing::{EndedConsent, MAX_ENDED_CONSENTS, MarketingChoice};
-use crate::error::FatalError;
 use crate::ids::{AccountId, OrderId};
 use crate::orders::history::{Actor, OrderAction};
 use crate::orders::order::Order;
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(crate) fn withdraw_marketing_consent(&mut self, id: OrderId, by: Option<AccountId>) -> CommandResult {

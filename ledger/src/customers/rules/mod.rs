@@ -16,10 +16,10 @@ use crate::customers::{
     Customer, CustomerAction, CustomerCommand, CustomerField, CustomerOutcome, CustomerRef, CustomerRefusal,
     EMAIL_CODE_ATTEMPTS, EMAIL_CODE_MS, MAX_LISTED_RECORDS, MAX_MERGED, PendingEmail, RecordPerson,
 };
-use crate::error::FatalError;
 use crate::ids::{CustomerId, OrderId, OrganizationId};
 use crate::imports::MAX_TEXT_BYTES;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(crate) fn apply_customer_command(

@@ -6,11 +6,11 @@ use crate::customers::contact::{ContactDetails, ContactInput};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match};
 use crate::customers::{Customer, CustomerRefusal, RecordPerson};
-use crate::error::FatalError;
 use crate::ids::{CustomerId, OrderId, OrganizationId, PerformanceId};
 use crate::imports::{ImportKey, ImportedOrder};
 use crate::orders::order::Buyer;
 use crate::packages::Renewal;
+use crate::store::error::FatalError;
 
 /// The customer as a clerk has entered them for the new records of one sale.
 pub(crate) struct CustomerEntry<'e> {

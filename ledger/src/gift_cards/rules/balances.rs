@@ -3,7 +3,6 @@
 use super::management::{CardCause, missing};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Secret;
-use crate::error::FatalError;
 use crate::exchanges::ExchangeRefusal;
 use crate::gift_cards::products::CardProductKind;
 use crate::gift_cards::{
@@ -16,6 +15,7 @@ use crate::money::{Initiator, Item, Plan, Purchase, read_purchase};
 use crate::orders::eligibility::{Party, Prohibition};
 use crate::orders::order::Order;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

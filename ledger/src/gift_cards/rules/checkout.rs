@@ -5,7 +5,6 @@ use crate::catalog::terms::Terms;
 use crate::checkout::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use crate::checkout::input::OrderDetails;
 use crate::command::{Outcome, PaymentChoice};
-use crate::error::FatalError;
 use crate::gift_cards::CardSplit;
 use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::HoldId;
@@ -13,6 +12,7 @@ use crate::levels;
 use crate::money::currency::Money;
 use crate::orders::order::Buyer;
 use crate::pricing::PricingRefusal;
+use crate::store::error::FatalError;
 
 /// The cards that pay for a single hold.
 pub(crate) struct HoldCards {

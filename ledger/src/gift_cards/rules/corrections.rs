@@ -3,7 +3,6 @@
 use super::management::{CardCause, refuse};
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::gift_cards::products::CARD_VALUE_MAX;
 use crate::gift_cards::{
     BalanceCorrection, Card, CardCommand, CardComparison, CardEvent, CardOrigin, CardPayout, CardRefusal,
@@ -12,6 +11,7 @@ use crate::gift_cards::{
 use crate::ids::CardId;
 use crate::money::currency::Money;
 use crate::money::{ChargeKind, Movement, Tender, TransactionCause};
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(super) fn correct_card(

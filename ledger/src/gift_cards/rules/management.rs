@@ -3,7 +3,6 @@
 use crate::accounting::TaxClass;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::{Outcome, Secret};
-use crate::error::FatalError;
 use crate::gift_cards::{
     Card, CardAction, CardCode, CardCommand, CardCredential, CardEntry, CardEvent, CardOfCode, CardOrigin,
     CardRefusal, CardRows, CardState, CardTerms, ImportedCard, MAX_CARDS_PER_IMPORT, MAX_REASON_CHARS,
@@ -14,6 +13,7 @@ use crate::money::{
     Amount, Charge, ChargeKind, Initiator, Movement, Seller, Tender, Transaction, TransactionCause,
 };
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 use crate::store::tables::PairKey;

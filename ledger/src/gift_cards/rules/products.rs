@@ -5,7 +5,6 @@ use crate::box_office::counter_pricing::PricedSale;
 use crate::catalog::compiled_layout::AREA_CAPACITY_MAX;
 use crate::catalog::layout::{Area, Layout};
 use crate::command::{AreaRequest, HoldRequest, Outcome, Selection};
-use crate::error::FatalError;
 use crate::gift_cards::products::{CardHoldRequest, CardProduct, HeldCardMessage, MESSAGE_CHARS_MAX};
 use crate::holds::hold::Hold;
 use crate::holds::rules::lifecycle::ValidatedHold;
@@ -13,6 +12,7 @@ use crate::ids::{HoldId, PerformanceId};
 use crate::orders::order::Order;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

@@ -7,10 +7,10 @@ use super::seat_selection;
 use crate::apply::Ledger;
 use crate::checkout::rules::orders::check_buyer;
 use crate::command::{AreaRequest, Command, HoldRequest, Request, RequestKey, Selection};
-use crate::error::FatalError;
 use crate::holds::inventory::Inventory;
 use crate::orders::order::Buyer;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// Seats are scarce once at most one in this many is free. The rest may be wheelchair spaces or scattered single

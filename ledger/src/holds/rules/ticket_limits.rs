@@ -11,13 +11,13 @@ use redb::ReadableTable;
 
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::command::Holder;
-use crate::error::FatalError;
 use crate::holds::hold::{CustomerKey, Hold};
 use crate::holds::person::{CountedByMailbox, FormerLimit};
 use crate::ids::{OrderId, PerformanceId};
 use crate::levels;
 use crate::orders::order::{Buyer, Order, TicketStatus};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables::{PairKey, id_key, order_key, split_pair};
 use crate::store::{record, tables};

@@ -8,7 +8,6 @@ use crate::change::OutboxTask;
 use crate::checkout::rules::orders::set_booked;
 use crate::command::{CancellingParty, SeatOrArea};
 use crate::door::{TicketAttendance, Visitors};
-use crate::error::FatalError;
 use crate::ids::PerformanceId;
 use crate::imports::records::OrderOrigin;
 use crate::money::commit::SeatRelease;
@@ -16,6 +15,7 @@ use crate::money::{Purchase, PurchaseChange, read_purchase};
 use crate::orders::history::OrderAction;
 use crate::orders::order::{Order, OrderStatus, Refund, RefundStatus, TicketStatus};
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

@@ -9,7 +9,6 @@ use crate::checkout::rules::orders::{new_order, set_booked};
 use crate::command::{Outcome, PaymentChoice, PricedSeat, SeatOrArea};
 use crate::customers::marketing::MarketingChoice;
 use crate::door::{GatePassage, TicketAttendance, Visitors};
-use crate::error::FatalError;
 use crate::holds::inventory::Inventory;
 use crate::ids::{AccountId, HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
 use crate::imports::records::{
@@ -33,6 +32,7 @@ use crate::recovery::lost_payments::LostPurchase;
 use crate::refusal::Refusal;
 use crate::reports::campaigns::{Campaign, CampaignOrder};
 use crate::reports::sales_totals::OrderSales;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 use crate::store::tables::{PerformanceRecord, order_key};

@@ -13,7 +13,7 @@ use redb::{AccessGuard, CursorError, ReadableTable, Table};
 
 use super::rows::{RowKey, TableKind};
 use crate::change::OutboxTask;
-use crate::error::FatalError;
+use crate::store::error::FatalError;
 use crate::store::record;
 use crate::store::sources::SourceChanges;
 

@@ -4,7 +4,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{HandoverPoint, MigrationPhase, MigrationState};
-use crate::error::FatalError;
+use crate::store::error::FatalError;
 use crate::store::record;
 
 /// The source's decision about a migration. Only `Pending` can be replaced.

@@ -5,11 +5,11 @@
 
 use std::cell::Cell;
 
-use crate::error::FatalError;
 use crate::ids::{
     AllotmentId, CardId, CustomerId, HallId, HoldId, OfficeId, OrderId, PackageId, PerformanceId, TicketId,
     TillId,
 };
+use crate::store::error::FatalError;
 
 thread_local! {
     /// Set during [`decode_for_venue`].

@@ -4,12 +4,12 @@
 use super::{RowBatch, RowKey, TableKind, decode_for_venue, venue_from_key};
 use crate::catalog::compiled_layout::validate_layout;
 use crate::change::OutboxTask;
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::orders::order::Order;
 use crate::payments::gateway_calls::GatewayCall;
 use crate::refusal::Refusal;
 use crate::reports::sales_totals::SalesTotals;
+use crate::store::error::FatalError;
 use crate::store::rows::{check_record, has_id_as_item};
 use crate::store::tables::{InventoryCounts, KillRecord, PerformanceRecord, SeatBlock, split_pair};
 use crate::store::{codec, record};

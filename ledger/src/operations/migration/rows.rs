@@ -10,8 +10,8 @@ use marquee_schema::Stored;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::command::RequestKey;
-use crate::error::FatalError;
 use crate::orders::order::Order;
+use crate::store::error::FatalError;
 use crate::store::record;
 
 /// The table that a row belongs to. The index of orders by performance is not sent, because the destination

@@ -9,7 +9,6 @@ use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::SeatStatus;
 use crate::command::{Outcome, SeatOrArea};
-use crate::error::FatalError;
 use crate::holds::inventory::NO_OWNER;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::levels;
@@ -17,6 +16,7 @@ use crate::operations::sandbox::{LastSandboxCounter, RemovalStep, SoldKilledSeat
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refunds::rules::cancellations::OCCUPIED_SEAT_REASON;
 use crate::reports::sales_totals::{ALL_ORDERS_COUNTED, SalesTotals};
+use crate::store::error::FatalError;
 use crate::store::rows::{AllotmentIndexEntry, OfficeRows, group_scope};
 use crate::store::tables;
 use crate::store::tables::{KillRecord, Tables, id_key, order_key, pair_key};

@@ -3,11 +3,11 @@
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::checkout::input::{OrderDetails, check_answer, check_answer_keys};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::orders::answers::{AnswerChange, AnswerChanges, AnswerCorrection, MAX_ANSWER_CHANGES};
 use crate::orders::order::Order;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

@@ -7,11 +7,11 @@ use super::history::Cause;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::catalog::terms::Terms;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::orders::history::{Actor, OrderAction};
 use crate::orders::order::{Order, OrderStatus, Ticket, TicketStatus};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::record;
 use crate::store::tables::id_key;
 

@@ -8,12 +8,12 @@ use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, OutboxTask};
 use crate::checkout::rules::orders::check_buyer;
 use crate::command::{BuyerChange, Outcome};
-use crate::error::FatalError;
 use crate::money::Initiator;
 use crate::orders::history::{Actor, MAX_BUYER_CHANGES, OrderAction};
 use crate::orders::order::{Buyer, Order, OrderStatus, TicketStatus};
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(crate) fn correct_buyer(&mut self, change: &BuyerChange) -> CommandResult {

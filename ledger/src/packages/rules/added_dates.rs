@@ -8,7 +8,6 @@ use crate::box_office::rules::RESERVATION_HOLDER;
 use crate::box_office::till::Reservation;
 use crate::command::{HoldRequest, Holder, Outcome, SeatOrArea};
 use crate::customers::contact_records::CustomerRecord;
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::holds::rules::lifecycle::ValidatedHold;
 use crate::holds::rules::seat_selection;
@@ -22,6 +21,7 @@ use crate::packages::{
     Subscription, is_upcoming, select_typed_seats,
 };
 use crate::pricing::SaleKind;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 use crate::store::tables::KillRecord;

@@ -12,13 +12,13 @@ use std::collections::BTreeSet;
 pub(crate) use self::sales::CheckedPackage;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::{OrderId, OrganizationId, PackageId, PerformanceId, RenewalId};
 use crate::levels;
 use crate::packages::{
     KeepingCursor, MAX_PACKAGES, Package, PackageAction, PackageCommand, PackageDate, PackageDefinition,
     PackageKind, PackageRefusal, Renewal, RenewalPhase, Subscription,
 };
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, group_scope};
 
 /// The package orders and renewals that the current command has touched. Their seats and indexes are updated when it

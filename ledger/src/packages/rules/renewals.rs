@@ -8,7 +8,6 @@ use crate::catalog::rules::setup::seat_names;
 use crate::command::{SeatOrArea, Secret};
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::identity::CustomerRows;
-use crate::error::FatalError;
 use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
 use crate::orders::order::Order;
 use crate::packages::{
@@ -16,6 +15,7 @@ use crate::packages::{
     RenewalStatus, SeatMap, Subscriber, Subscription,
 };
 use crate::privacy::rules::erased_tables::Erased;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;
 

@@ -8,7 +8,6 @@ use crate::change::SeatStatus;
 use crate::checkout::basket::BasketRefusal;
 use crate::command::{PricedSeat, SeatOrArea, Selection};
 use crate::customers::contact_records::CustomerRecord;
-use crate::error::FatalError;
 use crate::holds::inventory::NO_OWNER;
 use crate::holds::rules::seat_selection;
 use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
@@ -19,6 +18,7 @@ use crate::packages::{
 };
 use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

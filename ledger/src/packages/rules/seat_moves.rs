@@ -3,7 +3,6 @@
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::catalog::layout::SeatIndex;
 use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice, PricedSeat, SeatOrArea, Selection};
-use crate::error::FatalError;
 use crate::exchanges::source::ExchangeTerms;
 use crate::exchanges::{ExchangeRefusal, Replacement};
 use crate::holds::rules::lifecycle::ValidatedHold;
@@ -18,6 +17,7 @@ use crate::packages::{
 };
 use crate::pricing::{Pricing, SaleKind};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, group_scope};
 
 /// The tickets of one order that move.

@@ -20,7 +20,6 @@ pub use self::deadlines::TransferDeadlines;
 pub(crate) use self::payments::PaymentEvents;
 pub use self::payments::{BankPayment, PaymentEvent, PaymentEventKind};
 use crate::accounting::documents::BankDetails;
-use crate::error::FatalError;
 use crate::holds::hold::CustomerKey;
 use crate::ids::{AccountId, OrderId, PerformanceId};
 use crate::money::currency::Money;
@@ -28,6 +27,7 @@ use crate::orders::history::OrderAction;
 use crate::orders::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus, PaymentStatus};
 use crate::pricing::PayLater;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

@@ -3,9 +3,9 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use crate::error::FatalError;
 use crate::ids::{AccountId, OrderId};
 use crate::orders::order::Order;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 
 /// [`DebtAction::InvoicePaid`](crate::payments::debts::DebtAction::InvoicePaid) with a value date.

@@ -7,7 +7,6 @@ use crate::accounting::rules::documents::DAY_MS;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::money::commit::SeatRelease;
 use crate::money::{PaymentReversal, Plan, PurchaseChange, Tender, TransactionCause};
 use crate::orders::history::{Actor, MAX_REMARKS};
@@ -16,6 +15,7 @@ use crate::orders::purchase::TillPayment;
 use crate::orders::rules::history::Cause;
 use crate::payments::bank_transfer::{BankPayment, PaymentEvent, PaymentEventKind, PaymentEvents};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 /// A deposit can precede its order, but a value date before this is a typing error.

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{CancellingParty, Outcome, PaymentChoice};
-use crate::error::FatalError;
 use crate::holds::hold::{CustomerKey, Hold};
 use crate::ids::{OrderId, PerformanceId};
 use crate::levels;
@@ -20,6 +19,7 @@ use crate::payments::bank_transfer::{
     PaymentEventKind, TransferDeadlines, WITHDRAWN_CODE,
 };
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

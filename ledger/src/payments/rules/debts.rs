@@ -4,7 +4,6 @@ use super::bank_payments::PaymentSource;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::catalog::terms::PRICE_MAX;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::TICKETS_PER_ORDER_MAX;
 use crate::money::commit::SeatRelease;
 use crate::money::{OrderAccount, PurchaseChange, RefundsPayment, read_purchase};
@@ -14,6 +13,7 @@ use crate::orders::order::{Order, PaymentStatus, REFUNDS_MAX, Refund, RefundId};
 use crate::orders::rules::history::Cause;
 use crate::payments::debts::{Debt, DebtAction, DebtSettlement};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OpenBalance;
 
 /// The highest amount that an order can cost, in minor units.

@@ -4,10 +4,10 @@ use redb::ReadableTable;
 
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::operations::migration::venue_from_key;
 use crate::payments::gateway_calls::{GatewayCall, MAX_CALLS_PER_ORDER, MAX_RESPONSE_BYTES};
+use crate::store::error::FatalError;
 use crate::store::tables::{IdKey, id_key};
 use crate::store::{record, tables};
 

@@ -12,7 +12,6 @@ use crate::catalog::terms::PerformanceStatus;
 use crate::change::OrderNotice;
 use crate::checkout::rules::orders::set_booked;
 use crate::command::{Outcome, PaymentResult, PricedSeat};
-use crate::error::FatalError;
 use crate::holds::hold::{CustomerKey, Hold};
 use crate::holds::inventory::SeatOwner;
 use crate::holds::rules::ticket_limits::key_difference;
@@ -22,6 +21,7 @@ use crate::money::commit::SeatRelease;
 use crate::orders::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
 use crate::orders::rules::history::Cause;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::tables;
 
 /// Time for which a buyer is assumed to be watching the checkout page. A later decline triggers a

@@ -2,10 +2,10 @@
 
 use super::promo_codes::code_use;
 use crate::apply::LedgerEntry;
-use crate::error::FatalError;
 use crate::orders::order::{Order, TicketStatus};
 use crate::orders::rows::OrderRows;
 use crate::pricing::promo_codes::{CodeUsage, ReturnedUses};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

@@ -5,10 +5,10 @@
 use super::promo_codes::code_use;
 use crate::apply::LedgerEntry;
 use crate::command::Holder;
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, PerformanceId};
 use crate::pricing::promo_codes::{CodeUsage, DeclinedHold, PromoCode, code_key, declined_holds};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

@@ -6,7 +6,6 @@ use super::hold_prices::PriceRequest;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::box_office::allotment::Consignment;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::{EventId, OfficeId, PerformanceId};
 use crate::levels;
 use crate::pricing::promo_codes::{
@@ -16,6 +15,7 @@ use crate::pricing::promo_codes::{
 };
 use crate::pricing::{CodeDiscount, CodeUse, Pricing};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, OpenAllotment, group_scope};
 
 impl From<PromoRefusal> for ApplyError {

@@ -12,10 +12,10 @@ use super::{Stock, StockKind};
 use crate::box_office::counter_pricing::at_configured_price;
 use crate::catalog::terms::Terms;
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::money::{Item, read_account};
 use crate::orders::order::{Order, TicketStatus};
 use crate::pricing::{LineKind, OrderLine, Pricing, QuantityLimits, Tier};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 /// The share of a hold or order in its performance's counters.

@@ -10,11 +10,11 @@ use serde::Deserialize;
 
 pub(crate) use self::claim::{ClaimedSale, StockClaim};
 use crate::catalog::terms::Terms;
-use crate::error::FatalError;
 use crate::exchanges::ReplacedTicket;
 use crate::holds::hold::Hold;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::pricing::{QuantityLimits, SalesRules, Tier};
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

@@ -8,7 +8,6 @@ use crate::box_office::till::{DoorNote, Receipt};
 use crate::change::{Change, OutboxTask};
 use crate::command::Outcome;
 use crate::customers::contact::ContactDetails;
-use crate::error::FatalError;
 use crate::holds::rules::ticket_limits::counted_tickets;
 use crate::ids::{AccountId, OrderId, TillId};
 use crate::levels;
@@ -22,6 +21,7 @@ use crate::privacy::erasure::{
     RetentionCursor, must_keep_former_recipient, selects_buyer,
 };
 use crate::recovery::discarded::{DiscardedChange, DiscardedOrder};
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::{record, tables};
 use crate::tickets::attendees::Attendees;

@@ -6,13 +6,13 @@ use super::{ChangeId, ChangeSummary, Difference, DiscardedChange, DiscardedOrder
 use crate::box_office::till::DoorNote;
 use crate::catalog::terms::PerformanceStatus;
 use crate::door::TicketAttendance;
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::money::currency::Money;
 use crate::orders::order::{Buyer, Order};
 use crate::privacy::erasure::DeferredErasures;
 use crate::recovery::rollback::office_partitions;
 use crate::recovery::unmerged::UnmergedRecord;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;

@@ -12,7 +12,6 @@ use crate::catalog::terms::PerformanceStatus;
 use crate::change::{Change, OrderNotice, OutboxTask, TicketNotice};
 use crate::command::{CancellingParty, Outcome, PricedSeat, SeatOrArea};
 use crate::door::{TicketAttendance, Visitors};
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::holds::rules::ticket_limits::counted_tickets;
 use crate::ids::{OrderId, PerformanceId, TicketId};
@@ -27,6 +26,7 @@ use crate::recovery::discarded::{
     ChangeId, DiscardedChange, DiscardedCommand, DiscardedOrder, DiscardedRefusal, PARTNERS_MAX, merge_scans,
 };
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;
 use crate::store::tables::order_key;

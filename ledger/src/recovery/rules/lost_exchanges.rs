@@ -4,7 +4,6 @@ use super::lost_payments::LOST_ORDER_REASON;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::PricedSeat;
-use crate::error::FatalError;
 use crate::exchanges::{ExchangeRefusal, Replacement};
 use crate::ids::TicketId;
 use crate::money::commit::SeatRelease;
@@ -19,6 +18,7 @@ use crate::recovery::lost_payments::{
     TaskHistories,
 };
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

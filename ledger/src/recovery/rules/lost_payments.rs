@@ -11,7 +11,6 @@ use crate::catalog::terms::PerformanceStatus;
 use crate::change::{OrderNotice, OutboxTask};
 use crate::checkout::rules::orders::{new_order, set_booked};
 use crate::command::{CancellingParty, Outcome, PaymentChoice, PricedSeat, SeatOrArea};
-use crate::error::FatalError;
 use crate::exchanges::{ExchangeRefusal, Replacement};
 use crate::holds::hold::Hold;
 use crate::holds::inventory::Inventory;
@@ -28,6 +27,7 @@ use crate::payments::rules::gateway_updates::AMOUNT_MAX;
 use crate::pricing::Pricing;
 use crate::recovery::lost_payments::{GatewayRefund, LostPurchase, PaymentRecovery, PurchaseHistory};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::tables;
 use crate::store::tables::order_key;
 

@@ -3,7 +3,6 @@
 use crate::accounting::documents::read_order_documents;
 use crate::apply::LedgerEntry;
 use crate::box_office::till_tax::RefundTax;
-use crate::error::FatalError;
 use crate::money;
 use crate::money::{Initiator, Purchase, Transaction, TransactionCause};
 use crate::orders::order::{Buyer, Order};
@@ -12,6 +11,7 @@ use crate::orders::supplement::OrderSupplement;
 use crate::payments::bank_transfer::PaymentEvents;
 use crate::recovery::lost_payments::TaskHistories;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

@@ -4,7 +4,6 @@ use redb::ReadableTable;
 
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::ids::GROUP_PARTITION_FLAG;
 use crate::levels;
 use crate::operations::migration::venue_from_key;
@@ -12,6 +11,7 @@ use crate::orders::order::Order;
 use crate::recovery::rollback;
 use crate::recovery::rollback::{Rollback, RollbackCause};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{AllottedSeatList, HostedBranch, OfficeRows, OpenAllotment, group_scope};
 use crate::store::tables::SeatsKey;
 

@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::SeatStatus;
 use crate::command::{PricedSeat, SeatOrArea};
-use crate::error::FatalError;
 use crate::holds::inventory::Inventory;
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
@@ -16,6 +15,7 @@ use crate::orders::order::Order;
 use crate::orders::rows::OrderRows;
 use crate::packages::PackageSale;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::tables;
 
 /// The seats of the orders that one command adopts together.

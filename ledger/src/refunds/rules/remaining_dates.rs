@@ -3,7 +3,6 @@
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{CancellingParty, Outcome};
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::PurchaseChange;
 use crate::money::commit::SeatRelease;
@@ -13,6 +12,7 @@ use crate::orders::order::{Order, RefundId};
 use crate::orders::rules::history::Cause;
 use crate::refunds::remaining_dates::PurchaseCancellation;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 
 /// The result of canceling one order's tickets.
 struct CanceledDate {

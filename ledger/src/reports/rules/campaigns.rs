@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use crate::apply::LedgerEntry;
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::levels;
 use crate::operations::migration::TrackedTable;
 use crate::orders::order::{Order, OrderStatus};
 use crate::reports::campaigns::{Campaign, CampaignOrder};
 use crate::reports::sales_totals::{OrderSales, UtcOffsets};
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 impl LedgerEntry<'_> {

@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 
 use super::{CurrencySales, Day, DaySales, MoneyTotals, SalesTotals, TicketTypeSales, UtcOffsets};
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::currency::Currency;
+use crate::store::error::FatalError;
 use crate::store::record;
 
 /// Maximum number of days to preallocate, so that a corrupt length cannot cause a large allocation.

@@ -10,13 +10,13 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::{Day, DaySales, MoneyTotals, SalesTotals, UtcOffsets, update_map_entry};
-use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::legacy::quotes::full_refund_quote;
 use crate::money::currency::PostingAccount;
 use crate::money::{Item, Line, OrderAccount, Purchase};
 use crate::orders::order::{Order, OrderStatus, PaymentStatus, TicketStatus};
 use crate::reports::campaigns::CampaignSales;
+use crate::store::error::FatalError;
 use crate::store::read::Reader;
 use crate::store::rows::OfficeRows;
 

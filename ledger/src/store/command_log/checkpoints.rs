@@ -13,7 +13,7 @@ use redb::{ReadableTable, TableDefinition, TableHandle, WriteTransaction};
 
 use super::key_index::{KeyIndex, RowLocation, take_array};
 use super::{ChainLink, ChunkKey, chunk, chunk_key, keyed_rows, last_seal, split_key};
-use crate::error::FatalError;
+use crate::store::error::FatalError;
 use crate::store::record;
 
 /// Size of the encoded keys at which a checkpoint is written. It holds about 4,000 keys and fits a 32 KiB page.

@@ -8,7 +8,7 @@
 //! seal: memo | memo length u16 | now_ms u64 | keyed rows so far u64 | hash [u8; 32]
 //! ```
 
-use crate::error::FatalError;
+use crate::store::error::FatalError;
 use crate::store::record;
 
 /// Maximum size of a chunk's rows in bytes, chosen so that a chunk and its key fit in a 16 KiB page. A larger

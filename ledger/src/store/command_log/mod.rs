@@ -33,9 +33,9 @@ use redb::{ReadTransaction, ReadableTable, TableDefinition, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
 use crate::command::RequestKey;
-use crate::error::FatalError;
-use crate::log_position::LogPosition;
 use crate::operations::migration::{Blob, StoredAnswer};
+use crate::store::error::FatalError;
+use crate::store::log_position::LogPosition;
 use crate::store::record::encode_without_checksum;
 use crate::store::visitor::TableVisitor;
 

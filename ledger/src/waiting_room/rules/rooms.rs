@@ -7,13 +7,13 @@ use redb::ReadableTable;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::catalog::terms::PerformanceStatus;
 use crate::command::{Outcome, Secret};
-use crate::error::FatalError;
 use crate::holds::hold::CustomerKey;
 use crate::holds::rules::lifecycle::ValidatedHold;
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
 use crate::orders::order::Order;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables::id_key;
 use crate::waiting_room::{

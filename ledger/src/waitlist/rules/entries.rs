@@ -6,7 +6,6 @@ use super::party_seating::{acceptable_categories, seat_party};
 use crate::apply::{ApplyError, CommandResult, Ledger, LedgerEntry};
 use crate::catalog::terms::PerformanceStatus;
 use crate::command::{HoldRequest, Holder, Outcome, PricedSeat, Secret, Selection};
-use crate::error::FatalError;
 use crate::holds::hold::{CustomerKey, Hold};
 use crate::holds::inventory::Inventory;
 use crate::holds::rules::lifecycle::ValidatedHold;
@@ -18,6 +17,7 @@ use crate::pricing::SaleKind;
 use crate::pricing::rules::hold_prices::PriceRequest;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, group_scope};
 use crate::store::tables;
 use crate::waitlist::{

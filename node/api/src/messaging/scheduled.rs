@@ -125,13 +125,3 @@ async fn delete_scheduled_message(
     organizer_messages::delete_message(&context, event, &id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_time_of_day_has_two_digits_in_each_part() {
-        assert_eq!([0, 605, 1_439].map(format_time_of_day), ["00:00", "10:05", "23:59"]);
-    }
-}

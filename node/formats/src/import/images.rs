@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-
 use crate::json_document::JsonValue;
 
 /// The first image URL found for each event or venue.

@@ -107,7 +107,11 @@ fn find_header_row(text: &str, rule: HeaderRule) -> Option<(usize, u8)> {
     let lines: Vec<ParsedLine> = lines.filter_map(|(index, line)| parse_line(index, line, rule)).collect();
     let values_max = lines.iter().map(|line| line.values).max()?;
     let mut candidates = lines.iter().filter(|line| line.known_columns > 0);
-    let known = if rule.takes_first { candidates.next() } else { candidates.min_by_key(|line| Reverse(line.known_columns)) };
+    let known = if rule.takes_first {
+        candidates.next()
+    } else {
+        candidates.min_by_key(|line| Reverse(line.known_columns))
+    };
     let header = known.or_else(|| lines.iter().find(|line| 2 * line.values > values_max))?;
     Some((header.index, header.delimiter))
 }

@@ -24,6 +24,7 @@ pub struct DeviceMonitor {
 #[derive(Debug, Clone, Copy, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = TillTrouble)]
+#[allow(missing_docs, reason = "a doc comment would become part of the OpenAPI document")]
 pub enum DeviceFault {
     PrinterOffline,
     CoverOpen,

@@ -164,3 +164,38 @@ pub fn encode_runs(statuses: &[SeatStatus]) -> String {
     }
     data_encoding::BASE64.encode(&bytes)
 }
+
+#[cfg(test)]
+mod tests {
+    use marquee_http::holds::status_cache::{EncodedStatus, encode_runs};
+    use marquee_ledger::change::SeatStatus;
+    use super::*;
+
+    #[test]
+    fn runs_are_leb128_numbers() {
+        let statuses: Vec<_> = [vec![0; 40], vec![2; 3]].concat();
+        let statuses: Vec<_> =
+            statuses.into_iter().map(|byte| SeatStatus::from_byte(byte).unwrap()).collect();
+        assert_eq!(encode_runs(&statuses), data_encoding::BASE64.encode(&[0xa0, 0x01, 0x0e]));
+    }
+
+    #[test]
+    fn stadium_sold_in_blocks_is_under_15_kb_without_compression() {
+        let statuses = (0..50_000).map(|seat| SeatStatus::from_byte([0, 2, 1, 2][seat / 5 % 4]).unwrap());
+        let now = Availability { seq: u64::MAX, statuses: statuses.collect(), areas: vec![10_000; 50] };
+        let status = EncodedStatus::new(now, "0123456789abcdef".to_owned()).unwrap();
+        // The cache weight is a quarter more than the length.
+        assert!(status.json.cache_weight() < 15_000 * 5 / 4);
+    }
+
+    #[tokio::test]
+    async fn stadium_with_random_statuses_compresses_to_under_15_kb() {
+        let mut random = vec![0; 50_000];
+        blake3::Hasher::new().finalize_xof().fill(&mut random);
+        let statuses = random.iter().map(|byte| SeatStatus::from_byte(byte & 3).unwrap()).collect();
+        let now = Availability { seq: u64::MAX, statuses, areas: vec![10_000; 50] };
+        let status = EncodedStatus::new(now, "0123456789abcdef".to_owned()).unwrap();
+        let bytes = status.json.gzipped().await.unwrap().len();
+        assert!((12_500..15_000).contains(&bytes), "{bytes} bytes");
+    }
+}

@@ -360,9 +360,7 @@ async fn release(
 ) -> Result<Response, Problem> {
     for BasketItem { hold, token, .. } in basket.items() {
         if holds.contains(&hold)
-            && let Err(problem) =
-                use_cases::release_hold(&page_context.context(), None, hold, token)
-                    .await
+            && let Err(problem) = use_cases::release_hold(&page_context.context(), None, hold, token).await
             && problem.code() != "hold-lapsed"
         {
             return Err(problem);

@@ -19,16 +19,20 @@ const TRANSLATION_CALLS: [&str; 8] =
     [".t(", ".count(", ".count_with(", ".with(", ".with2(", ".with3(", ".cut(", ".cut_with("];
 
 /// Source folders that use messages.
-const SOURCE_DIRS: [&str; 9] = [
+const SOURCE_DIRS: [&str; 13] = [
     "src",
-    "../cluster/src/self_repair",
+    "../api/src",
+    "../cluster/src/placement/self_repair",
+    "../formats/src/forms",
     "../http/src",
     "../payments/src",
     "../services/src/catalog",
-    "../services/src/cluster",
+    "../services/src/operations",
     "../services/src/organizations",
+    "../services/src/pricing/terms",
     "../services/src/search/help",
     "../texts/src",
+    "../views/src",
 ];
 
 /// Words allowed in templates without translation.
@@ -97,7 +101,9 @@ fn read_source_files(folder: &str, extension: &str) -> Vec<(PathBuf, String)> {
 }
 
 fn read_templates() -> impl Iterator<Item = (PathBuf, String)> {
-    ["templates", "../payments/templates"].into_iter().flat_map(|folder| read_source_files(folder, "html"))
+    ["templates", "../payments/templates", "../views/templates"]
+        .into_iter()
+        .flat_map(|folder| read_source_files(folder, "html"))
 }
 
 /// Returns all templates and scripts, and the Rust code without tests and comments.
@@ -197,7 +203,17 @@ fn every_count_in_a_message_has_a_singular() {
 
 #[test]
 fn every_count_in_an_english_string_has_a_singular() {
-    let folders = ["src", "../src", "../cluster/src", "../formats/src", "../http/src", "../services/src"];
+    let folders = [
+        "src",
+        "../src",
+        "../api/src",
+        "../cluster/src",
+        "../formats/src",
+        "../http/src",
+        "../server/src",
+        "../services/src",
+        "../views/src",
+    ];
     let mut found = Vec::new();
     for (path, text) in folders.into_iter().flat_map(|folder| read_source_files(folder, "rs")) {
         let file = path.strip_prefix(env!("CARGO_MANIFEST_DIR")).unwrap().to_string_lossy();
@@ -233,18 +249,27 @@ const LOCALE_LOSSES: [&str; 6] = [
 
 /// The files that use them on purpose: for staff, or for invoices.
 const COMPLETE_LANGUAGE_FILES: [&str; 7] = [
-    "http/src/office/fields.rs",
-    "http/src/selling/document_pdf.rs",
-    "http/src/web/page_locale.rs",
-    "services/src/selling/documents.rs",
-    "src/office/till.rs",
-    "src/web/assets.rs",
+    "api/src/box_office/fields.rs",
+    "views/src/accounting/document_pdf.rs",
+    "http/src/caches/page_locale.rs",
+    "services/src/accounting/documents.rs",
+    "src/box_office/till.rs",
+    "src/site/assets.rs",
     "tests.rs",
 ];
 
 #[test]
 fn no_code_loses_a_buyers_locale() {
-    let folders = ["src", "../src", "../http/src", "../payments/src", "../services/src"];
+    let folders = [
+        "src",
+        "../src",
+        "../api/src",
+        "../http/src",
+        "../payments/src",
+        "../server/src",
+        "../services/src",
+        "../views/src",
+    ];
     let code = folders.into_iter().flat_map(|folder| read_source_files(folder, "rs"));
     let mut found = Vec::new();
     for (path, text) in code.chain(read_templates()) {
@@ -268,9 +293,8 @@ fn every_key_that_is_used_exists() {
             "/sandbox/",
             "/texts/",
             "/assets/",
-            "/ticket_pdf.rs",
-            "/http/src/selling/wallets/",
-            "/display_text.rs",
+            "/api/src/tickets/wallets/",
+            "/views/src/",
         ]
         .iter()
         .any(|part| path.contains(part))

@@ -403,12 +403,7 @@ pub(crate) async fn cancel_transfer(
     Id(id): Id<TicketId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let canceled = use_cases::cancel_transfer(
-        &page_context.context(),
-        posted.idempotency_key(),
-        id,
-    )
-    .await;
+    let canceled = use_cases::cancel_transfer(&page_context.context(), posted.idempotency_key(), id).await;
     redirect_or_show_error(&page_context, id, canceled)
 }
 

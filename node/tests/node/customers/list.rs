@@ -224,7 +224,7 @@ async fn customers_of_several_groups_are_listed_once_with_all_their_orders() {
     let mut after = None;
     for expected in [3_usize, 2, 0] {
         let query = CustomerOrdersQuery::purchases("Ada@example.com", after, 1);
-        let (page, _gaps) = customer_orders(replica, &all, query).await;
+        let (page, _gaps) = customer_orders(&replica, &all, query).await;
         assert_eq!((page.orders.len(), &json!(page.orders[0].id)), (1, &orders[expected]["id"]));
         after = page.next;
     }

@@ -1,6 +1,7 @@
 //! Tests of clusters: membership, settings, moves, repair and status.
 
 pub(crate) mod administration;
+mod backward_compatibility;
 mod box_office_moves;
 mod clocks;
 mod cluster_settings;
@@ -16,6 +17,7 @@ mod multi_node;
 mod operator_alerts;
 mod operator_setup;
 mod peer_names;
+mod queries;
 mod rebalance;
 mod release_assets;
 mod self_repair;

@@ -5,5 +5,6 @@ mod bookings;
 mod confirmation;
 mod follow_up;
 mod orders_tab;
+mod purchase_actions;
 pub(crate) mod purchase_page;
 mod staff_pages;

@@ -8,6 +8,7 @@ mod host_names;
 mod http_server;
 mod languages;
 mod nearest_node;
+mod openapi_conformance;
 mod page_cache;
 mod page_session;
 pub(crate) mod pages;

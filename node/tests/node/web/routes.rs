@@ -286,8 +286,9 @@ async fn every_route_enforces_its_declared_access() {
 #[test]
 fn owners_are_not_compared_with_callers() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut paths =
-        ["http/src", "pages/src", "services/src", "cluster/src"].map(|path| root.join(path)).to_vec();
+    let mut paths = ["api/src", "cluster/src", "http/src", "pages/src", "services/src", "views/src"]
+        .map(|path| root.join(path))
+        .to_vec();
     let mut found = Vec::new();
     while let Some(path) = paths.pop() {
         if path.is_dir() {

@@ -67,6 +67,7 @@ impl EventListBody {
 /// An account.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Account)]
+#[allow(missing_docs, reason = "a doc comment would become part of the OpenAPI document")]
 pub struct AccountBody {
     #[schema(example = "acc_01hqj8p6q80000040000000080")]
     pub id: String,

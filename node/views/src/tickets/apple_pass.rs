@@ -4,7 +4,6 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use marquee_http::App;
 use marquee_ledger::PerformanceId;
-use marquee_services::NodeServices as _;
 use marquee_services::organizations::branding::Branding;
 use marquee_services::problem::{Problem, kinds};
 use marquee_services::tickets::wallets::use_cases::{PassRequest, build_wallet_pass};

@@ -15,7 +15,6 @@ use crate::command::Outcome;
 use crate::customers::contact::InvalidContact;
 use crate::customers::contact_records::CustomerRecord;
 use crate::customers::rules::CustomerEntry;
-use crate::error::FatalError;
 use crate::gift_cards::{CardRefusal, CardSplit, SaleItem, SplitRules};
 use crate::ids::{CardId, OrderId};
 use crate::levels;
@@ -24,6 +23,7 @@ use crate::orders::purchase::TillPayment;
 use crate::packages::rules::CheckedPackage;
 use crate::pricing::{FeePart, SaleKind, share_order_fee};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(super) fn sell_till_basket(&mut self, mut at: OpenTill<'_>, sale: &BasketSale) -> CommandResult {

@@ -8,12 +8,12 @@ use crate::box_office::pending_exchange::PendingExchange;
 use crate::box_office::till::{PendingCardPayment, Receipt, ReceiptEvent, ReceiptLines, Tender, Till};
 use crate::box_office::till_exchange::PricedReturn;
 use crate::box_office::till_tax::TaxShares;
-use crate::error::FatalError;
 use crate::exchanges::{ReplacedTicket, Replacement};
 use crate::ids::{OrderId, TillId};
 use crate::orders::history::Actor;
 use crate::orders::order::Order;
 use crate::orders::rules::history::Cause;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 
 /// A trade by card pays out no cash, so nothing is rounded.

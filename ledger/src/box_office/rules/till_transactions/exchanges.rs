@@ -18,7 +18,6 @@ use crate::box_office::till_tax::TaxShares;
 use crate::catalog::terms::PerformanceStatus;
 use crate::change::SeatStatus;
 use crate::command::{HoldRequest, Selection};
-use crate::error::FatalError;
 use crate::exchanges::{ExchangeRefusal, Replacement};
 use crate::gift_cards::{CardPayment, CardSplit, ReservedCards};
 use crate::holds::hold::Hold;
@@ -30,6 +29,7 @@ use crate::money::currency::PostingAccount::{Exchange, Gateway, Sales};
 use crate::orders::eligibility::Party;
 use crate::orders::order::{Buyer, Order, PaymentStatus};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::OfficeRows;
 use crate::store::tables;
 

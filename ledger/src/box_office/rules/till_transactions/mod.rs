@@ -29,7 +29,6 @@ use crate::box_office::till::{
 use crate::box_office::till_exchange::PricedReturn;
 use crate::catalog::terms::{PRICE_MAX, Terms};
 use crate::change::OrderNotice;
-use crate::error::FatalError;
 use crate::gift_cards::CardSplit;
 use crate::holds::hold::Hold;
 use crate::holds::rules::seat_selection;
@@ -42,6 +41,7 @@ use crate::orders::purchase::TillPayment;
 use crate::orders::rules::history::Cause;
 use crate::refunds::rules::cancellations::resolve_ticket_indices;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{BranchOrder, OfficeRows, ReturnedUnpaidSale, UnconfirmedSale};
 use crate::store::tables::order_key;
 

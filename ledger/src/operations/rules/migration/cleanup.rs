@@ -5,7 +5,6 @@ use redb::ReadableTable;
 use crate::apply::LedgerEntry;
 use crate::change::OutboxTask;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::holds::hold::CustomerKey;
 use crate::ids::{OrderId, PerformanceId};
 use crate::levels;
@@ -13,6 +12,7 @@ use crate::operations::migration::{
     CleanupCursors, MigrationPhase, MigrationState, TrackedTable, venue_from_key,
 };
 use crate::privacy::rules::erased_tables::Erased;
+use crate::store::error::FatalError;
 use crate::store::tables::{PairKey, SeatsKey, block_key, customer_key, id_key, order_key, split_pair};
 use crate::store::{record, rows_read};
 

@@ -4,9 +4,9 @@ use redb::ReadableTable;
 
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::operations::migration::{Cutover, MigrationPhase, MigrationState, MoveDecision};
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 
 impl LedgerEntry<'_> {
     pub(crate) fn decide_move(&mut self, venue: u32, epoch: u64, proposed: MoveDecision) -> CommandResult {

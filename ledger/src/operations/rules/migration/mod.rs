@@ -14,7 +14,6 @@ use redb::ReadableTable;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::Change;
 use crate::command::Outcome;
-use crate::error::FatalError;
 use crate::holds::hold::Hold;
 use crate::ids::HoldId;
 use crate::operations::migration::{
@@ -22,6 +21,7 @@ use crate::operations::migration::{
     MoveDecision, RowBatch, SourceProgress, venue_from_key,
 };
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::tables::SeatsKey;
 use crate::store::{record, tables};
 

@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 use super::order_adoption::valid_seats;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{Outcome, SeatOrArea};
-use crate::error::FatalError;
 use crate::exchanges::ExchangeRefusal;
 use crate::ids::OrderId;
 use crate::money::Purchase;
@@ -20,6 +19,7 @@ use crate::orders::rows::OrderRows;
 use crate::recovery::rules::purchase_import::check_imported_record;
 use crate::recovery::rules::seat_check::SeatCheck;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, ReportedOrder};
 use crate::store::tables;
 

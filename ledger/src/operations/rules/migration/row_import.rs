@@ -6,7 +6,6 @@ use redb::ReadableTable;
 
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::OutboxTask;
-use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::levels;
 use crate::operations::migration::{
@@ -17,6 +16,7 @@ use crate::orders::order::Order;
 use crate::privacy::rules::erased_tables::Erased;
 use crate::refusal::Refusal;
 use crate::store::command_log::KeyLookup;
+use crate::store::error::FatalError;
 use crate::store::tables::{PerformanceRecord, id_key, order_key};
 use crate::store::{record, tables};
 

@@ -5,7 +5,6 @@ use redb::ReadableTable;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::door::TicketAttendance;
-use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, TicketId};
 use crate::levels;
 use crate::operations::migration::{
@@ -18,6 +17,7 @@ use crate::orders::supplement::OrderSupplement;
 use crate::payments::debts::{Debt, DebtKind};
 use crate::payments::rules::gateway_updates::GatewayUpdate;
 use crate::refusal::Refusal;
+use crate::store::error::FatalError;
 use crate::store::rows::{OfficeRows, ReportedOrder};
 use crate::store::tables::{PairKey, order_key, split_pair};
 use crate::store::{record, tables};

@@ -4,6 +4,7 @@ use marquee_ledger::payments::connected_charge::ConnectedCharge;
 use marquee_payments::EventKind;
 
 use super::*;
+use crate::recovery::lost_payments::RecoveryOutcome;
 
 type Fixture = OutboxFixture<NonIdempotentGateway>;
 

@@ -11,8 +11,9 @@ use marquee_payments::{Dispute, DisputeId, DisputeStatus, EventKind, RelayedCall
 
 use super::legacy::LocalLeader;
 use super::*;
-use crate::payments::reconciliation::{Discrepancy, ReconciliationPage};
+use crate::payments::reconciliation::{Discrepancy, DiscrepancyKind, ReconciliationPage};
 use crate::payments::{charges, gateway_metadata, missed_events};
+use crate::recovery::lost_payments::{LostPayment, RecoveryOutcome};
 
 type Stage = OutboxFixture<NonIdempotentGateway>;
 

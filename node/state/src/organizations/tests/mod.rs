@@ -4,7 +4,7 @@ mod model;
 
 use std::sync::Arc;
 
-use marquee_ledger::{AccountId, LogPosition, VenueId};
+use marquee_ledger::{AccountId, LogPosition, OrganizationId, VenueId};
 use redb::Database;
 
 use super::command::{INVITATION_LIFETIME_MS, ORGANIZATIONS_PER_ACCOUNT_MAX};

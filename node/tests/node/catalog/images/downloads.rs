@@ -67,7 +67,7 @@ async fn import_with_images(house: &TestNode, name: &str, text: &str, update: bo
     let writer = CatalogWriter::new(replica.clone(), owner, false);
     let plan = Plan::new(&checked, replica, owner, now_ms, selling, update).unwrap();
     plan.execute(&writer, &|_progress| ()).await.unwrap();
-    import_images(checked, &writer, &house.app.images, update).await
+    import_images(&checked, &writer, &house.app.images, update).await
 }
 
 #[tokio::test]

@@ -9,8 +9,8 @@ use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, TableHan
 use serde::Deserialize;
 
 use crate::apply::Options;
-use crate::error::FatalError;
 use crate::ids::TICKETS_PER_ORDER_MAX;
+use crate::store::error::FatalError;
 use crate::store::record;
 
 /// Replicated limits of a group.
