@@ -756,17 +756,8 @@ impl NodeContext {
     ) -> Vec<Option<Vec<(EventId, PerformanceId)>>> {
         let asked = self.split_by_group(here, ids).into_values().map(|ids| async move {
             let venue = Partition::Venue(ids.first()?.partition());
-            let read = async {
-                let query = OrderedPerformancesQuery(ids.clone());
-                if let Ok(found) = self.query_owner(here, venue, query).await {
-                    return Some(found);
-                }
-                // The query failed, so derive its result from the whole orders.
-                let mut orders = self.orders(here, &ids).await.ok()?;
-                orders.retain(|(order, _link)| order.status.has_seats());
-                Some(orders.iter().map(|(order, _link)| (order.event, order.performance)).collect::<Vec<_>>())
-            };
-            tokio::time::timeout(wait, read).await.ok()?
+            let read = self.query_owner(here, venue, OrderedPerformancesQuery(ids));
+            tokio::time::timeout(wait, read).await.ok()?.ok()
         });
         join_all(asked).await
     }

@@ -8,13 +8,13 @@ mod drawers;
 mod members;
 mod payouts;
 mod phone_orders;
+mod reservations;
 mod sale_pricing;
-mod service_desk;
 mod settlements;
 mod till_transactions;
 mod tills;
 
-pub(crate) use service_desk::RESERVATION_HOLDER;
+pub(crate) use reservations::RESERVATION_HOLDER;
 
 pub(crate) use self::till_transactions::CheckedReturn;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};

@@ -2,17 +2,17 @@
 //!
 //! A code is hashed as soon as it is parsed, and no problem repeats it, so it reaches no command or log.
 
+mod buyer_guesses;
 mod changes;
-mod clerks;
-mod entry;
 mod import;
-mod lookup;
 mod management;
 pub mod own_cards;
 pub mod products;
+mod purchase_cards;
 pub mod queries;
 mod refunds;
 pub mod sales;
+mod staff_guesses;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
@@ -20,15 +20,15 @@ use marquee_ledger::gift_cards::{CardCode, CardRefusal, CardStatus};
 use marquee_state::partition::Partition;
 use queries::cards::{CardSelection, CardsPage, CardsQuery};
 
+pub(crate) use self::buyer_guesses::enter_cards;
+pub use self::buyer_guesses::{card_balance, quote_cards};
 pub use self::changes::{CardChange, CardChangeValues, change_card, change_card_with};
-pub use self::clerks::count_searched_code;
-pub(crate) use self::clerks::{count_preprinted_code, find_card_for_clerk};
-pub(crate) use self::entry::enter_cards;
-pub use self::entry::{card_balance, quote_cards};
 pub use self::management::{VenueCards, format_sums, load_card, with_visits};
 pub use self::own_cards::own_cards;
 pub use self::refunds::credit_restriction;
 pub(crate) use self::refunds::{explain_used_card, refund_to_credit};
+pub use self::staff_guesses::count_searched_code;
+pub(crate) use self::staff_guesses::{count_preprinted_code, find_card_for_clerk};
 use crate::{Problem, kinds};
 
 /// Parses a typed or scanned code.

@@ -5,7 +5,7 @@ use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::box_office::OfficeOutcome;
 use crate::box_office::payments::PaymentTotals;
 use crate::box_office::phone_orders::{PaymentLink, link_deadline};
-use crate::box_office::rules::service_desk::pickup_deadline;
+use crate::box_office::rules::reservations::pickup_deadline;
 use crate::box_office::rules::{RESERVATION_HOLDER, invalid_refusal};
 use crate::box_office::till::{RequestedSeats, Reservation};
 use crate::box_office::till_basket::{BasketItem, BasketSale};

@@ -1,4 +1,5 @@
-//! Limits the codes that a clerk can try. A till needs no PIN, so imported and preprinted codes could be guessed there.
+//! Limits the wrong codes that staff can try, at a till and in the back office's search. Neither needs a PIN, so imported
+//! and preprinted codes could be guessed there.
 
 use std::time::Duration;
 
