@@ -17,7 +17,8 @@ pub(crate) fn expand_derive(parsed: &ParsedType) -> TokenStream {
         quote!(match self { #(#patterns => { #arms })* })
     };
     let variants: Vec<&Ident> = parsed.records.iter().filter_map(|record| record.variant.as_ref()).collect();
-    let names: Vec<String> = variants.iter().map(ToString::to_string).collect();
+    let named = parsed.records.iter().filter(|record| record.variant.is_some());
+    let names: Vec<&str> = named.map(|record| record.name.as_str()).collect();
     // An inline function is compiled only where it is called.
     let variant_name = (!names.is_empty()).then(|| {
         quote! {

@@ -65,7 +65,9 @@ pub fn read_rust_sources(folder: &Path) -> Vec<(PathBuf, String)> {
         let path = entry.expect("the folder is readable").path();
         if path.is_dir() {
             found.extend(read_rust_sources(&path));
-        } else if path.extension().is_some_and(|supplement| supplement == "rs") && !path.ends_with("tests.rs")
+        } else if path.extension().is_some_and(|extension| extension == "rs")
+            && !path.ends_with("tests.rs")
+            && !path.ends_with("tests/mod.rs")
         {
             let mut source = fs::read_to_string(&path).expect("the file is readable");
             source.truncate(source.find("#[cfg(test)]\nmod tests {").unwrap_or(source.len()));

@@ -73,7 +73,7 @@ pub trait Stored {
     /// The highest feature level among the variants and fields that this value uses, including nested values.
     fn required_level(&self) -> Level;
 
-    /// The name of this variant in the source code, for metrics. It is empty for other types than derived enums.
+    /// The stored name of this variant, for metrics. It is empty for other types than derived enums.
     fn variant_name(&self) -> &'static str {
         ""
     }

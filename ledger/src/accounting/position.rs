@@ -225,8 +225,8 @@ fn divide(mut amount: i64, totals: &[TaxTotal]) -> Vec<TaxTotal> {
         let part = share(amount, weight, whole);
         let tax = share(part, total.tax, weight);
         parts.push(TaxTotal { rate: total.rate, net: part - tax, tax });
-        amount = amount - part;
-        whole = whole - weight;
+        amount -= part;
+        whole -= weight;
     }
     parts
 }

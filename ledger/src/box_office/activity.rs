@@ -52,7 +52,7 @@ impl Reader<'_> {
             };
             if at_ms > after_ms {
                 let (count, last_ms) = all.entry(activity).or_insert((0, 0));
-                *count = *count + 1;
+                *count += 1;
                 *last_ms = at_ms.max(*last_ms);
             }
         }

@@ -181,8 +181,8 @@ impl Terms {
     /// Returns the time until which the performance occupies its hall.
     #[must_use]
     pub fn occupancy_end_ms(&self) -> u64 {
-        let typical_ms = self.starts_at_ms.saturating_add(DEFAULT_DURATION_MS);
-        self.occupancy.map_or(typical_ms, |occupancy| occupancy.until_ms)
+        let default_end_ms = self.starts_at_ms.saturating_add(DEFAULT_DURATION_MS);
+        self.occupancy.map_or(default_end_ms, |occupancy| occupancy.until_ms)
     }
 
     /// Validates the terms against a layout with `categories` price categories.

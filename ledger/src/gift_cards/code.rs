@@ -121,7 +121,7 @@ mod tests {
     use super::CardCode;
 
     #[test]
-    fn only_letters_and_digits_tell_codes_apart() {
+    fn only_letters_and_digits_distinguish_codes() {
         let read = |text: &str| CardCode::parse(text).map(|code| code.reveal());
         for text in [
             "XMAS-2026-0017",

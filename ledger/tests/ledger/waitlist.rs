@@ -320,7 +320,7 @@ pub(crate) fn fits(layout: &Layout, free: &[bool], party: &Party) -> bool {
         run = if nth == 0 || seat.apart { 0 } else { run };
         run = if is_usable { run + 1 } else { 0 };
         longest = longest.max(run);
-        total = total + u8::from(is_usable);
+        total += u8::from(is_usable);
     }
     party.size <= if party.may_sit_apart { total } else { longest }
 }

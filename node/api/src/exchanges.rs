@@ -78,10 +78,11 @@ async fn start_exchange(
     idempotency: IdempotencyKey,
     Json(body): Json<ExchangeForm>,
 ) -> Result<Response, Problem> {
-    let mut input = ExchangeInput::default();
-    input.tickets = body.tickets.clone();
-    input.performance = body.performance_id;
-    input.waives_difference = body.waive_difference;
+    let input = ExchangeInput {
+        tickets: body.tickets.clone(),
+        performance: body.performance_id,
+        waives_difference: body.waive_difference,
+    };
     let select = |performance| {
         let resolver = SeatResolver::for_published(&app, performance)?;
         let replaced = replaced_seats(&app, id, body.tickets.as_deref(), &resolver.performance)?;

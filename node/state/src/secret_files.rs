@@ -300,29 +300,29 @@ fn overwrite(path: &Path, content: &[u8]) -> io::Result<()> {
 }
 
 fn is_draft(path: &Path) -> bool {
-    path.extension().is_some_and(|supplement| supplement == DRAFT_EXTENSION)
+    path.extension().is_some_and(|extension| extension == DRAFT_EXTENSION)
 }
 
 /// Lists the secret files of a data directory, and the temporary files of interrupted writes.
 fn list_secret_files(data_dir: &Path) -> Result<Vec<PathBuf>, KeyError> {
     let mut files = Vec::new();
-    for (name, supplements) in SECRET_DIRECTORIES {
+    for (name, extensions) in SECRET_DIRECTORIES {
         let path = data_dir.join(name);
         if path.is_dir() {
-            collect_files(&path, supplements, &mut files).map_err(|source| KeyError::Io { path, source })?;
+            collect_files(&path, extensions, &mut files).map_err(|source| KeyError::Io { path, source })?;
         }
     }
     Ok(files)
 }
 
-fn collect_files(directory: &Path, supplements: &[&str], files: &mut Vec<PathBuf>) -> io::Result<()> {
+fn collect_files(directory: &Path, extensions: &[&str], files: &mut Vec<PathBuf>) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
         let path = entry.path();
-        let supplement = path.extension().and_then(|supplement| supplement.to_str()).unwrap_or_default();
+        let extension = path.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
         if entry.file_type()?.is_dir() {
-            collect_files(&path, supplements, files)?;
-        } else if is_draft(&path) || supplements.contains(&supplement) {
+            collect_files(&path, extensions, files)?;
+        } else if is_draft(&path) || extensions.contains(&extension) {
             files.push(path);
         }
     }

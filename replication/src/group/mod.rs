@@ -258,8 +258,8 @@ impl<M: Machine> Group<M> {
     /// Waits until this node's clock has been verified.
     async fn wait_for_clock_check(&self) -> Result<(), ProposeError> {
         let mut timing = self.inner.engine.load().options.timing.clone();
-        let reported = timing.wait_for(|timing| *timing != ClockStatus::Comparing);
-        match tokio::time::timeout(CLOCK_CHECK_TIMEOUT, reported).await {
+        let clock_checked = timing.wait_for(|timing| *timing != ClockStatus::Comparing);
+        match tokio::time::timeout(CLOCK_CHECK_TIMEOUT, clock_checked).await {
             Ok(Ok(timing)) if *timing == ClockStatus::Sure => Ok(()),
             Ok(_) | Err(_) => Err(ProposeError::Untimed),
         }

@@ -46,7 +46,7 @@ async fn booking_at_a_non_leader_is_traced_through_both_nodes_and_its_background
             "node.name = 'node-{nth}'\nhttp.listen = '{address}'\nnetwork.listen = '{address}'\n\
              storage.data_dir = {data:?}\nlimits.loopback_exempt = true\n\
              [logging]\nformat = 'json'\n\
-             filter = 'info,marquee_booking=debug,marquee_http::web::request_pipeline=debug'\n\
+             filter = 'info,marquee_booking=debug,marquee_http::pipeline::request_pipeline=debug'\n\
              [cluster.replication]\nelection_timeout = '2s'\n\
              [cluster.payments]\ngateway = 'sandbox'\nurl = '{gateway}'\n\
              [cluster.webhooks]\nreceivers = 'any'\n\

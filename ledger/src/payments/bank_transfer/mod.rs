@@ -134,8 +134,8 @@ impl PayLater {
     /// From feature level 15 on, [`TransferDeadlines`] moves it to the end of a day.
     #[must_use]
     pub fn due_at_ms(&self, now_ms: u64, starts_at_ms: u64) -> Option<u64> {
-        let typical_ms = now_ms.saturating_add(u64::from(self.days) * DAY_MS);
-        let due_at_ms = typical_ms.min(starts_at_ms.saturating_sub(DUE_BEFORE_START_MS));
+        let default_due_ms = now_ms.saturating_add(u64::from(self.days) * DAY_MS);
+        let due_at_ms = default_due_ms.min(starts_at_ms.saturating_sub(DUE_BEFORE_START_MS));
         (due_at_ms >= now_ms.saturating_add(MIN_PAYMENT_PERIOD_MS)).then_some(due_at_ms)
     }
 }

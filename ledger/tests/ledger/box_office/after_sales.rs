@@ -40,7 +40,7 @@ fn a_reversed_chargeback_reissues_tickets_only_if_their_seats_are_free() {
         buy 1
         dispute 0 won 1000
         dispute 1 won 1000
-        enter 0                      => GivenAway
+        enter 0                      => Transferred
         enter 0 serial 1
         refunds 1                    => DisputeWon 1000, Requested 1000",
     );

@@ -37,8 +37,8 @@ fn denied_scans_report_the_reason() {
         cancel 0
         enter 0          => Cancelled
         give 1
-        enter 1          => GivenAway
-        enter 1 serial 1 => GivenAway
+        enter 1          => Transferred
+        enter 1 serial 1 => Transferred
         call-back 1
         enter 1 serial 2
         block 2

@@ -231,8 +231,8 @@ fn divide_by_rate(mut amount: i64, weights: &ByRate) -> ByRate {
     let mut whole: i64 = weights.values().map(|weight| weight.gross()).sum();
     by_rate(weights.iter().map(|(rate, weight)| {
         let part = divide(amount * weight.gross(), whole, 1);
-        amount = amount - part;
-        whole = whole - weight.gross();
+        amount -= part;
+        whole -= weight.gross();
         (*rate, with_tax_of(part, *weight))
     }))
 }

@@ -96,7 +96,7 @@ fn a_reservation_does_not_outlast_its_subscribers_name() {
 }
 
 #[test]
-fn going_live_frees_the_kept_seats() {
+fn going_live_frees_the_reserved_seats() {
     let (mut shop, _first) = with_subscriber();
     shop.set_added_date(true).unwrap();
     go_live(&mut shop.0);

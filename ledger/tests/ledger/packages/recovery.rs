@@ -30,7 +30,7 @@ fn correct_phone(shop: &mut Shop, record: CustomerRecord, name: &str) {
 }
 
 #[test]
-fn a_renewal_takes_its_own_kept_seats_unless_it_is_being_paid_again() {
+fn a_renewal_takes_its_own_reserved_seats_unless_it_is_being_paid_again() {
     for path in PATHS {
         // How far the subscriber has got with a second renewal in the surviving history.
         for (attempt, letters) in [("none", ".b..."), ("held", ".b..."), ("ordered", "hh...")] {
@@ -56,7 +56,7 @@ fn a_renewal_takes_its_own_kept_seats_unless_it_is_being_paid_again() {
 }
 
 #[test]
-fn kept_seats_clash_with_another_buyer_and_at_the_earlier_feature_level() {
+fn reserved_seats_clash_with_another_buyer_and_at_the_earlier_feature_level() {
     for path in PATHS {
         for (level, is_renewal) in [(levels::SHARED_RECOVERY, false), (levels::PACKAGES, true)] {
             let mut lost = Shop::with_seasons();

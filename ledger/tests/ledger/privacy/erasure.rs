@@ -103,7 +103,7 @@ fn random_requests_match_a_model() {
                     let refund = RefundId(model.refunds);
                     let result = Ok(());
                     ledger.apply_command(Command::SettleRefund { order, refund, result }).unwrap();
-                    model.refunds = model.refunds + 1;
+                    model.refunds += 1;
                     model.is_refunding = false;
                 }
             }

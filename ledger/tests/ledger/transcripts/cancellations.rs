@@ -137,7 +137,7 @@ fn cancelling_a_performance_refunds_all_orders() {
         > map
         BBB... 4/4
         > show o3
-        Lapsed of cid, tickets P
+        Expired of cid, tickets P
         > hold eve 5
         refused 16: the performance was cancelled
         > order h1 dan

@@ -170,9 +170,9 @@ fn buyer_is_notified_of_a_late_decline() {
         > expire
         5 treated
         > declined o5 stolen_card
-        Lapsed
+        Expired
         > declined o5 stolen_card
-        Lapsed
+        Expired
         > tasks
         5 write of o3: Declined
         7 write of o5: Declined

@@ -45,7 +45,7 @@ fn late_payment_books_the_same_seats() {
         > map
         ... 2/2
         > processing o1
-        Lapsed
+        Expired
         > captured o1 2000
         Booked
         > map
@@ -132,7 +132,7 @@ fn declining_an_expired_order_removes_its_charge_task() {
         > expire
         1 treated
         > declined o1
-        Lapsed
+        Expired
         > tasks
         ",
     );

@@ -202,7 +202,7 @@ fn ordering_extends_the_hold_for_the_payment() {
         > expire
         1 treated
         > show o1
-        Lapsed of ann, tickets P
+        Expired of ann, tickets P
         ",
     );
 }

@@ -203,7 +203,7 @@ fn canonicalize_body(body: &[u8]) -> Vec<u8> {
     while let Some((byte, after)) = rest.split_first() {
         if rest.starts_with(b"\r\n") {
             blank = false;
-            ends = ends + 1;
+            ends += 1;
             rest = &rest[2..];
             continue;
         }

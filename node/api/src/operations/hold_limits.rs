@@ -72,13 +72,13 @@ pub(super) async fn set_hold_limits(
     if !query.plan {
         tracing::info!(account = %by.account, ?change, "operator changed the cluster's hold limits");
     }
-    let reported = |(group, result): (GroupId, Result<_, LimitsChangeError>)| {
+    let describe_group = |(group, result): (GroupId, Result<_, LimitsChangeError>)| {
         let (limits, why) = match result {
             Ok(limits) => (Some(limits), None),
             Err(unchanged) => (None, Some(unchanged.to_string())),
         };
         GroupLimitsBody { group: group.to_string(), limits: limits.map(Into::into), unchanged_because: why }
     };
-    let groups = changed.into_iter().map(reported).collect();
+    let groups = changed.into_iter().map(describe_group).collect();
     Ok(axum::Json(LimitsChangeBody { decided: !query.plan, groups }))
 }

@@ -425,9 +425,9 @@ impl<'a> OperatorContext<'a> {
         what: &str,
     ) -> Result<axum::Json<ChangePlanBody>, Problem> {
         if !is_plan {
-            let reported = format!("{command:?}");
+            let command_text = format!("{command:?}");
             self.app.replica.submit_directory(key.key(), command).await??;
-            tracing::info!(account = %self.by.account, command = reported, "{what}");
+            tracing::info!(account = %self.by.account, command = command_text, "{what}");
         }
         Ok(axum::Json(ChangePlanBody::new(plan, self, !is_plan)))
     }

@@ -43,12 +43,12 @@ pub(crate) struct BuyerChangeForm {
 
 impl BuyerChangeForm {
     pub(crate) fn into_edit(self) -> BuyerEdit {
-        let mut edit = BuyerEdit::default();
-        edit.name = self.name;
-        edit.email = self.email;
-        edit.leaves_account = self.leaves_account;
-        edit.reason = self.reason;
-        edit
+        BuyerEdit {
+            name: self.name,
+            email: self.email,
+            leaves_account: self.leaves_account,
+            reason: self.reason,
+        }
     }
 }
 

@@ -47,9 +47,9 @@ pub async fn reconcile(
     }
     let view = context.views.current();
     let others = view.replicas(group).iter().copied().filter(|node| *node != right);
-    let reported =
+    let requests =
         others.map(|node| async move { (node, notify_replica(context, group, node, right).await) });
-    let silent = join_all(reported).await.into_iter().filter(|(_node, answer)| answer.is_none());
+    let silent = join_all(requests).await.into_iter().filter(|(_node, answer)| answer.is_none());
     Ok(silent.map(|(node, _silent)| node).collect())
 }
 

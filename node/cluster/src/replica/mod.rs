@@ -650,7 +650,7 @@ impl Replica {
         let read_map = |hall, version| catalog.seat_map(hall, version);
         let spread = &self.0.context.spread;
         let stamp = snapshot.index()? + catalog.change_stamp_offset()?;
-        let reported = PublicState {
+        let public_state = PublicState {
             stamp,
             all: &all,
             seat_maps: catalog.seat_maps()?,
@@ -658,7 +658,7 @@ impl Replica {
         };
         let mut supplements = snapshot.organizations().supplements()?;
         catalog.collect_supplements(&all, &mut supplements)?;
-        Ok(spread.publish_all(self.0.id, reported, &supplements, read_map)?)
+        Ok(spread.publish_all(self.0.id, public_state, &supplements, read_map)?)
     }
 
     /// Returns the time that a command proposed now would be evaluated at, in Unix milliseconds.

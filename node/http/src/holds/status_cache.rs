@@ -167,8 +167,8 @@ pub fn encode_runs(statuses: &[SeatStatus]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use marquee_http::holds::status_cache::{EncodedStatus, encode_runs};
     use marquee_ledger::change::SeatStatus;
+
     use super::*;
 
     #[test]

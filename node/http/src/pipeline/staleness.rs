@@ -147,13 +147,13 @@ fn oldest_feed_age(app: &App) -> Duration {
     let Some(feed) = context.spread.feed() else { return Duration::ZERO };
     let view = context.views.current();
     let index = context.copy.read();
-    let notifying: BTreeSet<_> = index
+    let groups: BTreeSet<_> = index
         .venues_all()
         .map(|venue| view.group_of_venue(venue.id.partition()))
         .chain(std::iter::once(DIRECTORY_GROUP))
         .collect();
     drop(index);
-    let others = notifying.into_iter().filter(|group| !context.home_client.is_leader(*group));
+    let others = groups.into_iter().filter(|group| !context.home_client.is_leader(*group));
     let age = |group| feed.staleness(group).unwrap_or_else(|| app.staleness.uptime());
     others.map(age).max().unwrap_or_default()
 }

@@ -47,9 +47,11 @@ pub(crate) async fn show_mapping(organizer: OrganizerContext, uri: Uri) -> Resul
     let query = FormValues::from_query(&uri);
     for suggestion in query.get_all("add").iter().take(RATES_MAX) {
         let Some((account, rate)) = suggestion.split_once(':') else { continue };
-        let mut row = RateMappingForm::default();
-        row.account = account.to_owned();
-        row.tax_rate = rate.to_owned();
+        let row = RateMappingForm {
+            account: account.to_owned(),
+            tax_rate: rate.to_owned(),
+            ..RateMappingForm::default()
+        };
         mapping.rates.push(row);
     }
     let page = build_page(&context, &FormState::from_fields(to_fields(&mapping)), mapping.rates.len());
@@ -79,9 +81,11 @@ pub(crate) async fn submit_mapping(
 }
 
 fn read_form(form: &FormValues, errors: &mut FieldErrors) -> AccountMappingForm {
-    let mut mapping = AccountMappingForm::default();
-    mapping.program = form.get_non_empty("program");
-    mapping.no_tax_code = form.get("no_tax_code");
+    let mut mapping = AccountMappingForm {
+        program: form.get_non_empty("program"),
+        no_tax_code: form.get("no_tax_code"),
+        ..AccountMappingForm::default()
+    };
     for name in AccountMapping::account_names() {
         mapping
             .accounts
@@ -89,11 +93,12 @@ fn read_form(form: &FormValues, errors: &mut FieldErrors) -> AccountMappingForm 
     }
     for index in 0..RATES_MAX {
         let value = |name: &str| form.get(&format!("rates-{index}-{name}"));
-        let mut row = RateMappingForm::default();
-        row.account = value("account");
-        row.tax_rate = value("tax_rate");
-        row.code = value("code");
-        row.tax_code = value("tax_code");
+        let row = RateMappingForm {
+            account: value("account"),
+            tax_rate: value("tax_rate"),
+            code: value("code"),
+            tax_code: value("tax_code"),
+        };
         if !row.code.is_empty() || !row.tax_code.is_empty() {
             mapping.rates.push(row);
         }

@@ -12,7 +12,7 @@ use marquee_services::reports::params::non_empty_param;
 use marquee_state::organizations::Permission;
 use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 
-use super::accounting::money_row;
+use super::settlement_report::money_row;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::localizer::Localizer;
 use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet};

@@ -14,7 +14,7 @@ use marquee_services::reports::params::ReportPeriod;
 use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 use serde::Deserialize;
 
-use super::accounting::money_row;
+use super::settlement_report::money_row;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch};
 

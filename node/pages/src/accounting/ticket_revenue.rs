@@ -12,7 +12,7 @@ use marquee_services::problem::Problem;
 use marquee_services::reports::params::{ReportPeriod, non_empty_param};
 use marquee_views::accounting::params::{PeriodChoice, VenueChoice};
 
-use super::accounting::money_row;
+use super::settlement_report::money_row;
 use crate::back_office::access::OrganizerContext;
 use crate::back_office::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use crate::back_office::view_models::Breadcrumb;

@@ -33,8 +33,8 @@ use marquee_http::{App, routes};
 pub(crate) use self::overview::lookup_hits::LookupHits;
 use self::overview::{dashboard, search, setup};
 use crate::accounting::{
-    account_mapping, accounting, accounting_balances, daily_summary, documents, donations, journal_export,
-    statements, ticket_revenue,
+    account_mapping, accounting_balances, daily_summary, documents, donations, journal_export,
+    settlement_report, statements, ticket_revenue,
 };
 use crate::box_office::{distributor_report, reports, settings as box_office};
 use crate::catalog::capacity;
@@ -101,12 +101,12 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_REPORTS, reports::show_reports)
         .route(&routes::ORGANIZER_REPORTS_CSV, reports::export_report)
         .route(&routes::ORGANIZER_REPORTS_XLSX, reports::export_report)
-        .route(&routes::ORGANIZER_ACCOUNTING, accounting::show_accounting)
+        .route(&routes::ORGANIZER_ACCOUNTING, settlement_report::show_accounting)
         .route(&routes::ORGANIZER_JOURNAL_CSV, journal_export::export_journal)
         .route(&routes::ORGANIZER_JOURNAL_XLSX, journal_export::export_journal)
-        .route(&routes::ORGANIZER_SETTLEMENT_CSV, accounting::export_settlement)
-        .route(&routes::ORGANIZER_SETTLEMENT_XLSX, accounting::export_settlement)
-        .route(&routes::ORGANIZER_PERIODS_POST, accounting::close_period)
+        .route(&routes::ORGANIZER_SETTLEMENT_CSV, settlement_report::export_settlement)
+        .route(&routes::ORGANIZER_SETTLEMENT_XLSX, settlement_report::export_settlement)
+        .route(&routes::ORGANIZER_PERIODS_POST, settlement_report::close_period)
         .route(&routes::ORGANIZER_ACCOUNTING_BALANCES, accounting_balances::show_balances)
         .route(&routes::ORGANIZER_DONATIONS_CSV, donations::export_donations)
         .route(&routes::ORGANIZER_DONATIONS_XLSX, donations::export_donations)

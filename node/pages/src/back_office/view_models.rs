@@ -114,12 +114,12 @@ pub(crate) fn format_amounts(
     default: Option<Currency>,
     of: impl Fn(&RevenueAmounts) -> i64,
 ) -> String {
-    let reported = takings.money.iter().filter(|(_, sums)| of(sums) != 0);
-    let reported: Vec<String> =
-        reported.map(|(currency, sums)| localizer.format_money(of(sums), *currency)).collect();
-    match (reported.is_empty(), default) {
+    let amounts = takings.money.iter().filter(|(_, sums)| of(sums) != 0);
+    let amounts: Vec<String> =
+        amounts.map(|(currency, sums)| localizer.format_money(of(sums), *currency)).collect();
+    match (amounts.is_empty(), default) {
         (true, Some(currency)) => localizer.format_money(0, currency),
         (true, None) => "0".to_owned(),
-        (false, _) => reported.join(" + "),
+        (false, _) => amounts.join(" + "),
     }
 }

@@ -321,11 +321,12 @@ impl<'v> ExchangeFlow<'v> {
         posted: &PostedForm<FormPairs>,
     ) -> Result<HoldId, Problem> {
         let id = self.order.id;
-        let mut input = ExchangeInput::default();
-        // The indices were validated, and an order has at most 200 tickets.
-        input.tickets = Some(choices.tickets.iter().map(|index| id.ticket(*index as u8)).collect());
-        input.performance = Some(target.id);
-        input.waives_difference = choices.waives_difference;
+        let input = ExchangeInput {
+            // The indices were validated, and an order has at most 200 tickets.
+            tickets: Some(choices.tickets.iter().map(|index| id.ticket(*index as u8)).collect()),
+            performance: Some(target.id),
+            waives_difference: choices.waives_difference,
+        };
         let pass = passes::pass_from(&self.page_context.app, headers, target.id);
         let select = |_target| Ok((self.selection(choices, target, &posted.form)?, pass));
         let key = posted.content_idempotency_key();

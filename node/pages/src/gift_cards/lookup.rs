@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_are_told_from_names() {
+    fn codes_are_distinguished_from_names() {
         for text in ["7K2M-9XQ4-B1TD-5RWE", "7k2m 9xq4 b1td 5rwe", "ABCD-EFGH-JKMN-PQRS", "GC123456"] {
             assert!(as_code(text).is_some(), "{text}");
         }

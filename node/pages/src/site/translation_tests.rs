@@ -19,7 +19,7 @@ const TRANSLATION_CALLS: [&str; 8] =
     [".t(", ".count(", ".count_with(", ".with(", ".with2(", ".with3(", ".cut(", ".cut_with("];
 
 /// Source folders that use messages.
-const SOURCE_DIRS: [&str; 13] = [
+const SOURCE_DIRS: [&str; 14] = [
     "src",
     "../api/src",
     "../cluster/src/placement/self_repair",
@@ -29,6 +29,7 @@ const SOURCE_DIRS: [&str; 13] = [
     "../services/src/catalog",
     "../services/src/operations",
     "../services/src/organizations",
+    "../services/src/packages",
     "../services/src/pricing/terms",
     "../services/src/search/help",
     "../texts/src",

@@ -190,34 +190,34 @@ impl SeatMirror {
     ) -> bool {
         let mut hints = self.context.home_client.watch_hints();
         let mut places = self.context.views.subscribe();
-        let reported_by: Option<(NodeId, u64)> = self.context.home_client.leader_of(group);
+        let source_leader: Option<(NodeId, u64)> = self.context.home_client.leader_of(group);
         let mut look = tokio::time::interval_at(Instant::now() + IDLE_CHECK_INTERVAL, IDLE_CHECK_INTERVAL);
-        let mut has_reported = false;
+        let mut has_received_update = false;
         loop {
             tokio::select! {
                 biased;
                 frame = news.receive() => {
-                    let Ok(Some(frame)) = frame else { return has_reported };
-                    let Some(notified) = rpc::decode_message::<SeatUpdate>(&frame) else { return has_reported };
-                    if !self.apply_update(relay, notified) {
-                        return has_reported;
+                    let Ok(Some(frame)) = frame else { return has_received_update };
+                    let Some(received) = rpc::decode_message::<SeatUpdate>(&frame) else { return has_received_update };
+                    if !self.apply_update(relay, received) {
+                        return has_received_update;
                     }
-                    has_reported = true;
+                    has_received_update = true;
                 }
                 changed = hints.changed() => {
-                    let is_another = self.context.home_client.leader_of(group) != reported_by;
-                    if changed.is_err() || (is_another && reported_by.is_some()) {
-                        return has_reported;
+                    let is_another = self.context.home_client.leader_of(group) != source_leader;
+                    if changed.is_err() || (is_another && source_leader.is_some()) {
+                        return has_received_update;
                     }
                 }
                 changed = places.changed() => {
                     let owner = Partition::Venue(relay.performance.partition());
                     if changed.is_err() || self.context.owning_group(owner, self.here) != group {
-                        return has_reported;
+                        return has_received_update;
                     }
                 }
                 _tick = look.tick() => if !self.live.is_watched(relay.performance) {
-                    return has_reported;
+                    return has_received_update;
                 },
             }
         }

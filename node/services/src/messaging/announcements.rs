@@ -35,7 +35,7 @@ const RETRY_BACKOFF: Backoff = Backoff::exponential(Duration::from_secs(5), Dura
 /// The retry state of an announcement that is not yet queued for all recipients.
 #[derive(Default)]
 struct AnnouncementProgress {
-    notifying: MessageFanout,
+    fanout: MessageFanout,
     retry_at: Option<Instant>,
     failures: u32,
 }
@@ -97,8 +97,7 @@ async fn deliver_announcements(worker: &Worker, replica: &Replica, slot: &Messag
             if bringing.retry_at.is_some_and(|at| at > Instant::now()) {
                 continue;
             }
-            match worker.try_round(queue_announcement(replica, &announcement, &mut bringing.notifying)).await
-            {
+            match worker.try_round(queue_announcement(replica, &announcement, &mut bringing.fanout)).await {
                 Ok(()) => _ = under_way.remove(&announcement.id),
                 Err(failure) => {
                     tracing::warn!(by = %announcement.by, %failure, "failed to queue an announcement for all recipients; will retry");
@@ -117,7 +116,7 @@ async fn deliver_announcements(worker: &Worker, replica: &Replica, slot: &Messag
 async fn queue_announcement(
     replica: &Replica,
     announcement: &Announcement,
-    notifying: &mut MessageFanout,
+    fanout: &mut MessageFanout,
 ) -> Result<(), Failure> {
     let mut written = BTreeSet::new();
     for performance in &announcement.announced.performances {
@@ -127,17 +126,17 @@ async fn queue_announcement(
                 Ok(Some(recipients)) => recipients,
                 Ok(None) => break,
                 Err(failure) => {
-                    notifying.record_failure(failure);
+                    fanout.record_failure(failure);
                     break;
                 }
             };
             let drafts =
                 recipients.into_iter().map(|recipient| build_message(announcement, *performance, recipient));
             let drafts: Vec<MessageDraft> = drafts.filter(|draft| written.insert(draft.id)).collect();
-            notifying.enqueue(replica, drafts).await;
+            fanout.enqueue(replica, drafts).await;
         }
     }
-    notifying.finish_pass()?;
+    fanout.finish_pass()?;
     let recipients = u32::try_from(written.len()).unwrap_or(u32::MAX);
     submit_message_command(
         replica,

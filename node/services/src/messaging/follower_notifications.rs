@@ -212,10 +212,10 @@ impl NewPerformances {
         if follows.iter().all(|follow| self.matching_events(&follow.what).next().is_none()) {
             return Ok(None);
         }
-        let notified = state.messages().notifications(id, None, RETAINED_PER_ACCOUNT_MAX)?;
-        let last = notified.iter().find_map(|notified| {
-            let MessageSubject::News { performances } = &notified.noted.about else { return None };
-            Some(LastNotification { at_ms: notified.at_ms, performances })
+        let notifications = state.messages().notifications(id, None, RETAINED_PER_ACCOUNT_MAX)?;
+        let last = notifications.iter().find_map(|notifications| {
+            let MessageSubject::News { performances } = &notifications.noted.about else { return None };
+            Some(LastNotification { at_ms: notifications.at_ms, performances })
         });
         let last = last.unwrap_or_default();
         let Some(account) = state.accounts().account(id)? else { return Ok(None) };

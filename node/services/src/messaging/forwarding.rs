@@ -235,10 +235,10 @@ impl Outbox {
         let drafts = drafted.iter().filter_map(|(_noticed, draft)| draft.clone()).collect();
         let mut fanout = MessageFanout::with_unresponsive_shards(silence);
         fanout.enqueue(&self.0.replica, drafts).await;
-        let is_reported =
+        let is_queued =
             |draft: &Option<MessageDraft>| draft.as_ref().is_none_or(|draft| fanout.is_queued(draft));
         let notified =
-            drafted.iter().filter(|(_noticed, draft)| is_reported(draft)).map(|(noticed, _draft)| *noticed);
+            drafted.iter().filter(|(_noticed, draft)| is_queued(draft)).map(|(noticed, _draft)| *noticed);
         let notified: Vec<&NotificationTask> = notified.collect();
         // E-mails go before webhooks, because customers are waiting for their tickets.
         left.extend(self.queue_webhook_events(notified.iter().copied(), &orders, silence).await);
@@ -323,7 +323,7 @@ impl Outbox {
         if !self.0.replica.context().queues_email() {
             return self.finish_tasks(vec![number]).await;
         }
-        let mut notifying = MessageFanout::default();
+        let mut fanout = MessageFanout::default();
         let mut pause = RetryBackoff::new();
         loop {
             let mut after = None;
@@ -336,19 +336,19 @@ impl Outbox {
                         let has = |order: &&Order| order.valid_tickets().next().is_some();
                         let messages = |order| holder_messages(order, notices, index);
                         let drafts = orders.iter().filter(has).flat_map(messages).collect();
-                        notifying.enqueue(&self.0.replica, drafts).await;
+                        fanout.enqueue(&self.0.replica, drafts).await;
                         if orders.len() < ORDER_BATCH_SIZE {
                             break;
                         }
                         after = orders.last().map(|order| order.id);
                     }
                     Err(error) => {
-                        notifying.record_failure(error);
+                        fanout.record_failure(error);
                         break;
                     }
                 }
             }
-            match notifying.finish_pass() {
+            match fanout.finish_pass() {
                 Ok(()) => return self.finish_tasks(vec![number]).await,
                 Err(failure) => {
                     tracing::warn!(%performance, %failure, "failed to notify ticket holders of a new start time or venue change; will retry")
@@ -429,16 +429,16 @@ fn holder_messages(
 
 /// Returns the message for the recipient of a transferred ticket, or `None` if the ticket no longer has one.
 fn message_for_holder(order: &Order, ticket: u8, what: TicketNotice, index: u64) -> Option<MessageDraft> {
-    let transferred = order.tickets.get(usize::from(ticket))?;
+    let entry = order.tickets.get(usize::from(ticket))?;
     let is_offered = what == TicketNotice::Offered;
-    if is_offered && transferred.code_changes() > MAX_EMAILED_CODE_CHANGES {
+    if is_offered && entry.code_changes() > MAX_EMAILED_CODE_CHANGES {
         return None;
     }
-    let secret = transferred.transferred.as_ref().map_or(0, |transferred| transferred.secret.0);
+    let secret = entry.transferred.as_ref().map_or(0, |transfer| transfer.secret.0);
     // The holder may have changed since the notification was created. The id ensures that each holder is
     // notified once.
     let (kind, cause): (u8, u128) = match what {
-        TicketNotice::Offered => (0, transferred.serial.into()),
+        TicketNotice::Offered => (0, entry.serial.into()),
         TicketNotice::Accepted => (1, secret),
         // A reissued ticket can be canceled a second time.
         TicketNotice::Cancelled => (2, secret ^ u128::from(index)),

@@ -49,9 +49,9 @@ pub(crate) async fn account_contact(
 /// # Errors
 /// If a shard does not respond. The other shards have their messages, and it is safe to retry everything.
 pub async fn queue_messages(replica: &Replica, drafts: Vec<MessageDraft>) -> Result<(), Failure> {
-    let mut notifying = MessageFanout::default();
-    notifying.enqueue(replica, drafts).await;
-    notifying.finish_pass()
+    let mut fanout = MessageFanout::default();
+    fanout.enqueue(replica, drafts).await;
+    fanout.finish_pass()
 }
 
 /// The shards that recently failed to respond. Clones share the set.
@@ -320,10 +320,10 @@ mod tests {
 
     #[test]
     fn pass_returns_its_first_failure() {
-        let mut notifying = MessageFanout::default();
-        notifying.record_failure(Failure::Overloaded);
-        notifying.record_failure(Failure::Stopping);
-        assert!(matches!(notifying.finish_pass(), Err(Failure::Overloaded)));
-        assert!(notifying.finish_pass().is_ok(), "the next pass starts without a failure");
+        let mut fanout = MessageFanout::default();
+        fanout.record_failure(Failure::Overloaded);
+        fanout.record_failure(Failure::Stopping);
+        assert!(matches!(fanout.finish_pass(), Err(Failure::Overloaded)));
+        assert!(fanout.finish_pass().is_ok(), "the next pass starts without a failure");
     }
 }

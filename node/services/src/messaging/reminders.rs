@@ -105,16 +105,15 @@ pub async fn queue_due_reminders(
     let now_ms = replica.now_ms();
     done.retain(|_reminder, due| due.starts_at_ms > now_ms);
     let due = find_due_reminders(replica, now_ms);
-    under_way
-        .retain(|reminder, (on, _notifying)| due.iter().any(|due| due.key() == *reminder && due.on == *on));
+    under_way.retain(|reminder, (on, _fanout)| due.iter().any(|due| due.key() == *reminder && due.on == *on));
     for due in due {
         if done.get(&due.key()).is_some_and(|known| known.on == due.on) {
             continue;
         }
-        let (_on, notifying) = under_way
+        let (_on, fanout) = under_way
             .entry(due.key())
             .or_insert_with(|| (due.on, MessageFanout::with_unresponsive_shards(silence)));
-        match queue_reminder(replica, &due, notifying, silence).await {
+        match queue_reminder(replica, &due, fanout, silence).await {
             // The venue is being moved. The group that ends up owning it sends the reminders.
             Ok(false) => {}
             Ok(true) => {
@@ -199,7 +198,7 @@ fn reminder_time(starts: &ZonedDateTime, hours: Option<u16>) -> Option<ZonedDate
 async fn queue_reminder(
     replica: &Replica,
     due: &DueReminder,
-    notifying: &mut MessageFanout,
+    fanout: &mut MessageFanout,
     silence: &UnresponsiveShards,
 ) -> Result<bool, Failure> {
     let mut after = None;
@@ -219,12 +218,12 @@ async fn queue_reminder(
         let settled = settled.filter(|order| due.lead.is_some() || !order.is_silent_import());
         let mut drafts: Vec<MessageDraft> = settled.flat_map(|order| build_messages(order, due)).collect();
         if let Some(lead) = due.lead {
-            let wanting = opted_in_accounts(replica, &drafts, lead, notifying, silence).await;
+            let wanting = opted_in_accounts(replica, &drafts, lead, fanout, silence).await;
             drafts.retain(|draft| draft.account.is_some_and(|account| wanting.contains(&account)));
         }
-        notifying.enqueue(replica, drafts).await;
+        fanout.enqueue(replica, drafts).await;
         if orders.len() < ORDER_BATCH_SIZE {
-            return notifying.finish_pass().map(|()| true);
+            return fanout.finish_pass().map(|()| true);
         }
         after = orders.last().map(|order| order.id);
     }
@@ -236,7 +235,7 @@ async fn opted_in_accounts(
     replica: &Replica,
     drafts: &[MessageDraft],
     lead: ReminderLeadTime,
-    notifying: &mut MessageFanout,
+    fanout: &mut MessageFanout,
     silence: &UnresponsiveShards,
 ) -> BTreeSet<AccountId> {
     let mut by_group: BTreeMap<_, Vec<AccountId>> = BTreeMap::new();
@@ -267,7 +266,7 @@ async fn opted_in_accounts(
         };
         match answer {
             Ok(accounts) => wanting.extend(accounts),
-            Err(failure) => notifying.record_failure(failure),
+            Err(failure) => fanout.record_failure(failure),
         }
     }
     wanting

@@ -128,10 +128,10 @@ pub async fn queue_due_messages(
     }
     let named = |(message, performance): &(ScheduledMessage, PerformanceId)| (message.id, *performance);
     let names: BTreeSet<_> = due.iter().map(named).collect();
-    writing.retain(|name, _notifying| names.contains(name));
+    writing.retain(|name, _fanout| names.contains(name));
     for one in due {
-        let notifying = writing.entry(named(&one)).or_default();
-        match queue_for_performance(replica, &one.0, one.1, notifying).await {
+        let fanout = writing.entry(named(&one)).or_default();
+        match queue_for_performance(replica, &one.0, one.1, fanout).await {
             Ok(()) => _ = writing.remove(&named(&one)),
             Err(failure) => {
                 tracing::warn!(by = %one.0.by, performance = %one.1, %failure, "failed to queue a scheduled message for ticket holders; will retry");
@@ -278,7 +278,7 @@ async fn queue_for_performance(
     replica: &Replica,
     message: &ScheduledMessage,
     performance: PerformanceId,
-    notifying: &mut MessageFanout,
+    fanout: &mut MessageFanout,
 ) -> Result<(), Failure> {
     let audience = Audience::for_message(&replica.catalog_cache().read(), &message.timed, performance);
     let mut written = BTreeSet::new();
@@ -288,16 +288,16 @@ async fn queue_for_performance(
             Ok(Some(orders)) => orders,
             Ok(None) => break,
             Err(failure) => {
-                notifying.record_failure(failure);
+                fanout.record_failure(failure);
                 break;
             }
         };
         let readers = orders.iter().flat_map(|order| audience.recipients_in(order));
         let drafts = readers.map(|reader| build_message(message, performance, reader));
         let drafts = drafts.filter(|draft| written.insert(draft.id)).collect();
-        notifying.enqueue(replica, drafts).await;
+        fanout.enqueue(replica, drafts).await;
     }
-    notifying.finish_pass()?;
+    fanout.finish_pass()?;
     let recipients = u32::try_from(written.len()).unwrap_or(u32::MAX);
     let ScheduledMessage { by, id, .. } = *message;
     submit_message_command(replica, Command::FinishTimed { by, id, performance, recipients }).await

@@ -357,7 +357,7 @@ async fn collect_groups(
     };
     let context = services.replica().context();
     let feed_heads = context.spread.feed().map(|feed| feed.heads());
-    let gossiped = stream::iter(records).map(|record| async move {
+    let statuses = stream::iter(records).map(|record| async move {
         let status = context.group_status(record.id, LEADER_TIMEOUT).await;
         let hint = context.home_client.leader_of(record.id);
         // Only the leader's conflict counts are reliable.
@@ -366,17 +366,17 @@ async fn collect_groups(
         let quorum = GroupQuorum::fetch(services, &record, status.as_ref()).await;
         (describe_group(&record, status, hint), conflicts, quorum)
     });
-    let gossiped: Vec<_> = gossiped.buffered(MAX_CONCURRENT_QUERIES).collect().await;
+    let statuses: Vec<_> = statuses.buffered(MAX_CONCURRENT_QUERIES).collect().await;
     let mut conflicts = ConflictCounts::new();
-    let mut groups = Vec::with_capacity(gossiped.len());
+    let mut groups = Vec::with_capacity(statuses.len());
     let mut voters = VoterCounts::new();
-    for ((id, mut group), gossiped, quorum) in gossiped {
+    for ((id, mut group), counts, quorum) in statuses {
         // Replicas remember their last leader, which cannot lead without a quorum.
         if quorum.as_ref().is_some_and(|quorum| quorum.count().spare().is_none()) {
             group.home = None;
         }
         voters.extend(quorum.map(|quorum| (group.id.clone(), quorum.count())));
-        conflicts.extend(gossiped.map(|gossiped| (id, gossiped)));
+        conflicts.extend(counts.map(|counts| (id, counts)));
         groups.push((id, group));
     }
     for (id, group) in &mut groups {
@@ -400,8 +400,8 @@ fn collect_takeovers(
     let seized: BTreeSet<u32> = view.takeovers().map(|placement| placement.venue).collect();
     let names = venue_names(services, &seized);
     let takeovers = view.takeovers().filter_map(|placement| {
-        let gossiped = conflicts.get(&placement.seizure?.from);
-        let open = gossiped.and_then(|gossiped| gossiped.get(&placement.venue)).copied();
+        let counts = conflicts.get(&placement.seizure?.from);
+        let open = counts.and_then(|counts| counts.get(&placement.venue)).copied();
         describe_takeover(*placement, names.get(&placement.venue).map_or("", String::as_str), open)
     });
     takeovers.collect()

@@ -188,8 +188,8 @@ impl Outbox {
         }
         tracing::info!(%order, gateway = merchant.gateway, name, ?amount, ?act, "recording a refund or dispute from the gateway");
         let intent = intent.id.to_string();
-        let reported = name.to_owned();
-        let news = GatewayResult::AtGateway { intent, name: reported, amount: amount.minor, act };
+        let gateway_name = name.to_owned();
+        let news = GatewayResult::AtGateway { intent, name: gateway_name, amount: amount.minor, act };
         if let Err(refusal) = self.report_gateway_result(order, news).await {
             tracing::error!(%order, %refusal, "the ledger rejected a refund or dispute from the gateway");
             return true;

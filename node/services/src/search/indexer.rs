@@ -343,7 +343,7 @@ impl Indexer {
         let total = (events.len() + venues.len()) as u64;
         let mut done = 0;
         let finder = Arc::clone(&self.finder);
-        let mut describe = |count: usize| {
+        let mut report_progress = |count: usize| {
             done += count as u64;
             *finder.progress.lock() = Some(IndexingProgress { is_rebuild, done, total });
         };
@@ -354,7 +354,7 @@ impl Indexer {
                     take(self, document)?;
                 }
             }
-            describe(chunk.len());
+            report_progress(chunk.len());
         }
         for chunk in venues.chunks(READ_BATCH_SIZE) {
             for document in
@@ -362,7 +362,7 @@ impl Indexer {
             {
                 take(self, &document)?;
             }
-            describe(chunk.len());
+            report_progress(chunk.len());
         }
         for document in self.people.documents().chain(help::documents()).collect::<Vec<_>>() {
             take(self, &document)?;

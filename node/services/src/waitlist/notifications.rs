@@ -236,24 +236,24 @@ async fn notify_waitlist(
     let mut place = calls.place;
     let mut mailboxes = BTreeSet::<String>::new();
     let mut gone = Vec::new();
-    let mut notifying = MessageFanout::default();
+    let mut fanout = MessageFanout::default();
     while mailboxes.len() < people {
         let most = (people - mailboxes.len()).min(MESSAGE_BATCH_MAX);
         let line = replica.snapshot()?.messages().waitlist_entries(performance, place, most)?;
         let Some((last, _wish)) = line.last() else { break };
         place = *last;
-        let waiting = filter_still_waiting(replica, performance, line, &mut gone, &mut notifying).await;
+        let waiting = filter_still_waiting(replica, performance, line, &mut gone, &mut fanout).await;
         let drafts: Vec<MessageDraft> =
             waiting.into_iter().map(|(wish, to)| build_message(performance, calls.round, wish, to)).collect();
         mailboxes.extend(drafts.iter().map(|draft| person::mailbox(&draft.to.folded())));
-        notifying.enqueue(replica, drafts).await;
+        fanout.enqueue(replica, drafts).await;
     }
     for who in gone.chunks(MESSAGE_BATCH_MAX) {
         submit_message_command(replica, Command::Unwish { performance, who: who.to_vec() }).await?;
     }
     // On a failure the batch is retried. People who were already notified get the same message id, so there
     // are no duplicates.
-    notifying.finish_pass()?;
+    fanout.finish_pass()?;
     if place == calls.place {
         return Ok(());
     }

@@ -345,7 +345,7 @@ mod tests {
         let mut now_ms = 0;
         while let DeliveryStatus::Waiting(next_ms) = retry_or_give_up(&delivery, now_ms) {
             assert!(next_ms > now_ms);
-            delivery.failures = delivery.failures + 1;
+            delivery.failures += 1;
             now_ms = next_ms;
         }
         let hours = now_ms / 3_600_000;

@@ -68,14 +68,14 @@ impl Outbox {
         let asked = by_account.into_iter().map(|(account, (tasks, deliveries))| {
             let is_silent = silence.contains(account.partition());
             async move {
-                let notifying =
+                let queueing =
                     tokio::time::timeout(SHARD_TIMEOUT, self.queue_account_webhooks(account, deliveries));
-                let is_reported = !is_silent && matches!(notifying.await, Ok(Ok(())));
-                (account, tasks, is_reported)
+                let is_queued = !is_silent && matches!(queueing.await, Ok(Ok(())));
+                (account, tasks, is_queued)
             }
         });
-        for (account, tasks, is_reported) in join_all(asked).await {
-            if !is_reported {
+        for (account, tasks, is_queued) in join_all(asked).await {
+            if !is_queued {
                 silence.insert(account.partition());
                 left.extend(tasks);
             }

@@ -254,7 +254,7 @@ fn strangers_cannot_leave_the_owner_without_a_valid_reset_link() {
     for nth in 0..288 {
         let about = MessageSubject::Password { account: AccountId(7), credential: 1 };
         if bench.queue_message(&MessageDraft { about, ..booking_draft("ann", nth) }) == 1 {
-            written = written + 1;
+            written += 1;
             last_ms = bench.now_ms;
         }
         assert!(bench.now_ms - last_ms < 45 * MINUTE_MS, "request {nth} leaves no recent link");

@@ -297,13 +297,13 @@ impl ApplyContext<'_> {
             id,
             &SupportMessage { number: after.lines, by, text: text.to_owned(), at_ms: self.now_ms },
         )?;
-        let is_reported = match by {
+        let should_notify = match by {
             Author::Agent(_) => true,
             // Notify the assignee, or else the event's organizer.
             Author::Requester => self.notifies_agents && (after.assignee.is_some() || after.event.is_some()),
             Author::Note(_) => false,
         };
-        if is_mailed && is_reported {
+        if is_mailed && should_notify {
             self.queue_email((id, after.lines))?;
         }
         Ok(Outcome::Said(after.lines))

@@ -127,9 +127,7 @@ impl Cinema {
     }
 
     async fn create_list(&self, name: &str, minutes: Option<(u16, u16)>, amount: i64) {
-        let mut list = TermsLayer::default();
-        list.name = name.to_owned();
-        list.is_automatic = true;
+        let mut list = TermsLayer { name: name.to_owned(), is_automatic: true, ..TermsLayer::default() };
         list.conditions.minutes = minutes;
         list.terms.currency = Some("USD".parse().unwrap());
         list.terms.concessions = Some(vec!["adult".to_owned()]);

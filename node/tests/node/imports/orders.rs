@@ -75,8 +75,7 @@ async fn import_batch(show: &SalesFixture, file: &mut OrderFile, sends_email: bo
     let context = organizer_context(show);
     let seller = OrganizationId::from_owner(ORGANIZER);
     let report = file.report.clone();
-    let mut options = ImportOptions::default();
-    options.sends_email = sends_email;
+    let options = ImportOptions { sends_email, ..ImportOptions::default() };
     let expired = tokio::time::Instant::now();
     import_orders(&context, seller, &mut file.orders, report, options, expired).await.unwrap()
 }

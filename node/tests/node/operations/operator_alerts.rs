@@ -58,7 +58,7 @@ async fn the_lowest_live_node_emails_a_lost_quorum_and_its_end() {
 }
 
 #[tokio::test]
-async fn a_live_installation_is_told_that_it_lacks_alerts_and_continuous_backup() {
+async fn a_live_installation_is_warned_that_it_lacks_alerts_and_continuous_backup() {
     let show = SalesFixture::open().await;
     let app = &show.house.app;
     let context = show.house.app.replica.context();

@@ -356,7 +356,7 @@ async fn nobody_is_the_agent_in_their_own_conversation() {
 }
 
 #[tokio::test]
-async fn a_requester_cannot_tell_whether_a_booking_exists() {
+async fn a_requester_cannot_learn_whether_a_booking_exists() {
     let (show, _catcher) = start_with_mail().await;
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let real: OrderId = booked["id"].as_str().unwrap().parse().unwrap();

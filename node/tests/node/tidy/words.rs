@@ -24,7 +24,7 @@ const REPLACEMENTS: [(&str, &str); 12] = [
 ];
 
 #[test]
-fn identifiers_use_the_usual_terms() {
+fn identifiers_use_no_replaced_word() {
     assert_none("rename these identifiers", sources().iter().flat_map(unusual_identifiers));
 }
 

@@ -48,7 +48,7 @@ pub(super) fn remove_endpoint(world: &mut World) -> Option<()> {
         amount: None,
     };
     let deliveries = (1..=600).map(|id| (DeliveryId(id), event)).collect();
-    submit_webhooks(world, webhooks::Command::Notify { account, deliveries: deliveries })?;
+    submit_webhooks(world, webhooks::Command::Notify { account, deliveries })?;
     for remaining in [350, 100] {
         let replica = world.replica(FIRST_NODE)?;
         let step = webhooks::Command::PrepareRemoval { account, id: ENDPOINT };

@@ -98,9 +98,11 @@ fn a_zero_rate_needs_its_exemption_and_a_name_its_street_address() {
         Err(Refusal::IncompleteInvoice(vec![MissingContent::BillingAddress, MissingContent::TaxExemption]))
     );
     let mut request = eu_request(IssueMode::Requested, order, ADDRESS, "DE1");
-    let mut exempt = TaxDescription::default();
-    exempt.rate = Some(Percent(0));
-    exempt.exemption = "Article 132".to_owned();
+    let exempt = TaxDescription {
+        rate: Some(Percent(0)),
+        exemption: "Article 132".to_owned(),
+        ..TaxDescription::default()
+    };
     request.settings.taxes.push(exempt);
     submit(&mut ledger, request).unwrap();
     assert_eq!(amounts(&ledger, order), [(Invoice, 2_600, 320)]);

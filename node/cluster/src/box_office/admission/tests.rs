@@ -73,12 +73,12 @@ fn a_confined_box_office_may_send_only_the_listed_commands() {
     );
     check::<directory::Command>("Describe PlaceVenue FinishMove AbortMove Reconcile", send);
     check::<messages::Command>(
-        "Write Tell ForgetRecipient Count Uncount Wish Unwish ForgetWaitingGuest Queue",
+        "Write Notify ForgetRecipient Count Uncount Wish Unwish ForgetWaitingGuest Queue",
         send,
     );
     check::<catalog::Command>("Act", send);
     check::<accounts::Command>("IndexOrder", send);
-    check::<webhooks::Command>("Tell", send);
+    check::<webhooks::Command>("Notify", send);
     check::<organizations::Command>("", send);
     check::<reviews::Command>("", send);
     check::<support::Command>("", send);

@@ -179,9 +179,7 @@ mod tests {
         for at_ms in 0..250 {
             state.record(Step::Readmit { node: NodeId(2) }, at_ms);
         }
-        let mut record = NamedRecord::default();
-        record.version = 1;
-        record.value = state.encode();
+        let record = NamedRecord { version: 1, value: state.encode(), ..NamedRecord::default() };
         let decisions = RepairState::decode(&record).unwrap().decisions;
         assert_eq!((decisions.len(), decisions[0].at_ms), (200, 50));
     }

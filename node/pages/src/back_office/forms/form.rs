@@ -180,13 +180,13 @@ impl FieldErrors {
 
     /// Returns a field's errors, translated and joined.
     pub(crate) fn message_for(&self, field: &str, localizer: &Localizer) -> Option<String> {
-        let reported: Vec<String> = self
+        let messages: Vec<String> = self
             .0
             .iter()
             .filter(|(name, _)| name == field)
             .map(|(_, detail)| localizer.translate_error(detail))
             .collect();
-        (!reported.is_empty()).then(|| reported.join(" "))
+        (!messages.is_empty()).then(|| messages.join(" "))
     }
 }
 

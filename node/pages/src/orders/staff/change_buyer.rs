@@ -89,11 +89,12 @@ pub(crate) async fn submit_buyer_change(
         return Ok(redirect_to(&organizer.order_path(id)));
     }
     let mut form = FormState::from_submission(&posted);
-    let mut edit = BuyerEdit::default();
-    edit.name = Some(form.fields.get("name"));
-    edit.email = Some(form.fields.get("email"));
-    edit.leaves_account = form.fields.contains("leaves");
-    edit.reason = form.fields.get("reason");
+    let edit = BuyerEdit {
+        name: Some(form.fields.get("name")),
+        email: Some(form.fields.get("email")),
+        leaves_account: form.fields.contains("leaves"),
+        reason: form.fields.get("reason"),
+    };
     let read = edit.validate(&stored.order);
     let Some((buyer, _reason)) = form.record_result(read, first_pointer_segment)? else {
         return organizer.show_rejected_form(&form, &build_page(&organizer, &stored, &details, &form, None));

@@ -133,21 +133,21 @@ impl PaceChart {
             };
             (0..=first).rev().filter_map(point).collect::<Vec<_>>().join(" ")
         };
-        let notify = |count: i64| localizer.format_number(count.unsigned_abs());
-        let reported: BTreeSet<usize> =
+        let format_count = |count: i64| localizer.format_number(count.unsigned_abs());
+        let row_days: BTreeSet<usize> =
             TABLE_ROW_DAYS.into_iter().chain([own.left]).filter(|before| *before <= first).collect();
-        let rows = reported.into_iter().map(|before| PaceRow {
+        let rows = row_days.into_iter().map(|before| PaceRow {
             before: localizer.count("sales-days-before", before as u64),
-            own: own.tickets_sold_by(before).map(notify),
-            earlier: mean(before).map(notify),
+            own: own.tickets_sold_by(before).map(format_count),
+            earlier: mean(before).map(format_count),
         });
         // The earlier performances have all reached this day.
-        let now = notify(own.counts[own.left]);
-        let then = notify(mean(own.left).unwrap_or(0));
+        let now = format_count(own.counts[own.left]);
+        let then = format_count(mean(own.left).unwrap_or(0));
         Self {
             own: points(&|before| own.tickets_sold_by(before)),
             earlier: points(&mean),
-            top: notify(top),
+            top: format_count(top),
             first: localizer.count("sales-days-before", first as u64),
             words: localizer.with2("sales-pace-words", "own", &now, "earlier", &then),
             rows: rows.collect(),

@@ -90,9 +90,10 @@ impl Album {
         self.validate_caption(&mut caption)?;
         // Other images may have been added during the upload.
         self.refresh(1).await;
-        let is_vacant = |role: &ImageRole| self.images().iter().all(|artwork| artwork.role != *role);
+        let is_vacant =
+            |role: &ImageRole| self.images().iter().all(|catalog_image| catalog_image.role != *role);
         let suggested = Some(self.role_by_shape(&master)).filter(is_vacant);
-        let artwork = CatalogImage {
+        let catalog_image = CatalogImage {
             hash: ImageHash::from_content(&master.file),
             bytes: master.file.len() as u32,
             width: master.width,
@@ -102,18 +103,19 @@ impl Album {
             focus: caption.focus.unwrap_or(DEFAULT_FOCUS),
             preview: master.preview.into(),
         };
-        let edit = match self.image(artwork.hash) {
-            Some(_known) => ImageEdit::Describe(artwork.hash, caption),
+        let edit = match self.image(catalog_image.hash) {
+            Some(_known) => ImageEdit::Describe(catalog_image.hash, caption),
             None if self.images().len() < IMAGES_MAX => {
-                let added = CatalogUsage { image_bytes: artwork.bytes.into(), ..CatalogUsage::default() };
+                let added =
+                    CatalogUsage { image_bytes: catalog_image.bytes.into(), ..CatalogUsage::default() };
                 self.writer.check_quotas(added)?;
-                ImageEdit::Add(artwork.clone())
+                ImageEdit::Add(catalog_image.clone())
             }
             None => return Err(WriteError::from(Refusal::TooManyImages).into()),
         };
         store.replicate(self.of, master.file.into()).await?;
         self.submit_edit(key, edit).await?;
-        Ok(self.image(artwork.hash).cloned().unwrap_or(artwork))
+        Ok(self.image(catalog_image.hash).cloned().unwrap_or(catalog_image))
     }
 
     /// Updates the fields that are set in `caption`.

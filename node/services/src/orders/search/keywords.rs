@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_found_in_their_usual_spellings() {
+    fn names_are_found_in_their_common_spellings() {
         for (name, query, is_found) in [
             ("Jörg Müller", "Mueller", true),
             ("Jörg Müller", "joerg", true),
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn seats_are_told_from_names_and_numbers() {
+    fn seats_are_distinguished_from_names_and_numbers() {
         for text in ["C12", "Ada AA 7", "stalls row C"] {
             assert!(names_seat(text), "{text}");
         }

@@ -125,7 +125,7 @@ async fn formats_are_set_by_api_and_imports_and_kept_if_omitted() {
 }
 
 #[tokio::test]
-async fn only_the_embedded_programme_can_be_framed_and_it_sets_no_cookie() {
+async fn only_the_embedded_schedule_can_be_framed_and_it_sets_no_cookie() {
     let show = SalesFixture::open().await;
     let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
     let page = show.get(&format!("/embed/venues/{venue}?lang=de-AT"), &[]).await;
